@@ -22,6 +22,7 @@ mod older_texts;
 mod predicted_plan;
 mod recordings;
 mod remedy_law;
+mod scratch_law;
 mod secret_laws;
 mod spelling_laws;
 mod table;

@@ -4,8 +4,8 @@ use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_laws, editor_laws, evidence_laws, filter_law, limit_law,
-    link_laws, namesake_laws, remedy_law, secret_laws, spelling_laws, typing_law, verdict_laws,
-    view_laws,
+    link_laws, namesake_laws, remedy_law, scratch_law, secret_laws, spelling_laws, typing_law,
+    verdict_laws, view_laws,
 };
 
 /// The number is the minimum of cases to which the law must apply.
@@ -32,6 +32,7 @@ pub const LAWS: &[Law] = &[
     Law::new(Other, "unknown", 400, spelling_laws::an_unknown_value_beside_a_value_changes_no_verdict),
     Law::new(Other, "new-namesake", 140, namesake_laws::a_new_namesake_is_no_successor),
     Law::new(Other, "old-namesake", 250, namesake_laws::a_recorded_namesake_changes_no_harm),
+    Law::new(Other, "scratch", 100, scratch_law::a_scratch_copy_has_identities_that_change_no_warning),
     Law::new(Other, "plan", 250, evidence_laws::a_plan_that_repeats_the_prediction_changes_no_harm),
     Law::new(Other, "real-plan", 100, evidence_laws::a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction),
     Law::new(Other, "evidence", 120, evidence_laws::a_state_a_module_or_a_scope_hides_no_harm),

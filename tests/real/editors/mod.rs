@@ -147,3 +147,12 @@ fn with_stack_to_split() -> Example {
     gantrycd_support::terraform::write_files(example.root(), include_str!("move.txt"));
     example
 }
+
+/// Two folders that declare the same bucket, and nothing else.
+fn scratch_folder() -> Example {
+    let workspace = Example::empty();
+    let bucket = "resource \"aws_s3_bucket\" \"photos\" {\n  bucket = \"acme-photos\"\n}\n";
+    workspace.write("a/main.tf", bucket);
+    workspace.write("b/main.tf", bucket);
+    workspace
+}

@@ -120,6 +120,14 @@ fn diagnostics_appear_in_all_files() {
 
 #[test]
 #[ignore = "needs Neovim"]
+fn a_scratch_folder_has_the_duplicate_its_hover_and_its_fix() {
+    for neovim in neovims() {
+        run_with_plugin_in(&super::scratch_folder(), "scratch", &neovim, &[]);
+    }
+}
+
+#[test]
+#[ignore = "needs Neovim"]
 fn applied_stacks_are_checked_while_typing() {
     for neovim in neovims() {
         let workspace = with_applied_stacks(Example::empty());

@@ -263,6 +263,12 @@ fn diagnostics_hover_fixes_and_commands_work() {
 
 #[test]
 #[ignore = "installs VS Code"]
+fn a_scratch_folder_has_the_duplicate_its_hover_and_its_fix() {
+    run_script("scratch", super::scratch_folder);
+}
+
+#[test]
+#[ignore = "installs VS Code"]
 fn an_open_file_starts_the_server_without_another_extension() {
     run_script("plain", Example::copy);
 }

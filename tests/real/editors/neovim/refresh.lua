@@ -9,7 +9,7 @@ editor.run(function()
   editor.equal(editor.questions, {}, 'the questions, which would wait for a key')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = 'Its identity needs values that are unknown here.'
+  local advice = "Its ID can't be predicted, because a part of it is generated, sensitive or invalid."
     .. '\n\nNot compared with 2 stacks without a state. Quick fix: "Fetch the states"'
   editor.equal(hover, advice, 'the hover before')
 

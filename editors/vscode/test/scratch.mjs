@@ -1,0 +1,35 @@
+// Two folders that declare the same bucket, with no Git, backend or state.
+
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+
+import { appears, PACKAGE, runScenario, screenshot, showHover, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+
+await runScenario(async () => {
+  assert.deepEqual(fs.readdirSync(WORKSPACE), ['a', 'b']);
+  const file = path.join(WORKSPACE, 'a/main.tf');
+  await withEditor({ install: PACKAGE, query: [['openFile', file]] }, async page => {
+    await page.setViewportSize({ width: 1100, height: 440 });
+    const underlined = page.locator('.monaco-editor .squiggly-info').first();
+    await underlined.waitFor({ state: 'attached' });
+    const hover = await showHover(page, underlined, 'Predicted identity: arn:aws:s3:::acme-photos');
+    assert.match(await hover.innerText(), /This bucket is also declared in stack `b`/);
+    await appears(hover.getByText('Quick Fix...'));
+    await screenshot(page, 'duplicate');
+    await page.keyboard.press('Escape');
+
+    await page.locator('.editor-group-container .monaco-editor').first().click({ position: { x: 600, y: 300 } });
+    const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Ignore aws_s3_bucket.photos' });
+    await waitUntil('the fix', async () => {
+      await page.keyboard.press('Control+Home');
+      await page.keyboard.press('Control+.');
+      return appears(action.first());
+    });
+    await page.keyboard.press('Enter');
+    await underlined.waitFor({ state: 'detached' });
+    await page.keyboard.press('Control+s');
+    const comment = '# gantrycd:resource-identity: ignore=true\nresource';
+    await waitUntil('the file is saved', () => fs.readFileSync(file, 'utf8').startsWith(comment));
+  });
+});
