@@ -122,10 +122,10 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
         "Declare that live/b uses the same account as live/a"
     );
     assert_eq!(
-        actions[2]["title"],
+        actions[3]["title"],
         "Declare one account of aws for 3 stacks: live/*"
     );
-    let settings = &actions[2]["edit"]["documentChanges"][1]["edits"][0]["newText"];
+    let settings = &actions[3]["edit"]["documentChanges"][1]["edits"][0]["newText"];
     editor.open_with("gantrycd.hcl", settings.as_str().unwrap());
     let shown = editor.all_problems().concat();
     assert!(
