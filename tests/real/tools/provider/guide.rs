@@ -33,6 +33,18 @@ fn end_a_duplicate() {
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
+fn resolve_a_duplicate_of_one_instance() {
+    assert_owner_is_unharmed("One instance of a block", "live/orders");
+}
+
+#[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
+fn resolve_a_duplicate_inside_a_shared_module() {
+    assert_owner_is_unharmed("Inside a shared module", "live/api");
+}
+
+#[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn keep_emulators_apart() {
     follow(&read_page("keep-emulators-apart"), 2);
 }
@@ -61,6 +73,17 @@ fn retire_an_output() {
 fn mend_a_pull_request() {
     let page = read_page("protect-pull-requests");
     follow(page.split_once("## When the check fails").unwrap().1, 1);
+}
+
+/// Follows a section of `special-duplicates.md`. The recipe may not edit or reapply the owner, so
+/// the owner's final empty plan proves that its objects and their attached policies survived.
+fn assert_owner_is_unharmed(heading: &str, owner: &str) {
+    let page = read_page("special-duplicates");
+    let mut sections = page.split("\n## ");
+    let section = sections.find(|it| it.starts_with(heading)).unwrap();
+    assert_eq!(section.matches(&format!("# {owner}/")).count(), 1);
+    assert!(!section.contains(&format!("-chdir={owner} apply")));
+    follow(section, 1);
 }
 
 fn read_page(name: &str) -> String {
@@ -179,7 +202,7 @@ impl GuideRepository {
 
     fn run(&self, line: &str, expected: &str) {
         let (command, comment) = line.split_once(" # ").unwrap_or((line, ""));
-        let words = Vec::from_iter(command.split_whitespace());
+        let words = Vec::from_iter(command.split_whitespace().map(|it| it.trim_matches('\'')));
         let output = self.command(words[0], &words[1..]).output().unwrap();
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         println!("$ {line}\n{printed}"); // printed only if the test fails
