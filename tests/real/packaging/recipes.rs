@@ -502,6 +502,68 @@ fn the_action_stops_an_apply_that_must_wait() {
     }
 }
 
+/// Commits the current files as `origin/main`, leaving out local state and plans.
+fn commit_base(files: &Example) {
+    files.write(".gitignore", ".terraform\n*.tfstate*\n*.json\nplan.bin\n");
+    git::commit_all(files.root());
+    git::run(files.root(), "update-ref refs/remotes/origin/main HEAD");
+}
+
+/// The steps of a recipe that plans and applies `live/web`.
+fn apply_steps(heading: &str) -> Value {
+    match heading {
+        "Apply in waves" => recipe(heading)["jobs"]["apply"]["steps"].clone(),
+        "Atlantis" => {
+            let workflow = &recipe(heading)["workflows"]["gantrycd"];
+            // Leaves out the check of the plan stage, so that the apply stage decides.
+            let mut steps = vec![json!("init"), json!("plan"), json!("show")];
+            steps.extend(items(&workflow["apply"]["steps"]).iter().cloned());
+            atlantis_steps(&json!({ "steps": steps }), "live/web", "default")
+        }
+        _ => {
+            let page = read("docs/guide/ci.md");
+            let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
+            let script = manual::code_blocks(section).next().unwrap().code;
+            json!([{ "run": script }])
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
+fn the_apply_jobs_pass_a_deletion_only_if_the_pull_request_suppressed_it() {
+    for heading in ["Before each apply", "Apply in waves", "Atlantis"] {
+        for comment in ["# gantrycd-ls: allow breaks-reader\n", ""] {
+            let files = unapplied_output();
+            let mut job = Job::new(&files);
+            job.skip_installation();
+            let deploy = "for it in web reader; do tofu -chdir=live/$it apply -auto-approve; done";
+            files.write("live/web/other.tf", "output \"other\" { value = 1 }\n");
+            assert_eq!(job.run_script(&json!({ "run": deploy })), 0, "{}", job.log);
+            commit_base(&files);
+            files.write("live/web/main.tf", comment);
+            git::commit_all(files.root());
+            let code = job.run_steps(&apply_steps(heading));
+            assert_gate(&job, code, !comment.is_empty());
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
+fn an_apply_must_wait_even_if_the_base_has_the_same_finding() {
+    let files = unapplied_output();
+    commit_base(&files);
+    let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
+    files.write("live/reader/default.json", plan.to_string());
+    let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["apply"];
+    let mut job = Job::new(&files);
+    job.skip_installation();
+    let code = job.run_steps(&atlantis_steps(stage, "live/reader", "default"));
+    assert_eq!(code, 1, "{}", job.log);
+    assert!(job.log.contains("[apply-order]"), "{}", job.log);
+}
+
 /// Runs a recipe in a repository with a new stack, and one that has only a named workspace.
 fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
     let repository = Repository::new().with_unapplied_defaults();
