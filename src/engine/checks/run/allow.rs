@@ -236,7 +236,7 @@ fn is_new(snapshot: &Snapshot, text: &Location) -> bool {
 
 /// The codes with which a comment can name a finding. The owner's apply changes the code of some
 /// harm.
-fn list_codes(finding: &Finding, is_deletion: bool) -> &[&'static str] {
+pub(crate) fn list_codes(finding: &Finding, is_deletion: bool) -> &[&'static str] {
     match finding.conflict.as_ref().map(|it| &it.subject) {
         Some(ConflictSubject::Output(_)) if is_deletion => {
             &[codes::BREAKS_READER, codes::MISSING_OUTPUT]

@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::fingerprint::hash_parts;
 use crate::model::{Finding, Severity};
+use crate::run::allow::list_codes;
 
 /// The accepted harm, by the hash of a party.
 type HarmsByParty = BTreeMap<String, BTreeSet<Harm>>;
@@ -105,8 +106,16 @@ impl AcceptedParties {
         let (Some(owner), Some(object)) = (finding.stack_name(), finding.address.as_deref()) else {
             return false;
         };
-        let hash = |stack: &str, address: &str, part: &str| {
-            hash_parts([finding.code, stack, address, part, owner, object])
+        // Only the hash of a broken read includes the object that was read.
+        let contains = |accepted: &HarmsByParty, stack: &str, address: &str, part: &str| {
+            list_codes(finding, false).iter().any(|code| {
+                [(owner, object), ("", "")]
+                    .into_iter()
+                    .any(|(owner, object)| {
+                        accepted
+                            .contains_key(&hash_parts([code, stack, address, part, owner, object]))
+                    })
+            })
         };
         let is_known = |victim: &Victim| {
             let stack = victim.party.stack;
@@ -122,12 +131,9 @@ impl AcceptedParties {
             // A recorded read, a search, and a read that is not applied yet.
             [(reader, ""), (reader, object), ("", reader)]
                 .into_iter()
-                .any(|(address, part)| {
-                    self.victims
-                        .contains_key(&hash(stack.name(), address, part))
-                })
+                .any(|(address, part)| contains(&self.victims, stack.name(), address, part))
         };
-        self.causes.contains_key(&hash(owner, object, "")) && conflict.victims.iter().all(is_known)
+        contains(&self.causes, owner, object, "") && conflict.victims.iter().all(is_known)
     }
 
     /// Decides for each finding whether all its parties are known with this harm. A finding without
