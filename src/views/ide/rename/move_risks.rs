@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_analysis::ModuleNodeRef;
+use gantrycd_analysis::{ModuleNodeRef, locate_deletion};
 use gantrycd_identity::{Address, InstanceKey, Mode};
 use gantrycd_inputs::config::{ConfigFile, MergedBlock};
 use gantrycd_inputs::project::{ModuleTree, NodeId, is_editable};
@@ -52,7 +52,22 @@ impl Renamer<'_> {
                 return Err(Obstacle::PendingCount(at.stack).into());
             }
         }
+        if !is_reversed && self.is_name_in_base(at) {
+            return Err(Obstacle::NameInBase.into());
+        }
         Ok(())
+    }
+
+    /// Whether the base has a block with the new name, which may be deployed even if no cached
+    /// state shows it.
+    fn is_name_in_base(&self, at: ModuleNodeRef) -> bool {
+        let header = match self.namespace {
+            Namespace::Resource(kind) => vec!["resource", kind, self.new],
+            _ => vec!["module", self.new],
+        };
+        let header: Vec<_> = header.into_iter().map(Box::from).collect();
+        let directory = &self.snapshot.module_node(at).module.directory;
+        locate_deletion(self.snapshot, directory, &header).is_some()
     }
 
     /// The name that an address has in the renamed namespace of the module behind `calls`.

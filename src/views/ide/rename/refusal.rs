@@ -27,6 +27,11 @@ pub(super) enum Obstacle {
     NameInUse,
     #[error("the state of {0} already has the new name")]
     NameInState(StackId),
+    #[error(
+        "your change deletes a block with the new name. While that is still deployed, a `moved` \
+         block has no effect and the apply destroys this resource. Merge and apply the deletion first"
+    )]
+    NameInBase,
     #[error("no block of the module declares it")]
     Undeclared,
     #[error("a syntax error may hide a reference")]
