@@ -14,6 +14,7 @@ use std::ops::Deref;
 
 use arcstr::ArcStr;
 use gantrycd_claims::{ObjectKey, OwnerlessReader, RowRef, Victim, WeakUse};
+use gantrycd_identity::Address;
 use gantrycd_identity::ProviderRules;
 use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{Action, LazyStack, PlaceMatch};
@@ -95,6 +96,13 @@ impl StackEdit<'_> {
                 .any(|other| other.id != self.new.id && may_have_name(other, name))
     }
 
+    /// Whether the state contains neither version of a resource, as after a failed apply. Such a
+    /// stack has not applied the edit, so it can't have destroyed the old object.
+    fn awaits_creation(&self, address: &Address) -> bool {
+        let mut rows = self.new.force().rows.unpack_all().iter();
+        rows.any(|row| row.address == *address && row.change.action == Action::Create)
+    }
+
     /// Adds the stacks that manage or import an object whose block the change deletes, and whose
     /// row is gone.
     pub(super) fn add_other_managers(&self, found: &mut VictimsByAddress) {
@@ -114,6 +122,9 @@ impl StackEdit<'_> {
             };
             if let Some(claim) = older.row(own).planned_claim() {
                 let address = older.address(own);
+                if self.awaits_creation(address) {
+                    continue;
+                }
                 let key = ObjectKey::new(address, claim);
                 // After a finished move, only today's code of the other stack has the object.
                 let earlier: BTreeSet<_> = older
