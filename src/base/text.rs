@@ -6,6 +6,7 @@ mod key_hash;
 mod lists;
 pub mod nearest;
 pub mod secrets;
+mod shell;
 mod split;
 mod stack_names;
 
@@ -21,9 +22,9 @@ pub use change::TextChange;
 pub use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
 pub use key_hash::KeyHash;
 pub use lists::{
-    MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, name_stacks,
-    with_article,
+    MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, with_article,
 };
+pub use shell::shell_word;
 pub use split::split_words;
 pub use stack_names::{describe_root_stack, describe_stack, qualify_stack};
 

@@ -10,6 +10,7 @@ use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::files::resolve_directories;
 use gantrycd_base::text::{describe_stack, escape_control_characters};
 use gantrycd_inputs::project::{StackId, StackInput};
+use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::merge_objects;
 use gantrycd_views::report::ApplyOrder;
 use gantrycd_views::report::json::FORMAT_VERSION;
@@ -104,7 +105,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         listed.retain(|stack| snapshot.stacks.get_lazy(*stack).is_some());
     }
     let stacks = listed.iter().map(|stack| snapshot.stacks.lazy(*stack));
-    let order = LazyCell::new(|| {
+    let reviewed = LazyCell::new(|| {
         // The order must rest on the same assumptions as the findings of `check --since`.
         let assumed = before.map(|older| {
             loaded
@@ -114,8 +115,9 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         });
         // The tip may have deleted a listed stack.
         let assumed = assumed.filter(|it| listed.iter().all(|id| it.claims.has_stack(*id)));
-        ApplyOrder::new(assumed.as_ref().unwrap_or(&snapshot), &listed)
+        assumed.unwrap_or_else(|| snapshot.clone())
     });
+    let order = LazyCell::new(|| ApplyOrder::new(&reviewed, &listed));
     match arguments.format {
         OutputFormat::Text if arguments.order => super::print(&render_waves(&order))?,
         OutputFormat::Text => {
@@ -164,6 +166,9 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         super::warn_of_missing_links(&snapshot);
     }
     Ok(if arguments.order {
+        if order.waves.len() > 1 || !order.outside.is_empty() {
+            warn_of_unready_stacks(&reviewed, &listed);
+        }
         report_order_problems(&order)
     } else {
         ExitCode::SUCCESS
@@ -195,11 +200,23 @@ fn render_waves(order: &ApplyOrder) -> String {
     lines.collect()
 }
 
+/// Warns if a listed stack waits for one that has a warning or an error of its own.
+fn warn_of_unready_stacks(snapshot: &Snapshot, listed: &BTreeSet<StackId>) {
+    let warnings: BTreeSet<_> = gantrycd_checks::run(snapshot, &Settings::default())
+        .iter()
+        .filter(|it| it.is_held_back() && it.responsible_stacks().any(|id| listed.contains(&id)))
+        .filter_map(|finding| finding.text.help())
+        .collect();
+    for warning in warnings {
+        super::print_message(format!("warning: {warning}"));
+    }
+}
+
 fn report_order_problems(order: &ApplyOrder) -> ExitCode {
     for (later, earlier) in &order.outside {
         super::print_message(format!(
             "warning: {later} must wait for {earlier}, which these files do not affect. Review \
-             the plan of {earlier}, because it has other changes. Apply {earlier} first"
+             the plan of {earlier}, because it has other changes"
         ));
     }
     order

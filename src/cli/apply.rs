@@ -215,6 +215,11 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
         let beside = create_replacement(real, &edited).map_err(|error| not_fixed(path, &error))?;
         new.push((beside, bytes, real, path));
     }
+    new.sort_by_key(|(.., path)| {
+        !aligned
+            .iter()
+            .any(|edit| edit.location.path == **path && edit.prevents_destruction())
+    });
     for (file, bytes, real, path) in new {
         // the user may have saved or deleted it in the meantime
         if files::read(real).ok().as_ref() != Some(&bytes) {

@@ -7,18 +7,21 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, StackMove, find_absorbed_stacks, find_data_losses};
-use gantrycd_base::text::{Span, join_briefly, with_unix_line_ends};
-use gantrycd_checks::{DirectoryMove, Edit, UnsoundState, describe_old_state, finish_together};
+use gantrycd_base::text::{Span, join_briefly, shell_word, with_unix_line_ends};
+use gantrycd_checks::{
+    DirectoryMove, Edit, UnsoundState, advise_on_stale_state, describe_old_state, finish_together,
+};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
+use gantrycd_network::git::Base;
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use similar::{ChangeTag, TextDiff};
 
 use super::since::RevisionLookup;
-use super::{apply, print_error, print_message};
+use super::{LoadedWorkspace, apply, print_error, print_message};
 
-const NEXT_STEPS: &str = "Next, mend the references, and run `gantrycd-ls check`, which names the \
+const NEXT_STEPS: &str = "Next, update the references, and run `gantrycd-ls check`, which names the \
                           stack to apply first. No plan may create or destroy a moved resource.";
 
 /// Arguments of `finish-move`.
@@ -47,15 +50,14 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&path, name));
     let mut loaded = super::load_workspace(&arguments.path)?;
     let before = &match since {
-        Some(since) => {
-            let older = since.finish(&loaded.workspace)?.analyse_older(&mut loaded);
-            (loaded.analyzer)
-                .assume_applied(&mut loaded.workspace, &older)
-                .0
-        }
+        Some(since) => since.finish(&loaded.workspace)?.assume_applied(&mut loaded),
         None => loaded.snapshot.clone(),
     };
     super::warn_unreadable_states(before);
+    if refuse_stale_states(before, &mut loaded, &path) {
+        print_message("No file was changed.");
+        return Ok(ExitCode::FAILURE);
+    }
     let finished = finish_all(before, &path);
     let has_merge = refuse_merges(before, &path);
     let Some(FinishedMoves { after, files }) = finished.filter(|_| !has_merge) else {
@@ -110,20 +112,70 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// The unfinished moves from or to the stacks below `path`.
+fn list_moves<'a>(snapshot: &'a Snapshot, path: &Path) -> Vec<&'a StackMove> {
+    let is_below = |id| {
+        snapshot
+            .stacks
+            .lazy(id)
+            .directory
+            .starts_with(directory_at(path))
+    };
+    let unfinished = snapshot.stack_moves().iter().filter(|it| !it.is_finished());
+    unfinished
+        .filter(|it| is_below(it.from) || is_below(it.to))
+        .collect()
+}
+
+fn directory_at(path: &Path) -> &Path {
+    path.parent().filter(|_| !path.is_dir()).unwrap_or(path)
+}
+
+/// Returns whether a move relies on stale state, whose blocks could miss an object.
+fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: &Path) -> bool {
+    let mut cached = BTreeSet::new();
+    for found in list_moves(snapshot, path) {
+        let directories = DirectoryMove::new(snapshot, found);
+        cached.extend(
+            directories
+                .stacks()
+                .filter(|it| it.copied_at().is_some())
+                .map(|it| it.id),
+        );
+    }
+    let needs_base = snapshot.revision.is_none() && !cached.is_empty();
+    let compared = needs_base
+        .then(|| compare_with_nearest_base(loaded))
+        .flatten();
+    let mut is_refused = false;
+    for stack in cached {
+        if let Some(fetch) = advise_on_stale_state(compared.as_ref().unwrap_or(snapshot), stack) {
+            print_error(&format!("cannot finish the move: {}", fetch.describe()));
+            is_refused = true;
+        }
+    }
+    is_refused
+}
+
+/// Compares the workspace with the base that an editor would use, if Git can provide one.
+fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Option<Snapshot> {
+    let root = &loaded.workspace.root;
+    let base = Base::find(root, None).ok()??;
+    let change = RevisionLookup::start(root, &base.name).finish(&loaded.workspace);
+    Some(change.ok()?.assume_applied(loaded))
+}
+
 /// Finishes the moves from or to the stacks below `path`, in a copy of the snapshot. Returns `None`
 /// if a move is refused.
 fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
-    let directory = if path.is_dir() { path } else { path.parent()? };
     let mut wanted = Vec::new();
     let mut seen = BTreeSet::new();
-    for found in before.stack_moves().iter().filter(|it| !it.is_finished()) {
+    for found in list_moves(before, path) {
         let stacks = [found.from, found.to];
         let directories = stacks.map(|id| &before.stacks.lazy(id).directory);
-        if directories.iter().any(|it| it.starts_with(directory)) {
-            warn_if_likely(found);
-            if seen.insert(directories) {
-                wanted.push(stacks);
-            }
+        warn_if_likely(found);
+        if seen.insert(directories) {
+            wanted.push(stacks);
         }
     }
     let mut finished = FinishedMoves {
@@ -173,11 +225,7 @@ impl FinishedMoves {
 
 /// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.
 fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
-    let directory = if path.is_dir() {
-        path
-    } else {
-        path.parent().unwrap_or(path)
-    };
+    let directory = directory_at(path);
     let mut merges = find_absorbed_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
     for merged in &merges {
@@ -186,7 +234,7 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
         print_error(&format!("cannot finish the move from {from} to {to}"));
         print_message(format!(
             "  {}",
-            gantrycd_checks::advise_on_absorbed_stack(snapshot, merged)
+            gantrycd_checks::advise_on_absorbed_stack(snapshot, merged).describe()
         ));
     }
     !merges.is_empty()
@@ -210,11 +258,7 @@ fn warn_of_remaining_losses(snapshot: &Snapshot) {
 
 /// Returns whether a stack at `path` has such a state.
 fn warn_of_unsound_states(snapshot: &Snapshot, path: &Path) -> bool {
-    let directory = if path.is_dir() {
-        path
-    } else {
-        path.parent().unwrap_or(path)
-    };
+    let directory = directory_at(path);
     let mut is_at_path = false;
     for stack in snapshot.stacks.iter_lazy() {
         if let Some(state) = UnsoundState::find(snapshot, stack.id) {
@@ -232,7 +276,7 @@ fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
             print_message(format!(
                 "warning: {cause}, so the blocks may miss a resource; run `gantrycd-ls refresh {}`, \
                  and then `finish-move` again",
-                stack.name
+                shell_word(&stack.name)
             ));
         }
     }

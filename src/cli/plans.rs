@@ -15,6 +15,7 @@ pub(super) use sensitive_fixes::remove_sensitive_fixes;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::nearest::nearest;
+use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::{GivenPlan, Workspace, normalize};
 
 use super::LoadedWorkspace;
@@ -179,6 +180,7 @@ impl PlanOption {
                 } else {
                     (", from `tofu` or `terraform`", "tofu -chdir")
                 };
+                let (directory, stack) = (shell_word(directory), shell_word(stack));
                 format!(
                     "{message}\n  help: pass the JSON of a saved plan{origin}:\n    \
                      {program}={directory} plan -out=plan.bin\n    \

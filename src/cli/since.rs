@@ -90,7 +90,8 @@ impl RevisionLookup {
         Ok(ChangeSince {
             bases: BaseRevisions::for_all(BaseRevision {
                 name: self.name.clone(),
-                arrived_at: None,
+                arrived_at: git.find_arrival(&workspace.root, &self.name),
+                extends_old_states: false,
                 outdated_submodules: git.outdated_submodules.clone(),
             }),
             name: self.name,
@@ -130,6 +131,15 @@ impl ChangeSince {
             .workspace
             .build_overlay(self.older_files(&loaded.snapshot).clone());
         (loaded.analyzer).analyse_revision(&mut loaded.workspace, &self.bases, overlay)
+    }
+
+    /// Analyzes the workspace as if the revision had been applied.
+    pub(super) fn assume_applied(&self, loaded: &mut LoadedWorkspace) -> Snapshot {
+        let older = self.analyse_older(loaded);
+        loaded
+            .analyzer
+            .assume_applied(&mut loaded.workspace, &older)
+            .0
     }
 
     /// The workspace at the merge base, and then at the revision if that is newer.

@@ -25,14 +25,6 @@ pub fn with_article(noun: &str) -> String {
     format!("{article} {noun}")
 }
 
-/// All stacks within an advice, which must leave none out: `a and b`, or `these 4 stacks`.
-pub fn name_stacks(stacks: &[impl Display]) -> String {
-    match stacks.len() {
-        0..=3 => join_with("and", stacks),
-        count => format!("these {count} stacks"),
-    }
-}
-
 /// A list that stands on its own: the first [`MAX_NAMES`] names, then `and 7 more`.
 pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
     let omitted = names.len().saturating_sub(MAX_NAMES);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::shell_word;
 use gantrycd_base::text::{count_noun, describe_stack, escape_control_characters};
 use gantrycd_inputs::project::{StackId, normalize};
 use gantrycd_inputs::published::IndexKey;
@@ -243,6 +244,7 @@ fn select_stacks(
 }
 
 fn describe_unpublished(name: &str, reason: UnpublishedReason) -> (&'static str, String) {
+    let name = shell_word(name);
     let refresh = format!("Run `gantrycd-ls refresh {name}` first.");
     match reason {
         UnpublishedReason::Excluded => ("excluded", String::new()),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::shell_word;
 use gantrycd_base::text::{describe_stack, escape_control_characters, join_names};
 use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
 use gantrycd_network::organization_index::{IndexConnection, IndexError};
@@ -18,7 +19,7 @@ pub(crate) struct OutdatedState {
 
 impl OutdatedState {
     pub(super) fn advice(&self) -> String {
-        format!("Run `gantrycd-ls refresh {}`", self.stack)
+        format!("Run `gantrycd-ls refresh {}`", shell_word(&self.stack))
     }
 }
 

@@ -31,18 +31,19 @@ pub use fixes::tag_reach::{UnreachedTag, unreached_tag};
 pub use fixes::trial::{Trial, try_edits};
 pub use fixes::{UnsoundState, align_edits, describe_old_state, ignore_comment_fix, scope_fix};
 pub use model::codes::SYNTAX;
+pub use model::steps::{self, SPLIT_THE_CHANGE};
 pub use model::{
-    Check, DOWNLOAD_ACTION, Edit, FETCH_ACTION, Finding, Fix, FixKind, MAX_RELATED, Medium, Phrase,
-    Severity, Text,
+    Check, DOWNLOAD_ACTION, Edit, FETCH_ACTION, Finding, Fix, FixKind, Help, MAX_RELATED, Medium,
+    Phrase, Severity, Text,
 };
 pub use problems::{
     DiagnosticText, EditorProblems, EditorReview, FileProblems, Problem, ReportProblems,
     list_state_sources,
 };
+pub use remedies::advise_on_stale_state;
 pub use remedies::moves::advise_on_absorbed_stack;
 pub use review::baseline::{Baseline, fingerprints, with_harm};
 pub use review::{ComparisonGap, Review, ReviewedFinding, Reviewer};
-pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub use rules::{ALL, CHECK_CODES, describe_malformed_realm, find_cycles, is_cross_stack};
 pub use run::{
     CheckRunner, FindingsByFile, FixLister, has_settings_errors, list_fixes, read_editor_settings,

@@ -18,6 +18,7 @@ mod marks;
 mod problem;
 mod report;
 mod story;
+mod wide_step;
 
 pub use diagnostic_text::DiagnosticText;
 pub use editor::{EditorProblems, list_state_sources};

@@ -1,5 +1,4 @@
-//! Which advice may change a state? A false warning costs a minute, but false advice can cost a
-//! state.
+//! Which step is safe to suggest? Anything that changes a state needs evidence:
 //!
 //! | remedy | needs | module |
 //! |---|---|---|
@@ -9,15 +8,18 @@
 //! | forget any other object | a change that removes its block | [`kept_object`] |
 //! | import an object | the same, and a block that awaits it | [`moves`] |
 //!
-//! An assumed state proves nothing here. Only a review knows the change, so [`require_proof`] runs
-//! after the rules. No rule words such a command itself.
+//! An assumed state proves nothing here. Only a review knows the change and all other findings, so
+//! [`confirm_advice`] runs after the rules.
 
 pub(crate) mod kept_object;
 pub(crate) mod moves;
+pub(crate) mod new_resource;
 mod own_edit;
 pub(crate) mod own_state;
+mod readiness;
 pub(crate) mod shared_object;
 pub(crate) mod state_copy;
+mod target;
 
 use gantrycd_analysis::Snapshot;
 
@@ -26,16 +28,25 @@ use crate::fixes::move_fix::DirectoryMove;
 use crate::fixes::read_fix::read_fixes;
 use crate::model::{Finding, Fix, Remedy};
 
-pub(crate) use own_edit::require_proof;
+pub use own_edit::advise_on_stale_state;
+pub(crate) use readiness::UnreadyStacks;
+pub(crate) use target::is_one_of_instances;
 
-/// The words for the block that forgets an object. Both tools refuse `destroy` outside of
-/// `lifecycle`.
-const FORGET: &str = "a `removed` block with `lifecycle { destroy = false }`";
+/// Replaces each step whose precondition fails. Every finding comes with whether the change under
+/// review introduces it.
+pub(crate) fn confirm_advice(snapshot: &Snapshot, findings: Vec<(&mut Finding, bool)>) {
+    let unready = UnreadyStacks::find(findings.iter().map(|(finding, _)| &**finding));
+    let evidence = own_edit::EditEvidence::new(snapshot);
+    for (finding, is_new) in findings {
+        unready.hold_back(finding);
+        evidence.confirm(finding, is_new);
+    }
+}
 
 /// The fixes of a finding that change a state.
 pub(crate) fn list_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     match &finding.remedy {
-        Remedy::Plain | Remedy::Unproven(_) => Vec::new(),
+        Remedy::Plain | Remedy::Unproven => Vec::new(),
         Remedy::Keep(rows) => {
             let mut fixes: Vec<_> = rows
                 .iter()

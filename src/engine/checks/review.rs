@@ -19,7 +19,7 @@ pub(crate) mod merged_branch;
 mod proofs;
 mod unversioned_files;
 
-use crate::remedies::require_proof;
+use crate::remedies::confirm_advice;
 use assumptions::limit_to_read_code;
 use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::LazyStack;
 
-use crate::model::Finding;
+use crate::model::{Finding, codes};
 use crate::rules::inputs::unchecked_module::find_unchecked_modules;
 use crate::run::allow::is_accepted;
 use crate::run::{CheckRunner, FindingsByFile};
@@ -129,9 +129,8 @@ impl Reviewer<'_> {
         let mut findings = reviewed.collect();
         drop_accepted_edits(&snapshot, &mut findings);
         self.relate_to_checkout(&snapshot, all, &mut findings);
-        for reviewed in &mut findings {
-            require_proof(&snapshot, &mut reviewed.finding);
-        }
+        let marked = findings.iter_mut().map(|it| (&mut it.finding, it.is_new));
+        confirm_advice(&snapshot, marked.collect());
         for finding in all.apply_settings(&snapshot, find_unchecked_modules(&older, &snapshot)) {
             if !is_accepted(&snapshot, &finding) {
                 findings.push(ReviewedFinding {
@@ -197,6 +196,16 @@ fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_know
     let mut conflict = finding.conflict.iter();
     // Only the change can give such a finding. An older one at its block is another problem.
     if conflict.any(|it| it.subject == ConflictSubject::FormerObject) {
+        return false;
+    }
+    // With stale state, the base can seem to abandon a state too, but that was at another address.
+    let edits_address = |id| {
+        snapshot
+            .stacks
+            .get_lazy(id)
+            .is_some_and(|it| older.revision.edits_address(it))
+    };
+    if finding.code == codes::ABANDONED_STATE && finding.stack().is_some_and(edits_address) {
         return false;
     }
     (is_known || finding.conflict.as_deref().is_some_and(was_shared))

@@ -26,8 +26,6 @@ pub use settings::{has_settings_errors, read_editor_settings};
 /// an editor, which override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
     let mut findings = CheckRunner::new(snapshot, editor).into_vec();
-    for finding in &mut findings {
-        crate::remedies::require_proof(snapshot, finding);
-    }
+    crate::remedies::confirm_advice(snapshot, findings.iter_mut().map(|it| (it, true)).collect());
     findings
 }

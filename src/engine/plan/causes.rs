@@ -27,9 +27,8 @@ mod stack_edits;
 mod suspects;
 
 pub use block_sources::find_change_sources;
-pub use change_sources::{changes_object, edited_arguments, locate_replacing_argument};
+pub use change_sources::{changes_object, locate_replacing_argument};
 pub use leaders::find_leader;
-pub use literals::{LiteralEdit, literal_edits};
 pub use output_sources::{find_leader_of_output, find_lost_keys, find_output_sources};
 pub use source_locator::{ChangeSource, Likelihood};
 pub use stack_edits::{OlderStack, ResourceEdit, StackEdits};

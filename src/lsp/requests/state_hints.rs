@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::{Span, count_noun, end_sentence, join_briefly};
+use gantrycd_checks::Help;
 use gantrycd_checks::{
     DOWNLOAD_ACTION, FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources,
 };
@@ -53,7 +54,7 @@ pub(super) fn list_fetchable<'a>(
     let stacks = stacks.filter_map(|id| file.snapshot.stacks.get_lazy(id));
     let notes = finding.text.notes.iter().map(|note| note.whole());
     let asks_for_fetch = notes
-        .chain(finding.text.help.clone())
+        .chain(finding.text.help.as_ref().map(Help::to_phrase))
         .any(|phrase| phrase.has_fetch());
     let mut fetchable = Vec::new();
     for stack in stacks {

@@ -75,6 +75,7 @@ struct EditedFile {
     /// Empty for a new file.
     before: Source,
     after: Source,
+    prevents_destruction: bool,
     /// Whether its document has had the text `after`.
     is_applied: bool,
     /// Whether its document has returned to the text `before`, with no redo since.
@@ -84,13 +85,6 @@ struct EditedFile {
 }
 
 impl EditedFile {
-    /// Whether the edit adds or completes a `removed` block. Until that is on disk, an apply
-    /// destroys the object.
-    fn prevents_destruction(&self) -> bool {
-        let count = |source: &Source| source.text().matches(" destroy = false").count();
-        count(&self.after) > count(&self.before)
-    }
-
     fn is_unsaved(&self, server: &Server, path: &Path) -> bool {
         let saved = files::read_text(path).unwrap_or_default();
         match server.session.documents.get(path) {
@@ -110,11 +104,13 @@ impl SpreadEdit {
         let files = by_file.into_iter().map(|(path, edits)| {
             let before = file.snapshot.source(path).cloned();
             let before = before.unwrap_or_else(|| Source::new(""));
+            let prevents_destruction = edits.iter().any(|it| it.prevents_destruction());
             let after = Edit::apply_all(before.text().as_bytes(), edits)?;
             let edited = EditedFile {
                 name: file.snapshot.relative(path),
                 before,
                 after: Source::new(str::from_utf8(&after).ok()?),
+                prevents_destruction,
                 is_applied: false,
                 is_undone: false,
                 was_saved: false,
@@ -149,7 +145,7 @@ impl SpreadEdit {
             }
             let uri = server.session.uri_of(other);
             let document = uri.map(|uri| TextDocumentIdentifier { uri });
-            if file.prevents_destruction() {
+            if file.prevents_destruction {
                 to_save.before.extend(document);
             } else {
                 to_save.after.extend(document);

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_stack;
 use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_base::text::shell_word;
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
@@ -149,7 +150,7 @@ pub enum TargetError {
     NoConfiguration(String),
     #[error(
         "{stack} has no configuration, so its backend is not known: to delete its stored state, run \
-         `gantrycd-ls refresh --force {0}`", stack = describe_stack(.0)
+         `gantrycd-ls refresh --force {name}`", stack = describe_stack(.0), name = shell_word(.0)
     )]
     OrphanedCopy(String),
     #[error("no stack of this workspace is called {name}: {hint}")]

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, stream};
+use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
 use gantrycd_inputs::state::StateFormat;
 use tokio::time::Instant;
@@ -449,7 +450,7 @@ impl WorkspaceResolver<'_> {
         if named.is_empty() && target.fetched_workspaces.is_empty() {
             return Err(no_workspace(format!(
                 "its `cloud` block names no workspace: run `gantrycd-ls refresh {}@NAME`",
-                target.name
+                shell_word(&target.name)
             )));
         }
         Ok(named.into())

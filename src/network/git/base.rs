@@ -113,6 +113,14 @@ impl Base {
     }
 }
 
+impl GitChange {
+    /// When the tip of `revision`, for which this change was read, reached the clone.
+    pub fn find_arrival(&self, directory: &Path, revision: &str) -> Option<SystemTime> {
+        let git = Git::new(directory);
+        find_arrival(&git, &self.tip, find_reference(&git, revision).as_deref())
+    }
+}
+
 /// Whether a directory is in a repository that may have commits. An empty `.git` can mark a root.
 /// That of a worktree is a file, and git must say what it lacks.
 fn may_have_commits(directory: &Path) -> bool {

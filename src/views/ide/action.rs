@@ -125,7 +125,7 @@ fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> 
             block
                 .span
                 .contains(problems.span_in_checkout(&anchor.location))
-                && forbids_opt_out(problems.snapshot, anchor.finding, &anchor.location)
+                && forbids_opt_out(anchor.finding)
         };
         if block.resource().is_none()
             || !touch(block.header, cursor)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, configured_uses, find_order_conflicts};
 use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::shell_word;
 use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
 use gantrycd_claims::{Conflict, Grade, StackDependency, Timing, Uncertainty};
 use gantrycd_identity::MentionKind;
@@ -184,7 +185,9 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
         let loses_data = lost.first()?.is_irreplaceable();
         let addresses = join_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
         let revision = snapshot.base_of(found.from);
-        let since = revision.map_or(String::new(), |name| format!(" --since {name}"));
+        let since = revision.map_or(String::new(), |name| {
+            format!(" --since {}", shell_word(name))
+        });
         let message = format!(
             "the move from {} to {} is unfinished, so each order destroys {addresses}; run \
              `gantrycd-ls finish-move{since}`",

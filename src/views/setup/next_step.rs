@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use gantrycd_analysis::{Snapshot, find_state_gap};
 use gantrycd_base::text::count_noun;
 use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_base::text::shell_word;
 use gantrycd_checks::Medium;
 use gantrycd_identity::{Mode, ProviderRules, ResourceType};
 use gantrycd_inputs::config::BackendConfig;
@@ -318,11 +319,7 @@ impl NextStep {
 
     /// The command for a shell. The user replaces `FILE` and `NAME`.
     pub fn command(self, stack: &StackInput) -> String {
-        let is_plain = |it: char| it.is_alphanumeric() || "/@._-".contains(it);
-        let mut name = stack.name.to_string();
-        if !name.chars().all(is_plain) {
-            name = format!("'{}'", name.replace('\'', r"'\''"));
-        }
+        let name = shell_word(&stack.name);
         let arguments = match self {
             Self::Init => "init".to_owned(),
             Self::Refresh => format!("refresh {name}"),

@@ -2,7 +2,6 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
-use gantrycd_support::tools::full_or;
 use serde_json::Value;
 
 use super::{json, run};
@@ -17,7 +16,6 @@ const COUNTS: [&str; 5] = [
 
 /// Each part of these has its own trial, up to their limit. The sizes of this test are below that.
 const SPLIT: &str = "a split into many stacks";
-const RENAMES: &str = "renamed objects in one file";
 
 fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     let example = Example::empty();
@@ -38,8 +36,7 @@ fn read_count(stats: &str, name: &str) -> u64 {
 #[ignore = "slow"]
 fn three_times_the_input_is_at_most_seven_times_the_work() {
     let mut squares = Vec::new();
-    for shape in list_shapes()
-        .filter(|it| ![SPLIT, RENAMES].contains(&it.name) && !WITH_SHARED_FILE.contains(&it.name))
+    for shape in list_shapes().filter(|it| it.name != SPLIT && !WITH_SHARED_FILE.contains(&it.name))
     {
         let mut usages = shape.usages.iter().copied();
         let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
@@ -87,13 +84,6 @@ fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
             shape.name
         );
     }
-}
-
-#[test]
-fn restoring_many_names_keeps_the_limit_of_trials() {
-    let shape = list_shapes().find(|it| it.name == RENAMES).unwrap();
-    let [.., trials] = count_work(shape, Usage::Json, full_or(800, 400));
-    assert_eq!(trials, 32);
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn text_has_one_report_for_an_object() {
   | ---------------------------- aws_s3_bucket.b of logs01 manages the same object
   = note: the shared id is arn:aws:s3:::logs (aws_s3_bucket, no realm)
   = note: each apply in one stack overwrites the changes of the other
-  = help: replace one block by a `removed` block with `lifecycle { destroy = false }`, because a plain deletion would destroy the object"#
+  = help: to leave the object to stack `logs01`, copy any settings that are missing there. Then swap `aws_s3_bucket.b` in stack `logs00`, and any attached resource that both declare, for a `removed` block with `lifecycle { destroy = false }`"#
     );
     assert!(
         summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),
@@ -167,4 +167,23 @@ fn a_baseline_that_cannot_be_used_is_an_error() {
             done.err
         );
     }
+}
+
+#[test]
+fn a_report_tries_a_limited_number_of_fixes_in_one_file() {
+    let rows = String::from_iter(
+        (0..40).map(|n| format!("aws_s3_bucket.b{n} arn=arn:aws:s3:::logs-{n}\n")),
+    );
+    let blocks =
+        String::from_iter((0..40).map(|n| format!("resource \"aws_s3_bucket\" \"b{n}\" {{}}\n")));
+    let fixture = gantrycd_support::fixture::Fixture::new(&format!(
+        "#- a/main.tf\nprovider \"aws\" {{}}\n#- a/terraform.tfstate\n{rows}\
+         #- b/main.tf\n{blocks}#- b/terraform.tfstate\n{rows}"
+    ));
+    let snapshot = fixture.snapshot();
+    let findings = gantrycd_checks::run(&snapshot, &Default::default());
+    assert_eq!(
+        gantrycd_checks::list_fixes(&snapshot, &findings).untried_count,
+        8
+    );
 }

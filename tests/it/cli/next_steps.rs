@@ -66,7 +66,7 @@ terraform {{
                 "it may be in other Terraform workspaces: run `gantrycd-ls refresh envs --all-workspaces`"
             ),
             Some(
-                r"it has no remote backend and no readable state file: run `gantrycd-ls import-state 'it'\''s local' FILE`"
+                "it has no remote backend and no readable state file: run `gantrycd-ls import-state \"it's local\" FILE`"
             ),
             Some(
                 r#"the backend lacks `bucket`, and has an unknown `key`: in gantrycd.hcl, add `stack "partial" { backend_config = { bucket = "BUCKET", key = "KEY" } }`"#

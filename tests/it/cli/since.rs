@@ -27,6 +27,7 @@ mod replacements;
 mod reports;
 mod retirements;
 mod root_stack;
+mod safe_steps;
 mod some_states;
 mod state_advice;
 mod touched;

@@ -199,7 +199,7 @@ fn check_reports_the_output_of_a_shared_module_once_and_json_keeps_each_finding(
 }
 
 #[test]
-fn a_file_has_one_diagnostic_and_one_fix_for_each_missing_output() {
+fn a_file_has_one_diagnostic_for_each_missing_output() {
     let example = workspace();
     example.write(
         READER,
@@ -214,15 +214,6 @@ fn a_file_has_one_diagnostic_and_one_fix_for_each_missing_output() {
     let further = &first["relatedInformation"][0]["location"];
     assert_eq!(further["range"], range([2, 14, 2, 19]));
     assert_eq!(second["range"], range([3, 14, 3, 18]));
-    let fix = &editor.code_actions(READER, [1, 15, 1, 15], None)[0];
-    let edits = json!([
-        { "range": range([1, 14, 1, 19]), "newText": "unread" },
-        { "range": range([2, 14, 2, 19]), "newText": "unread" },
-    ]);
-    assert_eq!(
-        fix["edit"]["changes"],
-        json!({ uri(&example.path(READER)): edits })
-    );
 }
 
 #[test]

@@ -428,7 +428,7 @@ fn only_remedies_and_their_fixes_change_a_state() {
     let commands = regex::Regex::new(r"-reconfigure|-migrate-state|state (push|rm|mv)|lifecycle \{ destroy = false|= Remedy::[A-Z]\w+[(; ]").unwrap();
     let mut count = 0;
     for file in source_files() {
-        let may_change = ["remedies", "fixes"]
+        let may_change = ["remedies", "fixes", "model/steps", "model/fix"]
             .iter()
             .any(|folder| is_in(&file.module, &format!("engine/checks/{folder}")))
 // It warns against the migration that the tool proposes.

@@ -95,6 +95,15 @@ pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
                 .iter_mut()
                 .find(|stored| stored.former == older.former)
             {
+                // The cached state is from an even earlier address than that of the base.
+                Some(stored)
+                    if revision
+                        .edited
+                        .get(&older.former)
+                        .is_some_and(|it| it.foreign_state.is_some()) =>
+                {
+                    stored.clone_from(older);
+                }
                 Some(stored) => {
                     stored.difference = older.difference.clone().or(stored.difference.take())
                 }

@@ -20,6 +20,9 @@ pub struct BaseRevision {
     /// The time at which the revision has reached this clone. A state that was stored earlier may
     /// lack its objects.
     pub arrived_at: Option<SystemTime>,
+    /// Whether a state from before `arrived_at` is assumed to contain the revision's objects too.
+    /// Only editors assume that, so that the verdict of a pipeline doesn't depend on timestamps.
+    pub extends_old_states: bool,
 }
 
 /// The base of each repository, by its root.

@@ -12,10 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_claims::RowRef;
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::StackId;
+use gantrycd_plan::assumed::applied_configuration;
 use gantrycd_plan::moves::select_declared;
-use gantrycd_plan::{Action, LazyStack};
+use gantrycd_plan::{Action, LazyStack, ResolvedRow};
 
 use super::Revision;
 use super::missing_modules::loses_module;
@@ -25,6 +26,10 @@ use crate::Snapshot;
 struct Removals(BTreeMap<Address, Action>);
 
 impl Removals {
+    fn of(stack: &LazyStack) -> &BTreeMap<Address, Action> {
+        &stack.answers.get_or_init(|| Self::list(stack)).0
+    }
+
     fn list(stack: &LazyStack) -> Self {
         if !stack.outline.removes_objects && stack.outline.move_signs.leaving.is_empty() {
             // This spares the plan of the older version.
@@ -48,12 +53,66 @@ impl Snapshot {
         let stack = self.stacks.lazy(row.stack);
         match revision.edited.get(&row.stack) {
             Some(old) => {
-                let Removals(removals) = old.answers.get_or_init(|| Removals::list(old));
-                removals.get(self.address(row)) == Some(&self.row(row).change.action)
+                Removals::of(old).get(self.address(row)) == Some(&self.row(row).change.action)
             }
             None if stack.has_only_state() => !revision.successors.contains_key(&row.stack),
             None => stack.real_state().is_some() && !revision.is_new_stack(row.stack),
         }
+    }
+
+    /// Whether the cached state of a stack is older than the base and disagrees with it, which is
+    /// normal after pulling a colleague's change.
+    pub fn has_stale_state(&self, id: StackId) -> bool {
+        let (Some(revision), Some(stack)) = (&self.revision, self.stacks.get_lazy(id)) else {
+            return false;
+        };
+        let in_base = revision.edited.get(&id).unwrap_or(stack);
+        let base = revision.bases.find(&stack.directory);
+        let arrival = base.and_then(|base| base.arrived_at);
+        let declared = match &in_base.assumed {
+            _ if stack.plan.is_some() => return false,
+            Some(assumed) if assumed.copy.is_some() => &assumed.applied,
+            None if arrival.is_some_and(|time| in_base.has_copy_older_than(time)) => {
+                applied_configuration(in_base, &self.registry)
+            }
+            _ => return false,
+        };
+        let is_pending = |row: &ResolvedRow| {
+            let is_renamed =
+                row.change.action == Action::Rename || *row.planned_address() != row.address;
+            row.address.mode == Mode::Managed && (is_renamed || !row.keeps_object())
+        };
+        declared
+            .rows
+            .keys()
+            .any(|it| !declared.recorded.contains(it))
+            || in_base.force().rows.unpack_all().iter().any(is_pending)
+    }
+
+    /// The resources whose state already reflects the change, so that reverting it would destroy
+    /// their objects.
+    pub fn list_applied_edits(&self) -> Vec<(StackId, &Address)> {
+        let mut applied = Vec::new();
+        for (&id, old) in self.revision.iter().flat_map(|it| &it.edited) {
+            for (address, action) in Removals::of(old) {
+                if action.removes_object()
+                    && !Removals::of(self.stacks.lazy(id)).contains_key(address)
+                {
+                    applied.push((id, address));
+                }
+            }
+        }
+        applied
+    }
+
+    /// Whether the change adds the resource at an address, or gives it its name.
+    pub fn adds_resource(&self, stack: StackId, address: &Address) -> bool {
+        let (Some(revision), Some(stack)) = (&self.revision, self.stacks.get_lazy(stack)) else {
+            return false;
+        };
+        revision
+            .select_older_resources(stack, [address].into_iter())
+            .is_empty()
     }
 
     /// Whether the change gives a stack another state, with a row that the base does not declare.
@@ -70,8 +129,7 @@ impl Snapshot {
 
     /// Whether the change adds the resource of a row, or gives it its name.
     pub fn is_added_by_change(&self, row: RowRef) -> bool {
-        let (Some(revision), Some(stack)) = (&self.revision, self.stacks.get_lazy(row.stack))
-        else {
+        let Some(revision) = self.revision.as_ref().filter(|_| !row.stack.is_elsewhere()) else {
             return false;
         };
         let claim = self.row(row).planned_claim();
@@ -85,9 +143,7 @@ impl Snapshot {
                     .iter()
                     .any(|it| it.planned_claim() == claim)
         };
-        revision
-            .select_older_resources(stack, [self.planned_address(row)].into_iter())
-            .is_empty()
+        self.adds_resource(row.stack, self.planned_address(row))
             && !revision.edited.get(&row.stack).is_some_and(had_object)
     }
 

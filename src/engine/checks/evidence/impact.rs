@@ -17,7 +17,7 @@ use gantrycd_inputs::project::{NodeId, StackId, StackInput, is_editable};
 use gantrycd_plan::causes::locate_replacing_argument;
 use gantrycd_plan::{Action, PlanReason, Stack, object_noun};
 
-use crate::fixes::keep_fix::{describe_move_of_origin, is_kept_by_move};
+use crate::fixes::keep_fix::is_kept_by_move;
 use crate::model::Finding;
 use crate::model::causes::{ChangeVerb, DeletedBlock, Impact, NamedChange};
 
@@ -72,7 +72,6 @@ impl NamedChange {
                 .filter(|it| is_editable(&it.path)),
             is_output: false,
             is_kept_by_move: is_kept_by_move(snapshot, row),
-            move_of_origin: describe_move_of_origin(snapshot, row),
             deleted: DeletedBlock::for_row(snapshot, row),
         }
     }
@@ -92,7 +91,6 @@ impl NamedChange {
             argument: None,
             deleted,
             is_kept_by_move: false,
-            move_of_origin: None,
             is_output: true,
         }
     }

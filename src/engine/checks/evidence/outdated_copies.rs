@@ -2,18 +2,19 @@
 //! command to run.
 //!
 //! For example, `shop` seems to destroy a table of `orders`, but its state was fetched first. It
-//! may have given up the table since then, so the help advises a new fetch.
+//! may have given up the table since then, so a note advises a new fetch.
 
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
+use gantrycd_base::text::shell_word;
 use gantrycd_claims::Harm;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::LazyStack;
 
 use crate::fixes::UnsoundState;
-use crate::model::{Finding, FindingNote, Phrase, Step};
-use crate::remedies::moves::describe_absorption;
+use crate::model::{Command, Finding, FindingNote, Phrase};
+use crate::remedies::moves::advise_on_absorption;
 
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
 /// lists all others.
@@ -46,22 +47,19 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
             .text
             .add_caveat(FindingNote::from(doubt).followed_by(format!(
             "If {id} was destroyed, delete its stored state with `gantrycd-ls refresh --force {}`",
-            snapshot.name_in_repository(stack)
+            shell_word(&snapshot.name_in_repository(stack))
         )));
     }
-    if let Some(help) = describe_absorption(snapshot, finding) {
-        finding.text.help = Some(help.into());
-        // Their help would be to undo an edit of the name.
+    if let Some(help) = advise_on_absorption(snapshot, finding) {
+        finding.text.set_step(help);
+        // The cause is the deleted stack, not an edit of the name.
         finding.causes.changing_parties.clear();
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
         let advice = Phrase::from(format!("if {} has already given it up, ", stack.id))
-            .then(Step::fetch(&*stack.name))
+            .then(Command::fetch([&stack.name]))
             .then(": its stored state is the older one");
-        finding.text.help = Some(match finding.text.help.take() {
-            Some(help) => help.then("; ").then(advice),
-            None => advice,
-        });
+        finding.text.add_caveat(advice);
     }
 }
 

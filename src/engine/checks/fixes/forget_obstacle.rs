@@ -5,7 +5,8 @@
 
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::Stack;
+
+use crate::model::steps::Recipe;
 
 /// The reason why a stack cannot forget an object. Its text is about one resource.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
@@ -20,11 +21,11 @@ pub(super) enum ForgetObstacle {
     )]
     ShiftedPosition(StackId),
     #[error(
-        "{0} still declares its address, and a `removed` block cannot name that. Give the block or the key that stays another name"
+        "{0} still declares its address, and a `removed` block cannot name that. See {recipe}", recipe = Recipe::MoveByHand
     )]
     StillDeclared(StackId),
     #[error(
-        "its block stays in {0}, so no `removed` block can name it. If no other stack or workspace needs that block, delete it and the references to it. Or write the `import` block yourself, apply it, and then run `state rm` in {0}"
+        "its block stays in {0}, so no `removed` block can name it. See {recipe}", recipe = Recipe::MoveByHand
     )]
     BlockInUse(StackId),
     #[error("a new module call of {0} is not installed, and may be the old one under another name")]
@@ -47,14 +48,4 @@ impl ForgetObstacle {
             Self::StillDeclared(stack)
         }
     }
-}
-
-/// The command that makes a stack forget an address in each version of its tool.
-pub(crate) fn state_rm_command(stack: &Stack, address: &str) -> String {
-    let program = match stack.tool() {
-        _ if stack.unit.is_some() => "terragrunt",
-        Some(tool) => tool.tool.as_str(),
-        None => "terraform",
-    };
-    format!("{program} state rm '{}'", address.replace('\'', r"'\''"))
 }

@@ -27,16 +27,19 @@ use gantrycd_plan::{Stack, UnreadUse};
 
 use super::forget_fix::{append_lines, takes_blocks, write_lines};
 use super::{Edit, indent_before};
+use crate::model::steps::Recipe;
 
 /// The reason why a block gets no `ignore_changes`.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(crate) enum IgnoreRefusal {
     #[error(
-        "an import cannot read {0}, and the fix cannot edit this block, which is downloaded, generated, overridden or in JSON; add `ignore_changes` at its source, or move the resource with `state mv`"
+        "an import cannot read {0}, and the fix cannot edit this block, which is downloaded, generated, overridden or in JSON; add `ignore_changes` at its source, or see {recipe}",
+        recipe = Recipe::MoveByHand
     )]
     NotEditable(String),
     #[error(
-        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, which has the same module. Add it yourself, or move the resource with `state mv`"
+        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, which has the same module. See {recipe}",
+        recipe = Recipe::MoveByHand
     )]
     SharedSecret(String, StackId),
 }

@@ -15,6 +15,7 @@
 //! A deleted resource gets a `removed` block with `destroy = false`. That would be wrong for a
 //! resource that only has a new address: the apply would fail, or create a second object.
 
+use crate::model::steps::TakeFix;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::count_noun;
 use gantrycd_claims::RowRef;
@@ -32,13 +33,28 @@ const MAX_RELATED_ROWS: usize = 1000;
 /// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
 
-/// The help if [`is_kept_by_move`].
-pub(crate) const MOVE_REMEDY: &str = "keep it with a `moved` block to its new address";
-
 /// Builds the fix that keeps the object of a row. Returns `None` if the apply would still destroy
 /// the object, or something that belongs to it.
 pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
+}
+
+/// The step that describes [`keep_fix`], if that fix is available.
+pub(crate) fn keep_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
+    let kept = KeptObjects::find(snapshot, row)?;
+    let step = kept.to_step(row);
+    // The fix can't edit every file, but a handwritten `moved` block is just as safe.
+    (kept.is_moved || kept.into_fix(snapshot, row).is_some()).then_some(step)
+}
+
+/// The step for an object that is only destroyed or replaced because a `moved` block is missing.
+pub(crate) fn move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
+    own_move_step(snapshot, row).or_else(|| origin_move_step(snapshot, row))
+}
+
+fn own_move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
+    let kept = KeptObjects::find(snapshot, row)?;
+    kept.is_moved.then(|| kept.to_step(row))
 }
 
 /// Whether [`keep_fix`] keeps the object with a `moved` block.
@@ -46,9 +62,9 @@ pub(crate) fn is_kept_by_move(snapshot: &Snapshot, row: RowRef) -> bool {
     KeptObjects::find(snapshot, row).is_some_and(|kept| kept.is_moved)
 }
 
-/// The help for an object that is replaced because another block lacks its `moved` block, as a
+/// The step for an object that is replaced because another block lacks its `moved` block, as a
 /// subnet is if its VPC gets a new label.
-pub(crate) fn describe_move_of_origin(snapshot: &Snapshot, replaced: RowRef) -> Option<String> {
+fn origin_move_step(snapshot: &Snapshot, replaced: RowRef) -> Option<TakeFix> {
     let origin = snapshot
         .row(replaced)
         .change
@@ -58,7 +74,7 @@ pub(crate) fn describe_move_of_origin(snapshot: &Snapshot, replaced: RowRef) -> 
     new_addresses(snapshot.stack(replaced))
         .iter()
         .find_map(|(&row, address)| {
-            let (NewAddress::Evident(Move { from, to }) | NewAddress::Likely(Move { from, to })) =
+            let (NewAddress::Evident(Move { to, .. }) | NewAddress::Likely(Move { to, .. })) =
                 address
             else {
                 return None;
@@ -66,8 +82,7 @@ pub(crate) fn describe_move_of_origin(snapshot: &Snapshot, replaced: RowRef) -> 
             // The move of a module call or of a whole block covers the addresses below it.
             let below = origin.strip_prefix(&to.to_string())?;
             let is_origin = below.is_empty() || below.starts_with(['.', '[']);
-            (is_origin && is_kept_by_move(snapshot, RowRef { row, ..replaced }))
-                .then(|| format!("write a `moved` block from {from} to {to}"))
+            is_origin.then(|| own_move_step(snapshot, RowRef { row, ..replaced }))?
         })
 }
 
@@ -177,6 +192,21 @@ impl<'a> KeptObjects<'a> {
             edits.push(add_to_stack(snapshot, at, &blocks.join("\n\n"))?);
         }
         Some(Fix::new(title, edits))
+    }
+
+    fn to_step(&self, RowRef { stack, .. }: RowRef) -> TakeFix {
+        match self.moves.first() {
+            Some(Move { from, to }) if self.is_moved => TakeFix::Move {
+                stack,
+                from: from.to_string(),
+                to: to.to_string(),
+                related: self.block_count() - 1,
+            },
+            _ => TakeFix::Keep {
+                stack,
+                addresses: self.removals.addresses.clone(),
+            },
+        }
     }
 
     fn title(&self, at: RowRef) -> String {

@@ -20,7 +20,6 @@ mod outdated_blocks;
 pub(super) mod output_fix;
 pub(super) mod read_fix;
 pub(super) mod realm_fix;
-pub(super) mod restore_fix;
 pub mod scope_fix;
 mod state_doubts;
 pub(crate) mod tag_fix;
@@ -56,11 +55,8 @@ fn takes_declarations(block: &BlockRef) -> bool {
 
 /// The fixes of a conflict, besides the one that its check attaches to the finding.
 pub(super) fn conflict_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let cause = finding.conflict.as_ref().and_then(|it| it.causing_row());
-    let restore = cause.and_then(|row| restore_fix::restore_fix(snapshot, row));
-    restore
+    allow_fix(snapshot, finding, &finding.location)
         .into_iter()
-        .chain(allow_fix(snapshot, finding, &finding.location))
         .collect()
 }
 
@@ -68,9 +64,6 @@ pub(super) fn conflict_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix>
 pub(crate) fn call_fix(snapshot: &Snapshot, finding: &Finding, call: &Location) -> Option<Fix> {
     if finding.object().is_none() {
         return allow_fix(snapshot, finding, call);
-    }
-    if opt_out::has_correct_caller(snapshot, call) {
-        return None;
     }
     ignore_comment_fix(snapshot, &snapshot.block_at(call)?)
 }

@@ -19,6 +19,7 @@
 //! directories, or none.
 
 mod batch;
+mod environments;
 mod imports;
 mod leftovers;
 mod providers;
@@ -77,10 +78,10 @@ impl<'a> DirectoryMove<'a> {
         self.moves.iter().any(|found| found.is_in_base)
     }
 
-    /// The condition under which the imports find their objects, if no id or scope proves it.
-    pub(crate) fn describe_condition(&self) -> String {
-        let unplaced = self
-            .moves
+    /// The kind of scope that both stacks must share for the imports to find their objects, if no
+    /// ID or setting proves that they do.
+    pub(crate) fn find_unproven_scope(&self) -> Option<&'static str> {
+        self.moves
             .iter()
             .flat_map(|found| &found.objects)
             .filter(|object| {
@@ -89,14 +90,8 @@ impl<'a> DirectoryMove<'a> {
                     && object.placement == PlacementMatch::Unknown
             })
             .map(|object| ProviderRules::for_type(&object.new_address.resource_type))
-            .find(|provider| provider.has_identities() || provider.endpoint().is_some());
-        match unplaced {
-            Some(provider) => format!(
-                " (only if both stacks use one {})",
-                provider.behavior.scope_noun()
-            ),
-            None => String::new(),
-        }
+            .find(|provider| provider.has_identities() || provider.endpoint().is_some())
+            .map(|provider| provider.behavior.scope_noun())
     }
 
     /// The old and the new directory.
@@ -133,11 +128,10 @@ impl<'a> DirectoryMove<'a> {
     /// The applies would still lose something, or no file can take the blocks.
     pub(crate) fn draft(&self) -> Result<Fix, MoveRefusal> {
         let kind = FixKind::Move([self.moves[0].from, self.moves[0].to]);
-        let title = format!(
-            "Finish the move of {}{}",
-            self.describe(),
-            self.describe_condition()
-        );
+        let mut title = format!("Finish the move of {}", self.describe());
+        if let Some(scope) = self.find_unproven_scope() {
+            title += &format!(" (only if both stacks use one {scope})");
+        }
         Ok(Fix::new(title, self.draft_edits()?).with_kind(kind))
     }
 
@@ -170,6 +164,9 @@ impl<'a> DirectoryMove<'a> {
             }
             if found.has_other_login {
                 return Err(MoveRefusal::OtherLogin(found.from, found.to));
+            }
+            if let Some(stack) = environments::find_split(self, found) {
+                return Err(MoveRefusal::SplitEnvironments(stack));
             }
             self.add_parts_left_behind(found, &mut obstacles);
             providers::add_missing_providers(old, found, &mut obstacles);

@@ -63,12 +63,11 @@ pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
 }
 
 /// Whether a finding rules out an opt-out at one of its locations, although the rows of that block
-/// show no harm: a move, a search of another stack, or a duplicate of only some callers.
-pub fn forbids_opt_out(snapshot: &Snapshot, finding: &Finding, anchor: &Location) -> bool {
+/// show no harm: a move, or a lookup in another stack.
+pub fn forbids_opt_out(finding: &Finding) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
         || finding.is_loss_of_shared_object()
-        || finding.object().is_some() && has_correct_caller(snapshot, anchor)
 }
 
 /// Whether the block of a duplicate also serves a caller without any. An edit of the block

@@ -7,11 +7,8 @@
 //! # app: the fix changes `outputs.vpc` to `outputs.vpc_id`.
 //! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
-//!
-//! A second fix corrects a misspelt name in one file of a reader.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
@@ -20,7 +17,7 @@ use gantrycd_base::text::nearest::nearest;
 use gantrycd_claims::MissingOutput;
 use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::{Action, Stack};
+use gantrycd_plan::Action;
 
 use super::{Edit, Fix, conflict_fixes};
 use crate::model::{Finding, FixData};
@@ -139,31 +136,10 @@ pub(crate) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let output = finding.conflict.as_ref()?.missing_output();
     let output = output.filter(|output| output.shape_change.is_none())?;
-    let stack = snapshot.stacks.try_plan(finding.stack()?)?;
-    let is_read = !stack.reads_at(&finding.location).is_empty();
-    let is_shared = finding.fix_data != FixData::WithoutSharedFix;
-    let for_all = is_shared.then(|| rename_fix(snapshot, output)).flatten();
-    for_all.or_else(|| {
-        is_read.then(|| spelling_fix(snapshot, output, stack, &finding.location.path))?
-    })
-}
-
-/// Changes all references in one file, because an editor shows one finding for them.
-fn spelling_fix(
-    snapshot: &Snapshot,
-    output: &MissingOutput,
-    reader: &Stack,
-    path: &Path,
-) -> Option<Fix> {
-    let name = suggest_name(snapshot, output)?;
-    let reads = reader.reads_of_output(&output.state, &output.name);
-    let mut locations: BTreeSet<_> = reads.map(|read| &read.location).collect();
-    locations.retain(|location| *location.path == *path && can_rename(snapshot, location, name));
-    let edits: Vec<_> = locations
-        .into_iter()
-        .map(|it| Edit::new(it.clone(), name))
-        .collect();
-    (!edits.is_empty()).then(|| Fix::new(format!("Change to {name}"), edits))
+    if finding.fix_data == FixData::WithoutSharedFix {
+        return None;
+    }
+    rename_fix(snapshot, output)
 }
 
 /// The states that lose an output through the user's edit, each with its owner. Several stacks can

@@ -10,8 +10,7 @@
 //! }
 //! ```
 //!
-//! Each reference gets the prefix `data.`. A resource that is certainly in no state needs no
-//! `removed` block.
+//! Each reference gets the prefix `data.`.
 
 use super::opt_out::has_correct_caller;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,8 +67,6 @@ struct ReadableResource<'a> {
     data_source: &'static DataSourceType,
     /// Its rows after the next apply, in all stacks.
     rows: Vec<RowRef>,
-    /// Whether a state may have the resource. Without a `removed` block, the fix would destroy it.
-    may_be_recorded: bool,
 }
 
 impl<'a> ReadableResource<'a> {
@@ -78,10 +75,6 @@ impl<'a> ReadableResource<'a> {
         let (_, resource_type, _) = block.resource()?;
         let data_source = ResourceType::find(resource_type).data_source.as_ref()?;
         let mut rows = snapshot.rows_of(&block.file, block.id());
-        let may_be_recorded = rows.iter().any(|at| {
-            let stack = snapshot.stack(*at);
-            stack.record(at.row).is_some() || stack.completeness.state.is_partial()
-        });
         rows.retain(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
         let first = *rows.first()?;
         let stack = snapshot.stack(first);
@@ -92,7 +85,6 @@ impl<'a> ReadableResource<'a> {
             resource: stack.resource(id),
             data_source,
             rows,
-            may_be_recorded,
         })
     }
 
@@ -173,15 +165,14 @@ impl<'a> ReadableResource<'a> {
             || module.has_data_source(resource_type, name)
             || self.may_delay_data_sources(nodes)
             || snapshot.instance_count(block)? != self.rows.len()
-            || self.may_be_recorded && !stacks.all(can_forget)
+            || !stacks.all(can_forget)
         {
             return None;
         }
         let body = self.data_body()?;
-        let mut text = format!("data {resource_type:?} {name:?} {{\n{body}}}");
-        if self.may_be_recorded {
-            text += &format!("\n\n{}", removed_block(&format!("{resource_type}.{name}")));
-        }
+        // Even a resource that the state lacks may have been applied since the last fetch.
+        let removed = removed_block(&format!("{resource_type}.{name}"));
+        let text = format!("data {resource_type:?} {name:?} {{\n{body}}}\n\n{removed}");
         let mut edits = self.replace_block(&text);
         for reference in module.references_to(block)? {
             let Location { path, span } = &reference.location;
@@ -288,8 +279,7 @@ impl<'a> ReadableResource<'a> {
             };
             let mut by_stack = self.rows.chunk_by(|a, b| a.stack == b.stack);
             // With `ignore_changes`, the object may have another name than the argument says.
-            let is_ignored =
-                self.may_be_recorded && self.resource.may_ignore_changes(&|it, _| it == source);
+            let is_ignored = self.resource.may_ignore_changes(&|it, _| it == source);
             let text = self.source_text(source)?;
             if self.waits_for_resource(source) {
                 return None;

@@ -7,11 +7,12 @@
 use std::time::SystemTime;
 
 use gantrycd_analysis::{Snapshot, StateGap, find_state_gap};
+use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::LazyStack;
 
-use crate::model::{FindingNote, Phrase, Step};
+use crate::model::{Command, FindingNote, Phrase};
 
 /// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object,
 /// which the apply then destroys.
@@ -47,10 +48,11 @@ impl UnsoundState {
         let stack = self.stack.name();
         match self.gap {
             StateGap::Outdated => {
+                let stack = shell_word(stack);
                 format!("run `gantrycd-ls refresh {stack}`, with `--force` if the backend is right")
                     .into()
             }
-            _ => Phrase::from("repair the state, or ").then(Step::fetch(stack)),
+            _ => Phrase::from("repair the state, or ").then(Command::fetch([stack])),
         }
     }
 }

@@ -62,7 +62,7 @@ pub(crate) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
     match fix.kind {
         FixKind::Code => are_contained(snapshot, &fix.edits),
         FixKind::Comment => true,
-        FixKind::Move(_) | FixKind::Restore(_) => false,
+        FixKind::Move(_) => false,
     }
 }
 
@@ -70,7 +70,6 @@ pub(crate) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
 pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
         FixKind::Code | FixKind::Comment => true,
-        FixKind::Restore(at) => removed_rows(after.stack(at)).all(|row| row != at.row),
         FixKind::Move(stacks) => {
             DirectoryMove::between(snapshot, stacks).is_some_and(|it| it.is_finished_in(&after))
         }
@@ -100,22 +99,6 @@ pub enum TrialFailure {
         verb: &'static str,
         victim: String,
     },
-}
-
-impl TrialFailure {
-    /// The way out, for a user who has asked for the edits.
-    pub(super) fn remedy(&self) -> &'static str {
-        match self {
-            Self::Misfit(_) => "save that file and try again, or write the blocks yourself",
-            Self::SyntaxError(_) => "correct the syntax at its end, or write the blocks yourself",
-            Self::Unpredictable(_) => "write the blocks yourself, and run `gantrycd-ls check`",
-            Self::Refused(..) => "delete or correct the older block for that address",
-            Self::Removal { .. } => {
-                "give its block the recorded values, or move it in a change of its own"
-            }
-            Self::Harm { .. } => "first let only one of them manage the object, or move both",
-        }
-    }
 }
 
 /// Returns the snapshot after some edits. It has a prediction for each edited stack, in place of a

@@ -115,8 +115,6 @@ pub(crate) struct NamedChange {
     pub(crate) deleted: Option<DeletedBlock>,
     /// Whether a `moved` block keeps its object.
     pub(crate) is_kept_by_move: bool,
-    /// The help if a `moved` block for another resource prevents the change.
-    pub(crate) move_of_origin: Option<String>,
     pub(crate) is_output: bool,
 }
 

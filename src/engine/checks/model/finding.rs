@@ -18,7 +18,7 @@ use internment::Intern;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::causes::Causes;
-use super::{Audience, Check, FindingNote, Fix, Phrase, RelatedLocation, Text};
+use super::{Audience, Check, FindingNote, Fix, RelatedLocation, Text};
 
 /// How serious a finding is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -232,11 +232,6 @@ impl Finding {
 
     pub(crate) fn with_choices(mut self, fixes: impl IntoIterator<Item = Fix>) -> Self {
         self.fix_data = FixData::Choices(fixes.into_iter().collect());
-        self
-    }
-
-    pub(crate) fn with_help(mut self, help: impl Into<Phrase>) -> Self {
-        self.text.help = Some(help.into());
         self
     }
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::is_ignored_by_git;
 use gantrycd_base::text::{Span, with_unix_line_ends};
-use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{StackId, is_editable};
 use gantrycd_inputs::settings::SettingsFix;
@@ -36,8 +35,6 @@ pub enum FixKind {
     Comment,
     /// It must also finish the move from one stack to another.
     Move([StackId; 2]),
-    /// It must also keep the object of a row.
-    Restore(RowRef),
 }
 
 impl Fix {
@@ -124,6 +121,12 @@ pub struct Edit {
 }
 
 impl Edit {
+    /// Whether the edit adds or completes a `removed` block. Its file must be saved first, because
+    /// an apply destroys the object until then.
+    pub fn prevents_destruction(&self) -> bool {
+        self.new_text.contains("destroy = false") || self.new_text == "false"
+    }
+
     pub fn new(location: Location, new_text: impl Into<String>) -> Self {
         Self {
             location,

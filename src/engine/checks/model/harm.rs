@@ -10,6 +10,7 @@ use gantrycd_claims::{
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
 
+use super::steps::{Learn, Step};
 use super::{Finding, Severity, codes};
 
 /// Recognises a finding in another version of the files, also if it has other victims there.
@@ -158,6 +159,20 @@ impl Finding {
     /// Whether a state that is ahead of the code can cause the finding.
     pub fn may_undo_apply(&self) -> bool {
         self.is_cause() || self.is_data_loss() || self.code == UNFINISHED_MOVE
+    }
+
+    /// Whether its advice depends on whose edit causes it, which only a review can tell.
+    pub fn needs_review(&self) -> bool {
+        self.may_undo_apply() || matches!(self.text.step(), Some(Step::Revise(_)))
+    }
+
+    pub(crate) fn advises_apply(&self) -> bool {
+        matches!(self.text.step(), Some(Step::Apply(_)))
+    }
+
+    /// Whether it waits for a stack that isn't ready to be applied.
+    pub fn is_held_back(&self) -> bool {
+        matches!(self.text.step(), Some(Step::Learn(Learn::NotReady { .. })))
     }
 
     pub fn is_data_loss(&self) -> bool {

@@ -1,10 +1,11 @@
-//! A help or a note that names steps of this tool.
+//! Text that mentions commands of this tool.
 //!
-//! A terminal starts such a step with a command, such as `gantrycd-ls refresh`, and an editor with
-//! an action, such as "Fetch the states". So the step stays a value until the text is shown.
+//! In a terminal, users run `gantrycd-ls refresh`, and in an editor they choose "Fetch the states".
+//! So a command stays a value until the text is displayed.
 
 use std::fmt;
 
+use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Doubt;
@@ -24,7 +25,7 @@ pub enum Medium {
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum Step {
+pub enum Command {
     /// Has the arguments of `refresh`. They must lack `--force`, because the action never forces.
     Fetch(String),
     /// Has the further arguments of `refresh --modules`.
@@ -35,20 +36,20 @@ pub(crate) enum Step {
     Manual(String),
 }
 
-impl Step {
-    pub(crate) fn fetch(arguments: impl Into<String>) -> Self {
-        Self::Fetch(arguments.into())
+impl Command {
+    pub(crate) fn fetch<const N: usize>(arguments: [&str; N]) -> Self {
+        Self::Fetch(arguments.map(shell_word).join(" "))
     }
 
-    pub(crate) fn download(arguments: impl Into<String>) -> Self {
-        Self::Download(arguments.into())
+    pub(crate) fn download<const N: usize>(arguments: [&str; N]) -> Self {
+        Self::Download(arguments.map(shell_word).join(" "))
     }
 
     pub(crate) fn manual(code: &str) -> Self {
         Self::Manual(code.to_owned())
     }
 
-    /// Words the step as a clause that starts with its verb.
+    /// Describes the command as a clause that starts with its verb.
     fn describe(&self, medium: Medium) -> String {
         const TAKE_FIX: &str = "take the quick fix \"Finish the move\"";
         match (self, medium) {
@@ -59,27 +60,30 @@ impl Step {
             }
             (Self::Download(_), Medium::Editor) => format!("run \"{DOWNLOAD_ACTION}\""),
             (Self::Download(arguments), Medium::Report) => {
-                Self::fetch(format!("--modules {arguments}")).describe(medium)
+                Self::Fetch(format!("--modules {arguments}")).describe(medium)
             }
             (Self::Manual(code), Medium::Editor) => format!("see the help page of `{code}`"),
             (Self::Manual(code), Medium::Report) => format!("see `gantrycd-ls explain {code}`"),
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),
             (Self::FinishMove { since }, Medium::Report) => match since {
-                Some(revision) => format!("run `gantrycd-ls finish-move --since {revision}`"),
+                Some(revision) => format!(
+                    "run `gantrycd-ls finish-move --since {}`",
+                    shell_word(revision)
+                ),
                 None => format!("{TAKE_FIX}, or run `gantrycd-ls finish-move`"),
             },
         }
     }
 }
 
-/// Words and steps. `Display` writes them for a report.
+/// Words and commands. `Display` writes them for a report.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Phrase(Vec<Part>);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Part {
     Words(String),
-    Step(Step),
+    Command(Command),
 }
 
 impl Phrase {
@@ -91,7 +95,7 @@ impl Phrase {
     pub fn has_fetch(&self) -> bool {
         self.0
             .iter()
-            .any(|part| matches!(part, Part::Step(Step::Fetch(_))))
+            .any(|part| matches!(part, Part::Command(Command::Fetch(_))))
     }
 
     pub fn describe(&self, medium: Medium) -> String {
@@ -99,8 +103,8 @@ impl Phrase {
         for part in &self.0 {
             match part {
                 Part::Words(words) => text += words,
-                Part::Step(step) => {
-                    let mut clause = step.describe(medium);
+                Part::Command(command) => {
+                    let mut clause = command.describe(medium);
                     if text.ends_with(". ") {
                         clause[..1].make_ascii_uppercase();
                     }
@@ -118,9 +122,9 @@ impl<Words: Into<String>> From<Words> for Phrase {
     }
 }
 
-impl From<Step> for Phrase {
-    fn from(step: Step) -> Self {
-        Self(vec![Part::Step(step)])
+impl From<Command> for Phrase {
+    fn from(command: Command) -> Self {
+        Self(vec![Part::Command(command)])
     }
 }
 
@@ -137,10 +141,10 @@ pub(crate) fn advise_on_doubt(doubt: &Doubt, stack: StackId) -> Option<Phrase> {
         Doubt::ModuleNotInstalled(_)
         | Doubt::OutdatedModule(_)
         | Doubt::UnreadUnit(UnitGap::NotDownloaded | UnitGap::OutdatedDownload) => {
-            Step::download(stack.name()).into()
+            Command::download([stack.name()]).into()
         }
         Doubt::UnknownVariable(_) => format!("set it for {stack} in gantrycd.hcl").into(),
-        Doubt::UnrecordedName => Step::fetch(stack.name()).into(),
+        Doubt::UnrecordedName => Command::fetch([stack.name()]).into(),
         _ => return None,
     })
 }

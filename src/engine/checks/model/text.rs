@@ -10,7 +10,8 @@ use gantrycd_base::text::end_sentence;
 use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
-use super::{Audience, FindingNote, Medium, Phrase};
+use super::steps::Step;
+use super::{Audience, FindingNote, Help, Medium, Phrase};
 
 /// The title starts like a sentence. Labels, notes and help start in lower case, as in `rustc`.
 /// None of them ends with a full stop.
@@ -23,7 +24,7 @@ pub struct Text {
     /// Consequences and further facts.
     pub notes: Vec<FindingNote>,
     /// Tells the user what to do.
-    pub help: Option<Phrase>,
+    pub help: Option<Help>,
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
 }
@@ -38,7 +39,7 @@ impl Text {
         let notes = self
             .notes_for(Audience::Messages)
             .map(|note| format!("Note: {note}"));
-        let help = self.help.iter().map(|help| format!("Help: {help}"));
+        let help = self.help().map(|help| format!("Help: {help}"));
         let parts = once(start).chain(notes).chain(help);
         parts.map(end_sentence).collect::<Vec<_>>().join(" ")
     }
@@ -64,7 +65,16 @@ impl Text {
 
     /// The help in a report.
     pub fn help(&self) -> Option<String> {
-        self.help.as_ref().map(Phrase::to_string)
+        Some(self.help.as_ref()?.describe(Medium::Report))
+    }
+
+    /// The step that the help suggests, unless it is free-form text.
+    pub fn step(&self) -> Option<&Step> {
+        self.help.as_ref()?.step()
+    }
+
+    pub(crate) fn set_step(&mut self, step: impl Into<Step>) {
+        self.help = Some(step.into().into());
     }
 
     /// Words the notes. The first related location stands beside them, so none repeats that.

@@ -1,7 +1,7 @@
 //! Shortens a problem to three lines for an editor: what is wrong, what follows, what to do.
 //!
-//! For a replaced VPC, these are the title, the cause with its worst result, and "help: undo the
-//! edit". Notes that do not fit become details.
+//! For a replaced VPC, these are the title, the cause with its worst result, and the help.
+//! Notes that do not fit become details.
 
 use std::collections::HashSet;
 

@@ -16,6 +16,7 @@ use gantrycd_inputs::project::StackId;
 
 use super::{EditorReview, FileProblems, Problem};
 use crate::model::Finding;
+use crate::model::steps::Step;
 use crate::rules::is_cross_stack;
 use crate::run::FindingsByFile;
 
@@ -119,11 +120,15 @@ impl EditorProblems {
             .chain(links)
             .flat_map(|name| self.findings.list(name))
             .filter(|finding| is_wanted(finding) && seen.insert(Arc::as_ptr(finding)));
-        self.with_doubts(FileProblems::new(
-            &self.snapshot,
-            path,
-            findings.map(Arc::as_ref),
-        ))
+        let mut file = FileProblems::new(&self.snapshot, path, findings.map(Arc::as_ref));
+        for problem in &mut file.problems {
+            if let Some(Step::Revise(revise)) = problem.text.step()
+                && let Some(fallback) = revise.fallback_without_base()
+            {
+                problem.text.set_step(fallback);
+            }
+        }
+        self.with_doubts(file)
     }
 
     fn list_reviewed<'a>(

@@ -215,10 +215,6 @@ impl<'a> StackEffects<'a> {
         self.all().min()
     }
 
-    pub(super) fn contains(&self, effect: Effect) -> bool {
-        self.all().any(|it| it == effect)
-    }
-
     /// The noun of an object that cannot be deleted.
     pub(super) fn blocked_noun(&self) -> Option<&str> {
         self.0

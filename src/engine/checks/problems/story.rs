@@ -5,28 +5,26 @@
 //! ```text
 //! The next apply replaces a VPC that app needs
 //! this also replaces 2 subnets
-//! help: undo the edit. Then you can add a second VPC and move app to it
 //! ```
 //!
 //! The VPC is the leader, with which the harm starts. The subnets are its followers.
 
-use crate::model::Remedy;
-use crate::remedies::kept_object::KEEP_SHARED_OBJECTS;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use gantrycd_base::text::{count_noun, join_briefly, name_stacks};
+use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
 use super::effects::{Effect, ObjectList, StackEffects};
+use super::wide_step::widen_step;
 use crate::evidence::anchors::Anchor;
-use crate::fixes::keep_fix::MOVE_REMEDY;
 use crate::model::causes::{ChangeVerb, Impact, NamedChange};
+use crate::model::steps::{Learn, Step};
 use crate::model::{
-    Audience, Finding, FindingNote, MAX_NOTES, Phrase, RelatedLocation, Step, Text, limit_related,
+    Audience, Finding, FindingNote, Help, MAX_NOTES, RelatedLocation, Remedy, Text, limit_related,
 };
 
 /// A single finding with more victims than this is told as a story too.
@@ -124,7 +122,7 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
         title: story.title(),
         label: Some(story.label()),
         notes: Vec::new(),
-        help: Some(story.help()),
+        help: story.help(),
         related: story.related(),
     };
     text.add_notes(Audience::All, story.describe_followers());
@@ -262,6 +260,9 @@ impl<'a> Story<'a> {
             }
             None => return format!("{actor} {verb} {things}, and their contents are lost"),
             Some(Effect::ComesFirst) => {
+                if let Some((held, _)) = self.parts.iter().find(|(it, _)| it.is_held_back()) {
+                    return held.text.title.clone();
+                }
                 return format!(
                     "Apply {who} first, before {} {verb} {things}",
                     actor.to_lowercase()
@@ -370,86 +371,23 @@ impl<'a> Story<'a> {
             .collect()
     }
 
-    fn help(&self) -> Phrase {
-        let first = self.parts[0].0;
-        let is_kept_by_move = self
-            .parts
-            .iter()
-            .any(|(_, impact)| impact.own.is_kept_by_move);
-        let usual = match self.effects.worst() {
-            // The help of a move fits each victim.
-            _ if is_kept_by_move && self.leaders.len() == 1 => MOVE_REMEDY.into(),
-            _ if is_kept_by_move => "keep them with `moved` blocks to their new addresses".into(),
-            Some(effect) => self.advise_on(effect),
-            // No other stack is harmed, so the help for one loss fits the others.
-            None => return first.text.help.clone().unwrap_or_default(),
-        };
-        for (finding, _) in &self.parts {
-            if let Remedy::Unproven(missing) = &finding.remedy {
-                return missing.advise(usual);
-            }
-        }
-        usual
-    }
-
-    fn advise_on(&self, worst: Effect) -> Phrase {
-        let first = self.first();
-        if let Some(help) = &first.move_of_origin
-            && self
-                .leaders
-                .iter()
-                .all(|(_, it)| it.move_of_origin == first.move_of_origin)
-        {
-            return help.clone().into();
-        }
-        let stacks = self.effects.stacks();
-        let who = name_stacks(&stacks);
-        let is_one = self.leaders.len() == 1;
-        let old = if is_one {
-            format!("the {}", first.noun)
-        } else {
-            "them".to_owned()
-        };
-        let noun = &first.noun;
-        let words = match (worst, first.verb) {
-            (Effect::FindsEmpty, _) => {
-                "undo the edit, or back up the data and restore it after the apply".to_owned()
-            }
-
-            (Effect::ComesFirst, _) => {
-                return Phrase::from(format!("apply {who}, and then ")).then(Step::fetch(""));
-            }
-            (_, ChangeVerb::Create) if self.effects.contains(Effect::AlsoManages) => {
-                "give the resources that are not applied yet other names".to_owned()
-            }
-            (_, ChangeVerb::Create) => {
-                "give the new resources other names, or read the objects with data sources"
-                    .to_owned()
-            }
-            (Effect::Loses, _) if self.has_shared_object() => KEEP_SHARED_OBJECTS.to_owned(),
-            (_, ChangeVerb::Replace | ChangeVerb::Rename) if is_one => {
-                format!("undo the edit. Then you can add a second {noun} and move {who} to it")
-            }
-            (_, ChangeVerb::Replace | ChangeVerb::Rename) => {
-                format!(
-                    "undo the edit. Then you can add new resources, copy any data, and move {who} to them"
+    /// The help of the most severe finding, unless another finding shows that the edit may not be
+    /// the user's own or is already applied.
+    fn help(&self) -> Option<Help> {
+        let mut findings = self.parts.iter().map(|(finding, _)| *finding);
+        let doubtful = findings.find(|it| {
+            it.remedy == Remedy::Unproven
+                || matches!(
+                    it.text.step(),
+                    Some(Step::Learn(Learn::MayBeApplied { .. }))
                 )
-            }
-            // Keeping the destroyed objects would leave the others replaced.
-            (_, ChangeVerb::Destroy)
-                if self
-                    .parts
-                    .iter()
-                    .any(|(_, it)| it.first().verb == ChangeVerb::Replace) =>
-            {
-                format!("undo the edit, or change {who} first")
-            }
-            (_, ChangeVerb::Destroy | ChangeVerb::Remove) => {
-                format!("keep {old}, or change {who} first")
-            }
-            (_, ChangeVerb::Change) => format!("undo the edit, or change {who} first"),
-        };
-        words.into()
+        });
+        let mut help = doubtful.unwrap_or(self.parts[0].0).text.help.clone()?;
+        if let Some(step) = help.step_mut() {
+            let findings: Vec<_> = self.parts.iter().map(|(finding, _)| *finding).collect();
+            widen_step(step, &findings, self.effects.stacks());
+        }
+        Some(help)
     }
 
     /// Whether another stack manages an object that the apply destroys. No comment hides that.

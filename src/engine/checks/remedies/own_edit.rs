@@ -10,19 +10,105 @@
 //! Each other checkout has the table in the state but not in the code, which looks like a deletion.
 //! A `removed` block would then take the colleague's table out of the state.
 
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::GitDirectory;
 use gantrycd_claims::{ConflictSubject, Harm, RowRef};
+use gantrycd_identity::Address;
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
 use super::shared_object::{MAX_EXAMINED_ROWS, is_keeper};
 use crate::fixes::move_fix::DirectoryMove;
-use crate::model::{Finding, MissingProof, Remedy, Severity};
+use crate::model::steps::{Backend, Learn, Revise, Step};
+use crate::model::{Finding, Help, Remedy, Severity};
+
+/// The reason why a removal may not be the user's own edit.
+enum MissingProof {
+    /// The code is in Git, but was not compared with a commit.
+    NoBase,
+    /// The base with this name has the same problem.
+    InBase(String),
+    /// The checkout of the submodule at this path is too old.
+    OldSubmodule(String),
+    /// The change points this stack at another state.
+    OtherState(StackId),
+}
+
+/// What the base and the states show about the user's edits.
+pub(super) struct EditEvidence<'a> {
+    snapshot: &'a Snapshot,
+    /// A stack that has applied the change to a block, by the block's type and name.
+    applied: OnceCell<BTreeMap<(&'a str, &'a str), StackId>>,
+}
+
+impl<'a> EditEvidence<'a> {
+    pub(super) fn new(snapshot: &'a Snapshot) -> Self {
+        Self {
+            snapshot,
+            applied: OnceCell::new(),
+        }
+    }
+
+    pub(super) fn confirm(&self, finding: &mut Finding, is_new: bool) {
+        if let Some(Step::Revise(revise)) = finding.text.step()
+            && let Some(fallback) = self.find_fallback(revise, finding, is_new)
+        {
+            finding.text.set_step(fallback);
+        }
+        require_proof(self.snapshot, finding);
+        let fetch = finding.text.step().and_then(|_| {
+            let mut sources = finding.source_stacks().take(MAX_EXAMINED_ROWS);
+            sources.find_map(|stack| advise_on_stale_state(self.snapshot, stack))
+        });
+        if let Some(fetch) = fetch {
+            finding.text.set_step(fetch);
+            finding.remedy = Remedy::Unproven;
+        }
+    }
+
+    fn find_fallback(&self, revise: &Revise, finding: &Finding, is_new: bool) -> Option<Learn> {
+        let target = &revise.target;
+        let stack = target.stack;
+        if self.snapshot.base_of(stack).is_none() || finding.is_tentative {
+            return revise.fallback_without_base();
+        }
+        let address = target.address.as_ref();
+        if revise.is_about_new_resource() {
+            let is_own = is_new && self.snapshot.adds_resource(stack, address?);
+            return (!is_own).then(|| Learn::NotYourResource(target.clone()));
+        }
+        let applied_in = address.and_then(|it| self.find_applier(it));
+        (!is_new || applied_in.is_some()).then_some(Learn::MayBeApplied { stack, applied_in })
+    }
+
+    fn find_applier(&self, address: &Address) -> Option<StackId> {
+        let applied = self.applied.get_or_init(|| {
+            let edits = self.snapshot.list_applied_edits().into_iter();
+            edits
+                .map(|(stack, it)| ((&*it.resource_type, &*it.name), stack))
+                .collect()
+        });
+        applied
+            .get(&(&*address.resource_type, &*address.name))
+            .copied()
+    }
+}
+
+/// The advice to fetch, if the cached state of a stack is too stale to support any other.
+pub fn advise_on_stale_state(snapshot: &Snapshot, stack: StackId) -> Option<Step> {
+    if !snapshot.has_stale_state(stack) {
+        return None;
+    }
+    let base = snapshot.base_of(stack)?.to_owned();
+    Some(Learn::StaleState { stack, base }.into())
+}
 
 /// Withdraws the remedy of a finding and adapts its help, if a colleague's apply may be the cause.
-pub(crate) fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
+fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
     if !finding.may_undo_apply() && finding.remedy == Remedy::Plain {
         return;
     }
@@ -38,15 +124,22 @@ pub(crate) fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
             finding.remedy = Remedy::Plain;
         }
     } else if let Some(missing) = find_missing_proof(snapshot, finding) {
-        finding.text.help = finding.text.help.take().map(|usual| missing.advise(usual));
-        if missing == MissingProof::OtherState
-            && finding.is_data_loss()
-            && !finding.has_custom_severity
-        {
-            // The data is not the stack's own.
-            finding.severity = finding.severity.max(Severity::Warning);
+        finding.remedy = Remedy::Unproven;
+        let Some(step) = finding.text.step().cloned() else {
+            return;
+        };
+        match missing {
+            MissingProof::NoBase => finding.text.help = Some(Help::for_author(step)),
+            MissingProof::InBase(base) => finding.text.set_step(Learn::AlreadyInBase(base)),
+            MissingProof::OldSubmodule(path) => finding.text.set_step(Learn::OldSubmodule(path)),
+            MissingProof::OtherState(stack) => {
+                finding.text.set_step(Backend::RestoreAddress(stack));
+                if finding.is_data_loss() && !finding.has_custom_severity {
+                    // The data is not the stack's own.
+                    finding.severity = finding.severity.max(Severity::Warning);
+                }
+            }
         }
-        finding.remedy = Remedy::Unproven(missing);
     }
 }
 
@@ -74,7 +167,7 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
                     .any(|object| snapshot.is_in_foreign_state(it.old_row(object)))
             })
         {
-            return Some(MissingProof::OtherState);
+            return Some(MissingProof::OtherState(from));
         }
         return explain(snapshot, from, found.is_in_base());
     }
@@ -87,7 +180,7 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
         .into_iter()
         .find_map(|row| {
             if snapshot.is_in_foreign_state(row) {
-                return Some(MissingProof::OtherState);
+                return Some(MissingProof::OtherState(row.stack));
             }
             explain(snapshot, row.stack, snapshot.is_removed_in_base(row))
         })
@@ -99,7 +192,7 @@ fn explain(snapshot: &Snapshot, stack: StackId, is_in_base: bool) -> Option<Miss
         return Some(MissingProof::NoBase);
     }
     if let Some(path) = snapshot.find_outdated_submodule(stack) {
-        return Some(MissingProof::OldSubmodule(snapshot.relative(path)));
+        return Some(MissingProof::OldSubmodule(snapshot.relative(path).into()));
     }
     let base = snapshot.base_of(stack)?;
     is_in_base.then(|| MissingProof::InBase(base.into()))

@@ -16,21 +16,12 @@
 use gantrycd_analysis::{AbandonedState, Snapshot};
 use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
 
-use crate::model::{Phrase, Step, codes};
+use crate::model::steps::{Backend, KeyEvidence, Learn, Step};
 
 /// The stack that must leave a shared state.
-pub(crate) struct Departure(Leaver);
-
-enum Leaver {
-    /// It has left a state of its own for this one.
-    Edited(StackId),
-    /// The change adds it.
-    New(StackId),
-    /// The state has resources that only the other stack declares.
-    Stranger(StackId),
-    Unknown {
-        has_state: bool,
-    },
+pub(crate) enum Departure {
+    Proven(StackId, KeyEvidence),
+    Unknown { has_state: bool },
 }
 
 impl Departure {
@@ -51,20 +42,19 @@ impl Departure {
         let has_state = stacks
             .iter()
             .any(|id| snapshot.stacks.lazy(*id).real_state().is_some());
-        Self(if let Some(id) = stacks.iter().filter(is_edited).max() {
-            Leaver::Edited(*id)
+        if let Some(id) = stacks.iter().filter(is_edited).max() {
+            Self::Proven(*id, KeyEvidence::Edited)
         } else if let Some(id) = stacks.iter().filter(is_new).max() {
-            Leaver::New(*id)
+            Self::Proven(*id, KeyEvidence::New)
         } else if has_state && let Some(id) = stranger {
-            Leaver::Stranger(id)
+            Self::Proven(id, KeyEvidence::Stranger)
         } else {
-            Leaver::Unknown { has_state }
-        })
+            Self::Unknown { has_state }
+        }
     }
 
-    /// The help that says which argument of the backend to change. It leaves out the value, which
-    /// can contain credentials.
-    pub(crate) fn help(&self, stack: &StackInput, is_prefix: bool) -> Phrase {
+    /// The help that says which argument of the backend to change.
+    pub(crate) fn help(&self, stack: &StackInput, is_prefix: bool) -> Step {
         let key = stack
             .backend
             .as_deref()
@@ -74,28 +64,15 @@ impl Departure {
         } else {
             key.copied().unwrap_or("path")
         };
-        let whereabouts = if stack.unit.is_none() && stack.backend_arguments.contains_key(argument)
-        {
-            " in the pipeline and in `backend_config`"
-        } else {
-            ""
-        };
-        let separate = |id| {
-            format!(
-                "give {id} its own `{argument}`{whereabouts}, and run `init -reconfigure` there"
-            )
-        };
-        match self.0 {
-            Leaver::Edited(id) => format!("restore the `{argument}` of {id}, because its own state is still at the old address").into(),
-            Leaver::New(id) => format!("{}. If it replaces the other stack, delete that directory instead", separate(id)).into(),
-            Leaver::Stranger(id) => format!("if {id} had another `{argument}`, restore that. Otherwise {}", separate(id)).into(),
-            Leaver::Unknown { has_state } => {
-                let mut help = Phrase::from("apply neither stack until you know whose state this is. ");
-                if !has_state {
-                    help = help.then(Step::fetch("")).then(", or ");
-                }
-                help.then(Step::manual(codes::SHARED_STATE))
+        match *self {
+            Self::Proven(leaver, evidence) => Backend::OwnKey {
+                stack: leaver,
+                evidence,
+                argument: argument.to_owned(),
+                is_passed: stack.unit.is_none() && stack.backend_arguments.contains_key(argument),
             }
+            .into(),
+            Self::Unknown { has_state } => Learn::WhoseState { has_state }.into(),
         }
     }
 }

@@ -13,126 +13,54 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
-use gantrycd_identity::InstanceKey;
-use gantrycd_inputs::config::{MergedBlock, MissingFiles};
-use gantrycd_inputs::project::is_editable;
+use gantrycd_inputs::config::MissingFiles;
+use gantrycd_inputs::project::{StackId, is_editable};
 
-use super::FORGET;
+use super::target::{find_block, has_other_callers};
 use crate::fixes::UnsoundState;
-use crate::fixes::forget_obstacle::state_rm_command;
-use crate::model::{Finding, Phrase, Remedy, Step, codes};
+use crate::fixes::forget_fix::can_forget;
+use crate::model::steps::{Learn, Recipe, Step, TakeFix, Target};
+use crate::model::{Finding, Remedy};
 
 /// Each resource of a group has a finding, so a longer search would take quadratic time.
 pub(super) const MAX_EXAMINED_ROWS: usize = 16;
 
-/// A stack may forget the object of a row, because another state has it and keeps it.
-pub(crate) struct Release<'a> {
-    snapshot: &'a Snapshot,
+/// The step that makes `row` forget its object, provided that another of the `managers` keeps it.
+pub(crate) fn advise_release(
+    snapshot: &Snapshot,
     row: RowRef,
-    /// The first resources that manage the object.
-    managers: Vec<RowRef>,
+    managers: impl Iterator<Item = RowRef>,
+) -> Step {
+    let others: Vec<_> = managers
+        .filter(|it| *it != row)
+        .take(MAX_EXAMINED_ROWS)
+        .collect();
+    match others.iter().find(|it| is_keeper(snapshot, **it)) {
+        Some(keeper) => advise_handover(snapshot, row, keeper.stack),
+        None if others.iter().all(|it| snapshot.knows_all_rows(it.stack)) => {
+            Learn::Recipe(Recipe::ChooseOwner).into()
+        }
+        None => Learn::WhichStateOwns.into(),
+    }
 }
 
-impl<'a> Release<'a> {
-    /// Proves that another one of the `managers` keeps the object of `row`. The error is the help
-    /// to show without that proof.
-    pub(crate) fn prove(
-        snapshot: &'a Snapshot,
-        row: RowRef,
-        managers: impl Iterator<Item = RowRef>,
-    ) -> Result<Self, Phrase> {
-        let managers: Vec<_> = managers.take(MAX_EXAMINED_ROWS + 1).collect();
-        if managers
-            .iter()
-            .any(|other| *other != row && is_keeper(snapshot, *other))
-        {
-            return Ok(Self {
-                snapshot,
-                row,
-                managers,
-            });
-        }
-        let help = if managers.iter().all(|it| snapshot.knows_all_rows(it.stack)) {
-            Phrase::from("keep the resource that has the object, and change the other one. ")
-        } else {
-            Phrase::from(Step::fetch(""))
-                .then(" to see which state has the object, before you remove a block. ")
-        };
-        Err(help.then(Step::manual(codes::DUPLICATE_IDENTITY)))
+/// The step that makes `row` forget an object which `keeper` keeps or imports. A `removed` block
+/// applies to every instance and caller, so anything shared needs a recipe instead.
+pub(crate) fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Step {
+    if row.stack.is_elsewhere() {
+        return Learn::Recipe(Recipe::OtherRepository).into();
     }
-
-    /// The help that says how to forget the object: with a `removed` block, or with `state rm`.
-    /// `is_one_block` says whether all managers come from one block. A `removed` block would then
-    /// make all of them forget the object.
-    pub(crate) fn help(&self, is_one_block: bool) -> String {
-        let &Self { snapshot, row, .. } = self;
-        let are_all_keepers = self.managers.iter().all(|it| is_keeper(snapshot, *it));
-        if is_one_block
-            && are_all_keepers
-            && self
-                .managers
-                .iter()
-                .all(|it| snapshot.address(*it) == snapshot.address(row))
-        {
-            return format!(
-                "these stacks share one block. Run `{}` in all but one of them, and give the resource \
-                 another name or turn it off only there",
-                forget_command(snapshot, row)
-            );
-        }
-        if !takes_removed_block(snapshot, row) {
-            return self.describe_for_instance();
-        }
-        let fits_all = are_all_keepers
-            && self.managers.len() <= MAX_EXAMINED_ROWS
-            && self
-                .managers
-                .iter()
-                .all(|it| takes_removed_block(snapshot, *it));
-        let block = if fits_all {
-            "one block".to_owned()
-        } else if self.managers.iter().all(|it| it.stack == row.stack) {
-            snapshot.address(row).to_string()
-        } else {
-            format!("the block in {}", row.stack)
-        };
-        format!("replace {block} by {FORGET}, because a plain deletion would destroy the object")
-    }
-
-    fn describe_for_instance(&self) -> String {
-        let &Self { snapshot, row, .. } = self;
-        let address = snapshot.address(row);
-        if snapshot.stack(row).record(row.row).is_none() && snapshot.knows_all_rows(row.stack) {
-            return format!("turn off the new {address} in {}", row.stack);
-        }
-        // Terraform would replace each later instance with the object of its successor.
-        let is_counted = address
-            .module
-            .steps()
-            .iter()
-            .map(|(_, key)| key)
-            .chain([&address.key])
-            .any(|key| matches!(key, Some(InstanceKey::Index(_))));
-        let indexes = if is_counted {
-            ", with `moved` blocks if indexes shift"
-        } else {
-            ""
-        };
-        format!(
-            "first run `{}` in {}, so that the object stays. Then remove only that instance from the code{indexes}",
-            forget_command(snapshot, row),
-            row.stack
-        )
-    }
-
-    /// The help if the state of the row is unknown. `None` if no `removed` block can take its
-    /// place.
-    pub(crate) fn describe_if_applied(&self) -> Option<String> {
-        takes_removed_block(self.snapshot, self.row).then(|| {
-            format!(
-                "Delete this block only if it was never applied; otherwise replace it by {FORGET}"
-            )
-        })
+    let target = Target::for_row(snapshot, row);
+    let has_own_block =
+        find_block(snapshot, row).is_some_and(|it| is_editable(&it.base().file.path));
+    if has_other_callers(snapshot, row) {
+        Learn::SharedBlock(target, Recipe::SharedModule).into()
+    } else if target.is_shared {
+        Learn::SharedBlock(target, Recipe::OneInstance).into()
+    } else if has_own_block && can_forget(snapshot.stack(row)) {
+        TakeFix::Release { target, keeper }.into()
+    } else {
+        Learn::Recipe(Recipe::ForgetByHand).into()
     }
 }
 
@@ -161,32 +89,4 @@ pub(super) fn is_keeper(snapshot: &Snapshot, row: RowRef) -> bool {
             .is_none_or(|root| root.missing_files != Some(MissingFiles::Unreadable))
         && !snapshot.has_newly_unread_code(row.stack)
         && UnsoundState::find(snapshot, row.stack).is_none()
-}
-
-/// Whether a `removed` block can replace the block of a row, and forgets no other object.
-fn takes_removed_block(snapshot: &Snapshot, row: RowRef) -> bool {
-    find_block(snapshot, row).is_none_or(|block| {
-        let file = &block.base().file;
-        is_editable(&file.path)
-            && snapshot.nodes_of_file(file).len() <= 1
-            && !is_one_of_instances(snapshot, row)
-    })
-}
-
-pub(crate) fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBlock> {
-    let stack = snapshot.stacks.try_plan(row.stack)?;
-    Some(stack.resource(stack.rows[row.row].resource_id?))
-}
-
-fn forget_command(snapshot: &Snapshot, row: RowRef) -> String {
-    state_rm_command(snapshot.stack(row), &snapshot.address(row).to_string())
-}
-
-/// Whether `count` or `for_each` gives the block of a row further rows in its stack.
-pub(crate) fn is_one_of_instances(snapshot: &Snapshot, row: RowRef) -> bool {
-    let block = snapshot.row(row).resource_id;
-    let mut rows = block
-        .into_iter()
-        .flat_map(|id| snapshot.stack(row).rows_of_resource(id));
-    rows.any(|other| snapshot.stack(row).address(other) != snapshot.address(row))
 }

@@ -16,7 +16,8 @@
 use gantrycd_analysis::{AbandonedState, DeploymentDifference, Snapshot, StateContent};
 use gantrycd_inputs::project::StackId;
 
-use crate::model::{Finding, Phrase, Step, codes};
+use crate::model::steps::Backend;
+use crate::model::{Command, Finding};
 
 /// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
 const COPY_STEPS: [&str; 2] = [
@@ -34,7 +35,7 @@ const RENAME_STEPS: [&str; 2] = [
 pub(crate) struct StateCopy {
     heir: StackId,
     /// The fetch that must first show that the new address is empty.
-    check: Option<Step>,
+    check: Option<Command>,
 }
 
 impl StateCopy {
@@ -44,41 +45,35 @@ impl StateCopy {
         snapshot: &Snapshot,
         state: &AbandonedState,
         all: &[AbandonedState],
-    ) -> Result<Self, Phrase> {
+    ) -> Result<Self, Backend> {
         if let Some(doubt) = find_doubt(snapshot, state, all) {
-            return Err(Phrase::from("restore the old address, or ")
-                .then(Step::manual(codes::ABANDONED_STATE))
-                .then(format!(". The old state may not fit, because {doubt}")));
+            return Err(Backend::RestoreOrCompare(doubt));
         }
         let heir = state.heirs[0];
         let check = if state.is_for_workspaces {
-            Some(Step::fetch(format!("{} --all-workspaces", heir.name())))
+            Some(Command::fetch([heir.name(), "--all-workspaces"]))
         } else if StateContent::new(snapshot.stacks.lazy(heir)) == StateContent::Empty {
             None
         } else {
-            Some(Step::fetch(heir.name()))
+            Some(Command::fetch([heir.name()]))
         };
         Ok(Self { heir, check })
     }
 
     pub(crate) fn advise(self, finding: Finding) -> Finding {
-        let mut help =
-            Phrase::from("restore the old address in the backend. To use the new one instead, ");
-        if let Some(fetch) = self.check {
-            help = help.then(fetch).then(format!(
-                " first. Only if it reports \"no state yet\" for {}, ",
-                self.heir
-            ));
-        }
+        let Self { heir, check } = self;
         finding
-            .with_help(help.then("copy the state with `state pull` and `state push`"))
+            .with_step(Backend::Copy { heir, check })
             .with_details(COPY_STEPS)
     }
 
     /// Adds the help to rename the workspace in a service such as HCP Terraform. It asks for no
     /// fetch first, because the service refuses a name that exists.
     pub(crate) fn advise_rename(self, finding: Finding, old: &str, new: &str) -> Finding {
-        finding.with_help(format!("rename the workspace {old} to {new} before the next `init`, or restore the old name")).with_details(RENAME_STEPS)
+        let (old, new) = (old.to_owned(), new.to_owned());
+        finding
+            .with_step(Backend::RenameWorkspace { old, new })
+            .with_details(RENAME_STEPS)
     }
 }
 
@@ -101,6 +96,10 @@ fn find_doubt(
         && let Some(other) = find_other_owner(snapshot, heir)
     {
         return Some(format!("the new address is also that of {other}"));
+    }
+    let cached = snapshot.stacks.lazy(heir).foreign_state.as_ref();
+    if state.resource_count.is_none() && cached.is_some_and(|it| !it.file.rows.is_empty()) {
+        return Some("it was last fetched from a third address, and may still be there".to_owned());
     }
     Some(match state.difference.as_ref()? {
         DeploymentDifference::Place => format!("{heir} uses another account or region"),

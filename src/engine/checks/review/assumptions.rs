@@ -12,6 +12,7 @@
 //! a warning, unless the settings give it a severity. A note names the assumption.
 
 use crate::model::Remedy;
+use crate::model::steps::Learn;
 use gantrycd_claims::Victim;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +23,7 @@ use gantrycd_inputs::project::{AssumedRead, FoundObjects};
 
 use crate::model::causes::Causes;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
-use crate::model::{Finding, Phrase, Severity, Step, codes};
+use crate::model::{Finding, Severity, codes};
 
 /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
 /// a report: assumed rows show harm between stacks, but nothing about tags.
@@ -67,7 +68,7 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
             "this change destroys the object only if the resource that drops it has created it"
                 .to_owned(),
         );
-        finding.text.help = Some(Phrase::from(Step::fetch("")).then(" to see which state has it"));
+        finding.text.set_step(Learn::WhichStateOwns);
         return true;
     }
     if !finding.has_custom_severity {

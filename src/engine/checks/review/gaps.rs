@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::text::{count_noun, join_briefly};
 
-use crate::model::{Phrase, Step};
+use crate::model::{Command, Phrase};
 
 #[derive(Clone, PartialEq)]
 pub struct ComparisonGap {
@@ -34,7 +34,7 @@ impl ComparisonGap {
                 hides_edits,
             })
         };
-        let download = |revision| Step::download(format!("--since {revision}"));
+        let download = |revision: &str| Command::download(["--since", revision]);
         for (_, names) in name_used_files(snapshot, snapshot, filtered) {
             add(format!("git stores {names} through a filter, so an edit there is compared only with the states").into(), true);
         }
@@ -51,6 +51,24 @@ impl ComparisonGap {
                 "{stacks} called modules at {revision} that are not installed, so their removed objects are not found: "
             );
             add(Phrase::from(gap).then(download(revision)), true);
+        }
+        let stale: Vec<_> = snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| {
+                it.assumed.is_none()
+                    && older.revision.edits(it.id)
+                    && snapshot.has_stale_state(it.id)
+            })
+            .map(|stack| stack.id.quoted())
+            .collect();
+        if !stale.is_empty() {
+            let gap = format!(
+                "the cached state of {} is older than the base and doesn't match it, so your edits \
+                 there may be unsafe even without a finding: ",
+                join_briefly(stale.len(), stale)
+            );
+            add(Phrase::from(gap).then(Command::fetch(["--all"])), true);
         }
         let Some(merge) = &snapshot.merge else {
             return gaps;

@@ -2,10 +2,14 @@
 //!
 //! The doc comment of such a file becomes its help page in `docs/checks`.
 
+#[expect(clippy::disallowed_methods, reason = "free-form help is harmless here")]
 mod comments;
+#[expect(clippy::disallowed_methods, reason = "free-form help is harmless here")]
 pub(crate) mod inputs;
+#[forbid(clippy::disallowed_methods)]
 pub(super) mod stacks;
 mod standalone_pages;
+#[expect(clippy::disallowed_methods, reason = "free-form help is harmless here")]
 pub(crate) mod tags;
 
 pub use stacks::dependency_cycle::find_cycles;

@@ -192,6 +192,15 @@ impl FindingStore {
             .extend(std::mem::take(&mut self.files_allowed_elsewhere));
     }
 
+    /// The findings of all other sources, including uncommitted and suppressed ones.
+    pub(super) fn all_except(&self, source: &FindingSource) -> impl Iterator<Item = &Finding> {
+        let lists = self.by_source.values().flatten();
+        lists
+            .filter(move |(other, _)| ***other != *source)
+            .flat_map(|(_, findings)| findings)
+            .map(Arc::as_ref)
+    }
+
     /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
     pub(super) fn commit(&mut self, snapshot: &Snapshot) {
         let paths: Vec<_> = std::mem::take(&mut self.uncommitted_files)

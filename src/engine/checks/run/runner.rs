@@ -25,6 +25,7 @@ use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
+use super::allow::is_accepted;
 use super::finding_cache::FindingCache;
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::moved_objects::share_help_of_moves;
@@ -36,6 +37,7 @@ use crate::evidence::state_age;
 use crate::fixes::generated_code::{add_related_unit, move_to_written_text};
 use crate::model::stack_findings::{MergedFindings, Reporter};
 use crate::model::{Check, CheckScope, Finding, FixData, StackFindings};
+use crate::remedies::UnreadyStacks;
 use crate::rules::inputs::{syntax, unreadable_file};
 use crate::rules::stacks::breaks_reader;
 
@@ -195,7 +197,7 @@ impl CheckRunner {
         self.snapshot = snapshot.clone();
     }
 
-    /// Checks destroyed objects again after a fetch, because their help depends on which of two
+    /// Checks destroyed objects again after a fetch, because their note depends on which of two
     /// states was fetched first.
     fn update_former_owners(&mut self, snapshot: &Snapshot) {
         let has_other_owner = |finding: &Arc<Finding>| {
@@ -410,10 +412,19 @@ impl CheckRunner {
     }
 
     fn check_workspace(&mut self, snapshot: &Snapshot) {
-        let findings = self.run_checks(snapshot, |scope| match scope {
+        let mut findings = self.run_checks(snapshot, |scope| match scope {
             CheckScope::Workspace(check) => check(snapshot),
             _ => Vec::new(),
         });
+        // A review decides this later, once it has settled the severities.
+        if snapshot.revision.is_none() && findings.iter().any(Finding::advises_apply) {
+            let all = self
+                .store
+                .all_except(&FindingSource::Workspace)
+                .chain(&findings);
+            let unready = UnreadyStacks::find(all.filter(|it| !is_accepted(snapshot, it)));
+            findings.iter_mut().for_each(|it| unready.hold_back(it));
+        }
         self.store.replace(&FindingSource::Workspace, findings);
     }
 

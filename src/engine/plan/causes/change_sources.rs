@@ -30,7 +30,7 @@ use super::source_locator::{ChangeSource, Likelihood, SourceLocator};
 use super::suspects::{FileLookup, RecordedFact, SuspectSearch, SuspectText, keep_strongest};
 
 /// The arguments whose new value may remove the object of a row that stays declared.
-pub fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
+fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
     let change = stack.rows.change(row);
     match (change.action, change.reason()) {
         (_, Some(PlanReason::Replaced(argument) | PlanReason::Renamed(argument))) => {

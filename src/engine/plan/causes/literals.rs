@@ -9,21 +9,18 @@
 //!
 //! To get the recorded name back, `store` must become `shop`. No edit of `-orders` gives that name.
 
-use gantrycd_identity::Address;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
 
 use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope};
-use crate::model::Stack;
 
 /// The search visits at most this many expressions.
 const MAX_VISITS: usize = 256;
 
 /// A new text for a literal, or for a part of a template between its interpolations.
-pub struct LiteralEdit {
+pub(super) struct LiteralEdit {
     /// The location of the text, without the quotes.
     pub location: Location,
-    pub old_text: String,
     pub new_text: String,
 }
 
@@ -33,28 +30,9 @@ struct LiteralSearch {
     visits: usize,
 }
 
-/// The edits of literals that give an argument at an address the wanted text.
-pub fn literal_edits(
-    stack: &Stack,
-    address: &Address,
-    name: &str,
-    wanted: &str,
-) -> Vec<LiteralEdit> {
-    let edits = stack.tree.as_ref().and_then(|tree| {
-        let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
-        Some(find_literal_edits(
-            &evaluation,
-            &evaluation.resource_at(address)?,
-            name,
-            wanted,
-        ))
-    });
-    edits.unwrap_or_default()
-}
-
 /// Lists the edits of literals of which each alone gives an argument the wanted text. An edit may
 /// change other values too.
-pub(crate) fn find_literal_edits(
+pub(super) fn find_literal_edits(
     evaluation: &Evaluation,
     resource: &BlockInstance,
     name: &str,
@@ -84,12 +62,12 @@ impl EvaluationScope<'_> {
     ) -> Option<()> {
         search.visits += 1;
         let value = self.evaluation.evaluate_in(self, expression);
-        let text = value.to_visible_text()?;
+        value.to_visible_text()?;
         if search.visits > MAX_VISITS {
             return None;
         }
         if let Some(origin) = value.origin.as_ref().filter(|origin| !origin.is_computed) {
-            search.add(origin.location.clone(), &text, wanted);
+            search.add(origin.location.clone(), wanted);
             return Some(());
         }
         match &expression.kind {
@@ -133,8 +111,8 @@ impl EvaluationScope<'_> {
             let rest = wanted.strip_prefix(&texts[..index].concat());
             let middle = rest.and_then(|rest| rest.strip_suffix(&texts[index + 1..].concat()));
             match (part, middle) {
-                (TemplatePart::Literal(text, span), Some(middle)) => {
-                    search.add(Location::new(&self.file.path, *span), text, middle);
+                (TemplatePart::Literal(_, span), Some(middle)) => {
+                    search.add(Location::new(&self.file.path, *span), middle);
                 }
                 (TemplatePart::Interpolation(inner), Some(middle)) => {
                     self.find_edits(inner, middle, search);
@@ -147,10 +125,9 @@ impl EvaluationScope<'_> {
 }
 
 impl LiteralSearch {
-    fn add(&mut self, location: Location, old_text: &str, new_text: &str) {
+    fn add(&mut self, location: Location, new_text: &str) {
         self.edits.push(LiteralEdit {
             location,
-            old_text: old_text.to_owned(),
             new_text: new_text.to_owned(),
         });
     }

@@ -58,7 +58,7 @@ impl ReviewJob {
             .flat_map(|(_, it)| it.change.filtered.clone())
             .collect();
         let own = runner.by_file().clone();
-        let needs_proof = own.all().any(Finding::may_undo_apply);
+        let needs_proof = own.all().any(Finding::needs_review);
         if older.is_empty() && newer.is_empty() && filtered.is_empty() && !needs_proof {
             return None;
         }

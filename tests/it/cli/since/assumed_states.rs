@@ -307,11 +307,8 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
 
     repository.add_stack("live/net", OUTPUT);
     let text = repository.run("check --since=main").out;
-    assert!(text.contains("to the new state of live/net"), "{text}");
-    assert!(
-        text.contains("point data.terraform_remote_state."),
-        "{text}"
-    );
+    assert!(text.contains("`live/net` is at its new address"), "{text}");
+    assert!(text.contains("point stack `web` to it"), "{text}");
     repository.delete_directory("live");
     assert_eq!(repository.findings(""), NOTHING);
     assert_eq!(repository.new_findings(), ["warning missing-stack web"]);

@@ -165,7 +165,7 @@ fn findings_and_fixes_have_the_lines_of_the_checkout() {
         let edit = &actions[0]["edit"]["changes"][&uri][0];
         assert_eq!(
             *edit,
-            json!({ "range": range([1, 10, 1, 16]), "newText": "sales" })
+            json!({ "range": range([0; 4]), "newText": format!("# gantrycd-ls: allow breaks-reader{line_end}") })
         );
     }
 }

@@ -128,7 +128,7 @@ fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
     for expected in [
         "This topic is also created by",
         "if the settings differ, the apply fails instead",
-        "with an argument of the module call",
+        "shares its block with other instances or stacks",
     ] {
         assert!(report.contains(expected), "{report}");
     }
@@ -171,14 +171,14 @@ output "id" { value = aws_subnet.a.id }
     for text in repository.advice() {
         assert_says(
             &text,
-            "`moved` block from aws_vpc.old to aws_vpc.new",
-            "second subnet",
+            "`moved` block from `aws_vpc.old` to `aws_vpc.new`",
+            "beside the old one",
         );
     }
     // The old VPC stays, so the new one is no new label.
     let both = repository.read("a/main.tf") + network.lines().next().unwrap() + "\n";
     repository.write("a/main.tf", both);
     for text in repository.advice() {
-        assert_says(&text, "second subnet", "`moved`");
+        assert_says(&text, "beside the old one", "`moved`");
     }
 }

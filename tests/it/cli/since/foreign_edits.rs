@@ -79,7 +79,11 @@ fn the_base_shows_which_block_of_a_duplicate_is_new() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     repository.write("b/main.tf", BUCKET);
     for text in repository.advice() {
-        assert_says(&text, "rename the new bucket", "second apply");
+        assert_says(
+            &text,
+            "in stack `b` hasn't been applied yet, give it another `bucket`",
+            "second apply",
+        );
     }
     assert!(repository.actions("b/main.tf").contains("manage it in a"));
     assert_says(&repository.actions("a/main.tf"), "Ignore", "manage it in b");
@@ -168,7 +172,7 @@ fn an_old_submodule_is_updated_and_gets_no_fix() {
     repository.commit();
     repository.git("-C modules checkout HEAD^");
     for text in repository.advice() {
-        assert_says(&text, "run `git submodule update`", "keep the topic");
+        assert_says(&text, "run `git submodule update`", "to stop using");
     }
     assert_says(
         &repository.run("check --since=HEAD --format=json").out,
@@ -178,7 +182,7 @@ fn an_old_submodule_is_updated_and_gets_no_fix() {
     repository.commit();
     assert_says(
         &repository.run("check --since=HEAD^").out,
-        "keep the topic",
+        "to stop using",
         "submodule",
     );
 }

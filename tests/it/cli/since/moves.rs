@@ -128,7 +128,7 @@ fn a_baseline_accepts_no_further_loss() {
 #[test]
 fn a_written_import_needs_only_a_removed_block() {
     let repository = paste("resource \"helm_release\" \"web\" {\n  name = \"web\"\n}\n");
-    let help = "in shop, keep it with a `removed` block with `lifecycle { destroy = false }`";
+    let help = "in stack `shop`, use a `removed` block with `lifecycle { destroy = false }`";
     assert!(!repository.run("check --since=HEAD").out.contains(help));
 
     let import = "import {\n  to = helm_release.web\n  id = \"default/web\"\n}\n";
@@ -149,7 +149,7 @@ fn the_losses_of_one_module_name_the_block_that_keeps_them() {
     repository.commit();
     repository.edit("shop/main.tf", "old", "new");
     let text = repository.run("check --since=HEAD").out;
-    assert!(text.contains("keep them with `moved` blocks"), "{text}");
+    assert!(text.contains("from `module.old` to `module.new`"), "{text}");
 
     repository.write("shop/main.tf", "");
     let text = repository.run("check --since=HEAD").out;

@@ -107,7 +107,7 @@ fn a_block_beside_another_prefix_loses_its_data() {
     assert_eq!(repository.new_findings(), WARNINGS);
     let refused = repository.run("finish-move --since=HEAD --write");
     assert!(
-        refused.err.contains("Write the recorded values"),
+        refused.err.contains("give it the values in the state"),
         "{refused:?}"
     );
     assert_eq!(repository.read("orders/pasted.tf"), TABLE);

@@ -158,7 +158,7 @@ fn a_call_with_its_own_provider_leaves_by_a_command() {
             stacks.workspace.root(),
             &format!("#- a/main.tf\n#- b/main.tf\n{call}"),
         );
-        stacks.assert_refuses("state rm 'module.m'` in a");
+        stacks.assert_refuses("needs the `provider` block in module.m");
         for arguments in [
             &["state", "rm", "module.m"][..],
             &["plan", "-detailed-exitcode"],

@@ -80,7 +80,7 @@ fn each_call_names_the_other_stack() {
 }
 
 #[test]
-fn no_action_opts_out_a_correct_caller() {
+fn with_a_correct_caller_only_the_ignore_comment_is_offered() {
     let (_, actions) = show(&two_callers(LOCAL));
     let ignore = "b/main.tf: Ignore aws_sns_topic.t with a comment in all";
     assert!(
@@ -89,7 +89,9 @@ fn no_action_opts_out_a_correct_caller() {
     );
 
     let (_, actions) = show(&(two_callers(LOCAL) + &caller("c", LOCAL, "sport")));
-    assert!(actions.is_empty(), "{actions:#?}");
+    assert_eq!(actions.len(), 3, "{actions:#?}");
+    let is_comment = |it: &String| it.ends_with("with a comment in all 4 stacks that use it");
+    assert!(actions.iter().all(is_comment), "{actions:#?}");
 }
 
 #[test]

@@ -437,7 +437,7 @@ fn a_call_shows_nothing_if_its_module_gives_another_name() {
 }
 
 #[test]
-fn the_cause_has_the_fix_and_follows_edits_and_comments() {
+fn the_cause_has_no_reverting_fix_and_follows_edits_and_comments() {
     let fixture = Fixture::new(&applied(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
@@ -445,7 +445,7 @@ fn the_cause_has_the_fix_and_follows_edits_and_comments() {
     let path = fixture.path("a/main.tf");
     let file = show_file(&findings, &path);
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
-    assert_eq!(actions[0].fix.edits[0].new_text, "shop");
+    assert!(actions.is_empty());
 
     for (file, keyword, expected) in [
         (

@@ -2,7 +2,6 @@
 
 mod keep;
 mod opt_outs;
-mod restore;
 mod surrounding_code;
 
 use gantrycd_checks as checks;

@@ -67,7 +67,7 @@ impl Typing {
 
         self.findings.update_cross_stack(&snapshot);
         std::fs::write(&path, text).unwrap();
-        let fresh = findings(&self.fixture.snapshot());
+        let fresh = CheckRunner::new(&self.fixture.snapshot(), &Default::default()).into_vec();
         assert_eq!(
             Vec::from_iter(self.findings.by_file().all().cloned()),
             fresh

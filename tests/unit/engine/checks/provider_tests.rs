@@ -30,7 +30,7 @@ resource "google_pubsub_topic" "a" {
     gantrycd_resource-identity       = null
                                        ^^^^ bare-null: Terraform ignores this label: gantrycd_resource-identity is null.
     gantrycd_resource-identity-realm = "a.b"
-                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: use only `a-z`, `0-9`, `_` and `-`.
+                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: in the label, use only `a-z`, `0-9`, `_` and `-`.
   }
 }
 resource "google_container_cluster" "b" {

@@ -94,7 +94,7 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
         r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#,
         "The next apply replaces a VPC that 4 stacks need",
         "net replaces aws_vpc.main, because `cidr_block` changes; the apply fails halfway, because the VPC cannot be deleted while it is in use",
-        "help: undo the edit. Then you can add a second VPC and move these 4 stacks to it",
+        "help: if your edit hasn't been applied anywhere yet, revert it. Then add the new resource and its attachments beside the old one and switch these 4 stacks to it. If it has, see \"If the edit may be applied\" in the manual (`docs/guide/next-apply.md`)",
         "note: this also replaces 2 subnets",
         "note: a and b each have a security group in the VPC",
         "note: c has an instance in a subnet",
@@ -237,7 +237,7 @@ fn a_deleted_call_is_one_cause_and_two_deleted_blocks_are_two() {
     );
     assert_eq!(
         found[0].last().unwrap(),
-        "help: keep them, or change b and c first"
+        "help: before you apply this, update stacks `b` and `c` to stop using these objects"
     );
     assert_eq!(places(&topics("", "")).len(), 2);
 }

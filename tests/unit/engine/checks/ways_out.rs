@@ -38,21 +38,18 @@ fn the_help_for_a_shared_object_fits_its_key_and_its_version() {
     let by_key = row("all[\"orders\"]", "orders");
     let by_position = row("all[0]", "orders") + &row("all[1]", "stock");
     for (old, help) in [
-        (
-            stack("a", "", &row("x", "orders")),
-            "keep it with a `removed` block",
-        ),
+        (stack("a", "", &row("x", "orders")), "use a `removed` block"),
         (
             stack("a", "", &by_key) + "#- a/.terraform-version\n1.6.0\n",
-            "first run `terraform state rm 'aws_dynamodb_table.all[\"orders\"]'` in a, whose version",
+            "Keep an object by hand",
         ),
         (
             stack("a", &tables("for_each = {}\nname = each.key"), &by_key),
-            "a `moved` block from aws_dynamodb_table.all[\"orders\"] to an unused address",
+            "Keep an object by hand",
         ),
         (
             stack("a", &tables("count = 1\nname = \"stock\""), &by_position),
-            "state rm 'aws_dynamodb_table.all[0]'` in a, because a `removed` block cannot name one",
+            "shares its block with other instances",
         ),
     ] {
         let found = describe(&(old + &keeper));
@@ -97,7 +94,6 @@ fn no_fix_comes_from_an_outdated_copy() {
     let bucket = |name: &str| format!("resource \"aws_s3_bucket\" \"b\" {{ bucket = {name:?} }}");
     for (blocks, fix) in [
         (String::new(), "Keep the object"),
-        (bucket("other"), "Restore the recorded"),
         (bucket("logs"), "Read it here"),
     ] {
         let [current, outdated] = [false, true].map(|it| describe(&blocks, it));

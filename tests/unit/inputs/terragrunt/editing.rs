@@ -129,7 +129,7 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
         let (snapshot, diff) = analyzer.update(&mut workspace);
         findings.update_single_stack(&snapshot, &diff, &settings);
         findings.update_cross_stack(&snapshot);
-        let fresh = gantrycd_checks::run(&analyze(&mut fixture.workspace()), &settings);
+        let fresh = CheckRunner::new(&analyze(&mut fixture.workspace()), &settings).into_vec();
         assert_eq!(
             Vec::from_iter(findings.by_file().all().cloned()),
             fresh,

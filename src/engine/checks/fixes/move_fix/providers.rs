@@ -14,8 +14,6 @@ use gantrycd_inputs::config::normalize_provider_source;
 use gantrycd_inputs::project::{ModuleTree, NodeId};
 use gantrycd_plan::Stack;
 
-use crate::fixes::forget_obstacle::state_rm_command;
-
 use super::refusal::{MoveObstacle, Obstacles};
 
 /// Adds an obstacle for each moved object whose `provider` block the old stack lacks.
@@ -31,12 +29,7 @@ pub(super) fn add_missing_providers(old: &Stack, found: &StackMove, obstacles: &
         };
         let obstacle = match block.module {
             "" => MoveObstacle::NoProvider(old.id, block.name()),
-            call => MoveObstacle::ProviderInCall {
-                old: old.id,
-                new: found.to,
-                call: call.to_owned(),
-                command: state_rm_command(old, call),
-            },
+            call => MoveObstacle::ProviderInCall(old.id, call.to_owned()),
         };
         obstacles.add(&row.address, obstacle);
     }

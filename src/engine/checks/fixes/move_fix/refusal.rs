@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::shell_word;
 use gantrycd_identity::{Address, ImportRefusal};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Doubt;
@@ -14,7 +15,11 @@ use crate::fixes::UnsoundState;
 use crate::fixes::forget_obstacle::ForgetObstacle;
 use crate::fixes::ignore_changes_fix::IgnoreRefusal;
 use crate::fixes::trial::TrialFailure;
-use crate::model::{Phrase, Step, advise_on_doubt};
+use crate::model::steps::{Learn, Recipe, Refusal};
+use crate::model::{Command, Phrase, advise_on_doubt};
+
+/// Where users learn to move a resource that the fix refuses.
+const BY_HAND: Recipe = Recipe::MoveByHand;
 
 /// The reason why a whole move gets no fix. Show it with [`Self::describe`], which adds the steps
 /// of this tool.
@@ -23,7 +28,7 @@ pub enum MoveRefusal {
     #[error("some resources cannot move")]
     Resources(Obstacles),
     #[error(
-        "{0} fits one of the resources equally well. Keep its block in only one stack, or write its `import` block yourself"
+        "{0} fits one of the resources equally well. Paste it into only one stack, or see {BY_HAND}"
     )]
     Ambiguous(StackId),
     #[error("the import ids need the state of {0}")]
@@ -40,22 +45,24 @@ pub enum MoveRefusal {
     OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
     #[error(
-        "{0} asks for a version of its tool that lacks {1}. Allow such a version, or move the objects with the commands `import` and `state rm`"
+        "{0} asks for a version of its tool that lacks {1}. Allow such a version, or see {BY_HAND}"
     )]
     OldTool(StackId, &'static str),
     #[error(
         "{0} has no file of its own that can take the blocks: generated, linked, JSON and override files cannot, nor those that git ignores. Create an empty file such as moves.tf in its directory"
     )]
     NoFile(StackId),
-    #[error(
-        "{1} uses the files of {0}, and would get the same blocks. Write them yourself into a file that only {0} uses, or move the objects with the commands `import` and `state rm`"
-    )]
+    #[error("{1} uses the files of {0}, and would get the same blocks. See {BY_HAND}")]
     SharedFile(StackId, StackId),
     #[error(
         "the stacks in the directory of {0} need different ids, and no workspace or variable tells them apart. Add a variable with the name of the environment, and set it in the `var_files` of each"
     )]
     NoSelector(StackId),
-    #[error("{0}; {remedy}", remedy = .0.remedy())]
+    #[error(
+        "the environments in the directory of {0} share its `import` and `removed` blocks, but they don't all move to or from one other directory. See {BY_HAND}"
+    )]
+    SplitEnvironments(StackId),
+    #[error("{0}. See {BY_HAND}")]
     Trial(#[from] TrialFailure),
 }
 
@@ -67,15 +74,15 @@ pub(super) enum MoveObstacle {
     #[error(transparent)]
     Unread(IgnoreRefusal),
     #[error(
-        "its block has the old text, but in {0} that gives another name or another replacing argument. Write the recorded values into the block"
+        "its block has the old text, but in {0} that gives another name or another replacing argument. If the pasted block hasn't been applied yet, give it the values in the state"
     )]
     OtherValues(StackId),
     #[error(
-        "several resources fit equally well, so their objects may be mixed up. Paste them with their old labels and keys, or write the imports yourself"
+        "several resources fit equally well, so their objects may be mixed up. Paste them with their old labels and keys, or see {BY_HAND}"
     )]
     EqualBlocks,
     #[error(
-        "the apply would replace the imported object, because {0}. Give the block the values that the object has"
+        "the apply would replace the imported object, because {0}. If the pasted block hasn't been applied yet, give it the values that the object has"
     )]
     Replaced(String),
     #[error("{0}")]
@@ -108,14 +115,9 @@ pub(super) enum MoveObstacle {
     )]
     NoProvider(StackId, String),
     #[error(
-        "{old} needs the `provider` block in {call} to forget it, so its plan would fail. Write the `import` block yourself, apply {new}, and then run `{command}` in {old}"
+        "{0} needs the `provider` block in {1} to forget it, so its plan would fail. See {BY_HAND}"
     )]
-    ProviderInCall {
-        old: StackId,
-        new: StackId,
-        call: String,
-        command: String,
-    },
+    ProviderInCall(StackId, String),
     #[error(
         "{0} would create it despite the new `import` block. Correct the `import` block that names it there, or set the variables that decide its key in gantrycd.hcl"
     )]
@@ -133,7 +135,7 @@ impl MoveObstacle {
             Self::NoImportId(refusal) => cause.then("; ").then(describe_import_remedy(refusal)),
             Self::Unknown(doubt, stack) => cause.then("; ").then(describe_remedy(doubt, *stack)),
             Self::NotRemovable(ForgetObstacle::UnreadCall(stack)) => {
-                cause.then(". ").then(Step::download(stack.name()))
+                cause.then(". ").then(Command::download([stack.name()]))
             }
             _ => cause,
         }
@@ -143,10 +145,10 @@ impl MoveObstacle {
 fn describe_import_remedy(refusal: &ImportRefusal) -> Phrase {
     let remedy = match refusal {
         ImportRefusal::Unsupported | ImportRefusal::Harmful(_) => {
-            "leave the resource in the old stack, or move it with `state mv`"
+            return format!("see {BY_HAND}").into();
         }
         ImportRefusal::OldProvider(_) => "upgrade the provider of the new stack",
-        ImportRefusal::NotStored => return Step::fetch("").into(),
+        ImportRefusal::NotStored => return Command::fetch([]).into(),
         ImportRefusal::NoTemplate
         | ImportRefusal::RefusedWith(_)
         | ImportRefusal::Sensitive
@@ -163,14 +165,14 @@ fn describe_remedy(doubt: &Doubt, stack: StackId) -> Phrase {
     Phrase::from(match doubt {
         Doubt::UnknownInstances(_) | Doubt::UnknownArgument(_) => {
             format!(
-                "write literal values into the block, or write its `import` block yourself. If variables decide it, set those of {stack} in gantrycd.hcl"
+                "if variables decide it, set those of {stack} in gantrycd.hcl. Otherwise see {BY_HAND}"
             )
         }
         Doubt::UnreadModule(_) => "correct the `source` of the call".to_owned(),
         Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
         _ => format!(
-            "follow the advice of `gantrycd-ls check {}`, or write its `import` block yourself",
-            stack.name()
+            "follow the advice of `gantrycd-ls check {}`, or see {BY_HAND}",
+            shell_word(stack.name())
         ),
     })
 }
@@ -211,19 +213,24 @@ impl MoveRefusal {
         match self {
             Self::Resources(obstacles) => obstacles.describe(),
             Self::UnsoundState(state) => state.to_note().whole(),
-            Self::NoState(stack) => cause.then(". ").then(Step::fetch(stack.name())),
-            Self::OtherOrigin(_) => cause.then(". ").then(Step::fetch("--all")),
+            Self::NoState(stack) => cause.then(". ").then(Command::fetch([stack.name()])),
+            Self::OtherOrigin(_) => cause.then(". ").then(Command::fetch(["--all"])),
             Self::OtherLogin(_, to) => cause
                 .then(". Name the accounts in gantrycd.hcl, or ")
-                .then(Step::fetch(to.name())),
+                .then(Command::fetch([to.name()])),
             Self::NoWorkspace(stack, _) => cause
                 .then(". Create it, and ")
-                .then(Step::fetch(format!("{} --all-workspaces", stack.name()))),
+                .then(Command::fetch([stack.name(), "--all-workspaces"])),
             Self::OtherEnvironment(..) => cause
                 .then(". To get the states of all, ")
-                .then(Step::fetch("--all --all-workspaces")),
+                .then(Command::fetch(["--all", "--all-workspaces"])),
             _ => cause,
         }
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "this is the fix's own refusal")]
+    pub(crate) fn to_step(&self) -> Learn {
+        Learn::Refusal(Refusal::new(self.describe()))
     }
 
     /// The whole cause, with one line for each resource.

@@ -40,7 +40,7 @@ use gantrycd_inputs::terragrunt::Unit;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::GapReason;
 
-use crate::model::{Check, CheckScope, Finding, Severity, Step, no_fixes};
+use crate::model::{Check, CheckScope, Command, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "unchecked-module",
@@ -118,7 +118,7 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
     let finding = CHECK
         .finding(location, "This version of the module is not checked")
         .with_label(label)
-        .with_help(Step::download(format!("--since {base}")));
+        .with_help(Command::download(["--since", base]));
     Some(finding)
 }
 

@@ -39,7 +39,7 @@ use gantrycd_inputs::settings::{Settings, SettingsProblem, StackName};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::SyntaxError;
 
-use crate::model::{Check, CheckScope, Finding, Fix, Phrase, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
 use crate::rules::CHECK_CODES;
 
 pub(crate) const CHECK: Check = Check {
@@ -131,7 +131,9 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
                 .with_note(problem.consequence)
                 .with_fix(problem.fix.map(|fix| Fix::in_settings(path, fix)));
             finding.text.label = problem.label;
-            finding.text.help = problem.help.map(Phrase::from);
+            if let Some(help) = problem.help {
+                finding = finding.with_help(help);
+            }
             finding
         });
     syntax_errors.chain(problems).collect()

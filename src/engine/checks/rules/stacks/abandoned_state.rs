@@ -53,6 +53,7 @@
 //! ```
 
 use crate::model::codes;
+use crate::model::steps::Backend;
 use crate::remedies::state_copy::StateCopy;
 use std::collections::BTreeMap;
 
@@ -77,8 +78,6 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Workspace(check),
     fixes: no_fixes,
 };
-
-const RESTORE_BACKEND: &str = "restore the backend. To retire the stack, destroy its objects or move them to another stack first";
 
 /// The start of a described address in `cloud` or in the `remote` backend.
 const SERVICE_PREFIX: &str = "remote:";
@@ -206,9 +205,9 @@ fn describe(
     }
     finding = match (change, StateCopy::prove(snapshot, state, all)) {
         (AddressChange::LostBackend, _) => finding
-            .with_help(RESTORE_BACKEND)
+            .with_step(Backend::RestoreBlock)
             .with_detail("an apply without the backend would create the resources again"),
-        (_, Err(help)) => finding.with_help(help),
+        (_, Err(help)) => finding.with_step(help),
         (AddressChange::WorkspaceName { old, new }, Ok(copy)) => {
             copy.advise_rename(finding, old, new)
         }

@@ -43,12 +43,13 @@ mod resources;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{Snapshot, StackMove, find_order_conflicts};
+use gantrycd_analysis::{Snapshot, find_order_conflicts};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use gantrycd_inputs::project::StackId;
 
-use crate::model::{Check, CheckScope, Finding, Phrase, Severity, Step, codes, no_fixes};
+use crate::model::steps::{Add, Apply, ApplyTime};
+use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 use crate::rules::find_cycles;
 
 pub(crate) const CHECK: Check = Check {
@@ -58,10 +59,6 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Workspace(check),
     fixes: no_fixes,
 };
-
-/// The advice if stacks must wait for each other.
-pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
-     and move their users, then remove the old ones";
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut conflicts = find_order_conflicts(snapshot);
@@ -74,25 +71,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .filter_map(|conflict| resources::finding(snapshot, conflict, &order));
     let mut findings: Vec<_> = findings.into_iter().collect();
     findings.extend(readers::findings(snapshot, &of_stacks, &order));
-    let lossy = snapshot.stack_moves().iter();
-    for found in lossy.filter(|it| it.lost_objects().any(|object| object.is_destroyed)) {
-        findings.iter_mut().for_each(|it| warn_of_move(it, found));
-    }
     findings
-}
-
-/// Replaces the help of a finding if the apply that it advises would destroy a moved object.
-fn warn_of_move(finding: &mut Finding, StackMove { from, to, .. }: &StackMove) {
-    if finding
-        .conflict
-        .as_ref()
-        .is_some_and(|it| it.victim_stacks().contains(from))
-    {
-        // A story would replace this help.
-        finding.causes.changing_parties.clear();
-        finding.text.help = Some(format!(
-            "first finish the move to {to}: until then, the apply of {from} destroys its objects").into());
-    }
 }
 
 /// Drops the conflicts that are only about objects of an unfinished move. "Apply the old stack
@@ -168,11 +147,10 @@ impl StackCycles {
     /// Adds the help for the cause of a conflict.
     fn advise(&self, finding: Finding, conflict: &Conflict) -> Finding {
         let Some(cycle) = self.find(conflict) else {
-            let first = conflict.victim_stacks();
-            let first = join_briefly(first.len(), first);
-            return finding.with_help(
-                Phrase::from(format!("apply {first}, and then ")).then(Step::fetch("")),
-            );
+            return finding.with_step(Apply {
+                stacks: conflict.victim_stacks(),
+                time: ApplyTime::Before,
+            });
         };
         let stacks = join_briefly(cycle.len(), cycle);
         finding
@@ -180,6 +158,6 @@ impl StackCycles {
             .with_note(format!(
                 "{stacks} must wait for each other, so no order is safe"
             ))
-            .with_help(SPLIT_THE_CHANGE)
+            .with_step(Add::SplitChange)
     }
 }

@@ -39,6 +39,7 @@ use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
+use crate::model::steps::Learn;
 use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -78,7 +79,7 @@ pub(crate) fn advise_merge<'a>(
         let mut finding = CHECK
             .finding(locate(snapshot, merge, stack)?, title)
             .with_note("an apply from this checkout can undo their work")
-            .with_help(format!("merge {revision} before you apply"));
+            .with_step(Learn::Merge(revision.to_owned()));
         // The tip may have deleted the stack.
         finding.parties.extend(
             snapshot

@@ -28,7 +28,8 @@
 //!
 //! # Fixed
 //!
-//! Undo the edit, or [keep the object](../guide/next-apply.md#the-fix-keep-the-object) with a
+//! Revert the edit if it [hasn't been applied anywhere](../guide/next-apply.md#if-the-edit-may-be-applied),
+//! or [keep the object](../guide/next-apply.md#the-fix-keep-the-object) with a
 //! `removed` block. The guide has the steps to
 //! [replace an object](../guide/replace-a-shared-object.md) and to
 //! [retire an output](../guide/retire-an-output.md).

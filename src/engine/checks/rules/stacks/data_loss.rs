@@ -20,7 +20,7 @@
 //! # Fixed
 //!
 //! If you have cut the block for another stack, [finish the move](../guide/move-a-resource.md).
-//! Here, restore the name:
+//! Here, restore the name, provided that the new one hasn't been applied anywhere yet:
 //!
 //! ```hcl
 //! #- live/shop/main.tf
@@ -44,18 +44,17 @@ use super::harm_wording::describe_change;
 use crate::evidence::sites::add_cause_sites;
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::takes_blocks;
-use crate::fixes::keep_fix::{describe_move_of_origin, keep_fix};
-use crate::fixes::restore_fix::{list_restorable_names, restore_fix};
+use crate::fixes::keep_fix::keep_fix;
 use crate::model::causes::ChangingParty;
-use crate::model::{Audience, Check, CheckScope, Finding, Fix, FixData, Severity, codes};
-use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
+use crate::model::{Audience, Check, CheckScope, Finding, Severity, codes, no_fixes};
+use crate::remedies::kept_object::{advise_on_loss, advise_on_replacement, offer_to_keep};
 
 pub(crate) const CHECK: Check = Check {
     code: codes::DATA_LOSS,
     page: include_str!("../../../../../docs/checks/data-loss.md"),
     severity: Severity::Information,
     scope: CheckScope::Workspace(check),
-    fixes,
+    fixes: no_fixes,
 };
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -136,17 +135,10 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             },
         )
     };
-    let help = if let Some(help) = describe_move_of_origin(snapshot, row) {
-        help
-    } else if is_replaced && known.holds_data {
-        format!("undo the edit. Then you can add a second {noun} and copy the data to it")
-    } else if is_replaced {
-        format!("undo the edit. Then you can add a second {noun} beside this one")
+    let step = if is_replaced {
+        advise_on_replacement(snapshot, row, Vec::new())
     } else {
-        format!(
-            "unless you want this loss, {}",
-            describe_loss_remedy(snapshot, row)
-        )
+        advise_on_loss(snapshot, row)
     };
     let location = snapshot
         .change_location(row)
@@ -158,7 +150,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         )
         .with_label(describe_change(snapshot, row))
         .with_notes_for(Audience::Stories, [note])
-        .with_help(help)
+        .with_step(step)
         .with_row(snapshot, row);
     finding.causes.changing_parties = vec![ChangingParty {
         party: row.into(),
@@ -168,19 +160,6 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
     if keep_fix(snapshot, row).is_some() {
         finding = offer_to_keep(snapshot, finding, [row]);
     }
-    if list_restorable_names(snapshot, row).is_empty() {
-        finding.fix_data = FixData::WithoutFix;
-    }
     add_cause_sites(snapshot, &mut finding);
     Some(finding)
-}
-
-fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    if finding.fix_data == FixData::WithoutFix {
-        return Vec::new();
-    }
-    let row = finding.parties.first().and_then(|party| party.row());
-    row.and_then(|row| restore_fix(snapshot, row))
-        .into_iter()
-        .collect()
 }

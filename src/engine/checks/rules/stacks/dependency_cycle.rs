@@ -49,7 +49,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{StackDependency, Timing};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -57,6 +56,7 @@ use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 use rustc_hash::FxBuildHasher;
 
+use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{
     Check, CheckScope, Finding, MAX_RELATED, RelatedLocation, Severity, append_omitted_count,
     no_fixes,
@@ -171,15 +171,15 @@ impl<'a> Cycles<'a> {
     }
 
     /// The help for a dependency that only unused blocks make.
-    fn advise_deletion(&self, snapshot: &Snapshot, (reader, owner): StackPair) -> Option<String> {
+    fn advise_deletion(&self, snapshot: &Snapshot, (reader, owner): StackPair) -> Option<Add> {
         let mut known = self.unused_reads.borrow_mut();
         let reads = known
             .entry(reader)
             .or_insert_with(|| find_unused_reads(snapshot, reader));
         let blocks = reads.get(&owner)?.as_ref()?;
-        let blocks = join_briefly(blocks.len(), blocks);
-        Some(format!(
-            "delete {blocks} in {reader}, which nothing refers to"
+        Some(Add::Update(
+            vec![reader],
+            ConsumerUpdate::UnusedReads(blocks.clone()),
         ))
     }
 
@@ -259,10 +259,10 @@ fn finding(
             .with_note(
                 "you cannot create these stacks from scratch, because each needs another one first",
             )
-            .with_help(
-                deletion
-                    .as_deref()
-                    .unwrap_or("remove one of these dependencies"),
+            .with_step(
+                deletion.unwrap_or_else(|| {
+                    Add::Update(vec![reader], ConsumerUpdate::Dependency(owner))
+                }),
             )
     } else {
         let title = format!("The next apply resolves the cycle with {owner}");

@@ -78,7 +78,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 "{} cannot be created without it",
                 wording.row_names()
             ))
-            .with_help(wording.describe_removal_remedy());
+            .with_step(wording.advise_on_removal());
         return Some(wording.with_removal(finding));
     }
     let is_replaced = wording.snapshot.row(wording.cause).change.action != Action::Destroy;
@@ -121,6 +121,6 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .finding(&CHECK, title, &format!("belongs to the {noun}"))
         .with_summary(format!("the {noun}{key} contains {}", wording.row_names()))
         .with_essentials([result])
-        .with_help(wording.describe_removal_remedy());
+        .with_step(wording.advise_on_removal());
     Some(wording.with_removal(finding))
 }

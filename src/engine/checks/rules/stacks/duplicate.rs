@@ -28,12 +28,10 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ResolvedRow};
 
 use super::harm_wording::describe_change;
-use super::shared_object_help::SharedBlock;
 use crate::evidence::calls::locate_claim;
 use crate::fixes::ignore_fixes;
 use crate::fixes::opt_out::has_correct_caller;
-use crate::fixes::restore_fix::restore_fix;
-use crate::model::{Check, Finding, Fix, Phrase, RelatedLocation, Step, limit_related};
+use crate::model::{Check, Command, Finding, Fix, Phrase, RelatedLocation, limit_related};
 use crate::remedies::kept_object::offer_to_keep;
 use realm_advice::RealmAdvice;
 use wording::{DuplicateWording, NamedRows, find_newcomer, find_owners};
@@ -103,7 +101,6 @@ fn report_group(
     let uninstalled = describe_uninstalled_module(snapshot, &here);
     let realm_advice = RealmAdvice::find(snapshot, group, &here);
     let objects = ClaimedObjects::find(snapshot, &group.key, rows);
-    let shared_block = SharedBlock::find(snapshot, rows.iter().copied());
     let claimants = NamedRows::new(rows);
     let owners = find_owners(snapshot, group);
     let newcomer = find_newcomer(snapshot, rows);
@@ -141,7 +138,6 @@ fn report_group(
             owners: &owners,
             newcomer,
             realm_advice: realm_advice.as_ref(),
-            shared_block: shared_block.as_ref(),
         };
         let mut finding = wording
             .finding()
@@ -252,37 +248,17 @@ pub(crate) fn fixes(
     finding: &Finding,
     usual: impl FnOnce() -> Vec<Fix>,
 ) -> Vec<Fix> {
-    if finding.is_tentative && !has_correct_caller(snapshot, &finding.location) {
-        return ignore_fixes(snapshot, finding);
-    }
-    if let Some(cause) = finding
-        .conflict
-        .as_deref()
-        .and_then(ignored_loss::find_cause)
-    {
-        return restore_fix(snapshot, cause).into_iter().collect();
-    }
     let group = finding.duplicate(snapshot);
-    let Some(group) = group.filter(|group| group.is_loss()) else {
-        if finding.object().is_some() && has_correct_caller(snapshot, &finding.location) {
-            return Vec::new();
-        }
-        return usual();
-    };
-    // The edit harms no other object.
-    if ClaimedObjects::find(snapshot, &group.key, &group.claimants().rows)
-        == ClaimedObjects::OneEach
-    {
-        return Vec::new();
+    if finding.is_tentative {
+        ignore_fixes(snapshot, finding)
+    } else if finding.is_loss_of_shared_object() || group.is_some_and(Duplicate::is_loss) {
+        Vec::new()
+    } else if finding.object().is_some() && has_correct_caller(snapshot, &finding.location) {
+        // A tag would also change the objects of the other callers.
+        ignore_fixes(snapshot, finding)
+    } else {
+        usual()
     }
-    let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
-    let rows = causes
-        .filter_map(|it| it.row())
-        .filter(|row| !row.stack.is_elsewhere());
-    let fixes = rows.filter_map(|row| restore_fix(snapshot, row));
-    let mut fixes: Vec<_> = fixes.into_iter().collect();
-    fixes.dedup_by(|a, b| a.edits == b.edits);
-    fixes
 }
 
 /// A claim and where to show it: at its block, otherwise at its call or its state file.
@@ -357,7 +333,7 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<P
         tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
     });
     let note = "the module is not installed, so ignore comments in it were not read";
-    is_in_uninstalled.then(|| Phrase::from(note).then(". ").then(Step::download("")))
+    is_in_uninstalled.then(|| Phrase::from(note).then(". ").then(Command::download([])))
 }
 
 /// A note with the settings of the object that are duplicates too.

@@ -26,13 +26,16 @@
 //!
 //! # Fixed
 //!
-//! First [fetch the states](../guide/states.md). A resource that no state has only needs another name.
+//! First [fetch the states](../guide/states.md). If one of the resources hasn't been applied yet,
+//! just give that one another name.
 //!
 //! If these are two objects with equal ids, as on two LocalStack emulators,
 //! [keep them apart with a tag](../guide/keep-emulators-apart.md).
 //!
 //! Otherwise [keep the resource in one stack](../guide/end-a-duplicate.md), and in the other replace
 //! its block by this code, and apply. Without the `removed` block, that apply would destroy the bucket.
+//! Treat attached resources such as policies the same way. There are separate
+//! [recipes for one instance and for a shared module](../guide/special-duplicates.md).
 //!
 //! ```hcl
 //! #- live/legacy/main.tf

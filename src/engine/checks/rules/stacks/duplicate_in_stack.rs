@@ -25,8 +25,8 @@
 //! # Fixed
 //!
 //! If they are one object, replace one block by a `removed` block with
-//! `lifecycle { destroy = false }`. If they are two objects, give each its own name or identity
-//! tag, and apply:
+//! `lifecycle { destroy = false }`. If they are two objects, rename the one that hasn't been
+//! applied yet, or give each its own identity tag and apply:
 //!
 //! ```hcl
 //! #- network/main.tf

@@ -64,8 +64,9 @@ use gantrycd_plan::object_noun;
 
 use super::overlap::{self, OverlapWording};
 use crate::fixes::conflict_fixes;
+use crate::model::steps::{Add, Revision, Step, Target};
 use crate::model::{Check, CheckScope, Finding, Severity};
-use crate::remedies::kept_object::describe_loss_remedy;
+use crate::remedies::kept_object::advise_on_loss;
 
 pub(crate) const CHECK: Check = Check {
     code: "exclusive-list",
@@ -104,9 +105,11 @@ fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Opt
             rule.list?,
             snapshot.describe_party(list)
         ))
-        .with_help(format!(
-            "add the {noun} to that list. Keep this block, because deleting it removes the {noun}"
-        ));
+        .with_step(Add::ListEntry {
+            noun: noun.to_owned(),
+            list: rule.list?.to_owned(),
+            owner: list.stack,
+        });
     Some(finding.with_conflict(snapshot, conflict, vec![child.into()]))
 }
 
@@ -123,7 +126,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)));
     let object = wording.key_after("for");
     if wording.is_removal() {
-        let help = describe_loss_remedy(wording.snapshot, wording.cause);
+        let help = advise_on_loss(wording.snapshot, wording.cause);
         let note = format!(
             "destroying this resource removes each {noun}{object}, including {}",
             wording.row_names()
@@ -132,7 +135,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             wording
                 .with_removal(finding)
                 .with_note(note)
-                .with_help(help),
+                .with_step(help),
         );
     }
     let scheme = TagScheme::for_type(&wording.snapshot.address(wording.cause).resource_type);
@@ -143,33 +146,29 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .stack(wording.cause)
         .record(wording.cause.row)
         .is_some();
-    let (list, help) = match used.rule.child_types().next() {
-        _ if scheme.all == Some(list) => (
-            scheme.own,
-            "add the key to `ignore_tags` of the provider".to_owned(),
-        ),
-        Some(additive) if is_applied => (
-            list,
-            format!(
-                "add `{list}` to `ignore_changes`, and use {additive} for new entries. Do not delete this block or empty the list: that removes every {noun}"
-            ),
-        ),
-        Some(additive) => (
-            list,
-            format!(
-                "if this block was never applied, use {additive} instead. Otherwise keep the block and add `ignore_changes = [{list}]`; edits of that list then have no effect"
-            ),
-        ),
-        None if is_applied => (
-            list,
-            format!("add the {noun} to `{list}`, or add `{list}` to `ignore_changes`"),
-        ),
-        None => (list, format!("add the {noun} to `{list}`")),
+    let is_tags = scheme.all == Some(list);
+    let list = if is_tags { scheme.own } else { list };
+    let help: Step = match used.rule.child_types().next() {
+        _ if is_tags => Add::IgnoreTags.into(),
+        Some(additive) if is_applied => Add::IgnoreList {
+            list: list.to_owned(),
+            additive: additive.to_string(),
+        }
+        .into(),
+        Some(additive) => Target::for_row(wording.snapshot, wording.cause)
+            .revise(Revision::UseAdditive(additive.to_string()))
+            .into(),
+        None => Add::ListEntry {
+            noun: noun.to_owned(),
+            list: list.to_owned(),
+            owner: wording.cause.stack,
+        }
+        .into(),
     };
     Some(
         finding
             .with_label(format!("`{list}` replaces every {noun}{object}"))
             .with_note(format!("that includes {}", wording.row_names()))
-            .with_help(help),
+            .with_step(help),
     )
 }

@@ -52,6 +52,7 @@ use gantrycd_language::eval::Location;
 
 use super::breaks_reader::outputs::owner_finding;
 use crate::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
+use crate::model::steps::{Add, Learn, Step};
 use crate::model::{Check, CheckScope, Finding, FindingNote, Severity, codes};
 
 pub(crate) const CHECK: Check = Check {
@@ -110,12 +111,13 @@ fn reader_findings(
     } else {
         format!(" once {owner} is applied")
     };
-    let help = match suggest_name(snapshot, output) {
-        Some(similar) => format!("did you mean {similar}?"),
-        None if output.is_recorded => format!("declare the output in {owner}, or read another one"),
-        None => format!(
-            "declare the output in {owner}, or read another one. If you mean another stack, correct the block that reads {owner}"
-        ),
+    let step: Step = match suggest_name(snapshot, output) {
+        Some(similar) => Learn::SimilarOutput(similar.to_owned()).into(),
+        None => Add::NewOutput {
+            name: name.to_string(),
+            owner,
+        }
+        .into(),
     };
     let locations = readers_by_location(snapshot, conflict, output).into_iter();
     let unread = claims.facts(owner).outputs.only_possible_source(name);
@@ -141,7 +143,7 @@ fn reader_findings(
             })
             .with_label(format!("each {command} of {names} fails here{timing}"))
             .with_caveats(unread.map(|unread| describe_unread(owner, unread)))
-            .with_help(&help)
+            .with_step(step.clone())
             .with_conflict(snapshot, conflict, readers)
     });
     findings.collect()
@@ -164,9 +166,7 @@ fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<It
                 format!("This expression does not fit the outputs of {owner}"),
             )
             .with_label(format!("it needs an index, a key or a type that the output lacks, so {names} fails here, also once {owner} is applied"))
-            .with_help(format!(
-                "correct the expression, or add the missing part to the `output` block of {owner}"
-            ))
+            .with_step(Add::OutputPart(owner))
             .with_conflict(snapshot, conflict, readers)
     })
 }

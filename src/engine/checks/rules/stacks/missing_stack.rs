@@ -49,6 +49,7 @@ use rustc_hash::FxHashMap;
 
 use super::abandoned_state::takes_other_state;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
+use crate::model::steps::{Add, Backend, ConsumerUpdate, Step};
 use crate::model::{Check, CheckScope, Finding, FindingNote, Severity, codes, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -149,7 +150,7 @@ fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) 
             let mut finding = CHECK
                 .finding(dependency.path_location.clone(), title)
                 .with_label(describe_failure(dependency))
-                .with_help("correct the path, or remove the dependency");
+                .with_step(Add::Update(vec![reader], ConsumerUpdate::DependencyPath));
             finding.parties.push(reader.into());
             if let Some(revision) = &snapshot.revision {
                 finding
@@ -181,19 +182,19 @@ fn state_findings(
     let describe = |reader: RowRef| match former.heirs.len() {
         1 if takes_other_state(snapshot, &former.heirs) => (
             format!("{owner} had the state {name}, but now has that of another stack"),
-            format!("restore the backend of {owner}"),
+            Step::from(Backend::RestoreAddress(owner)),
         ),
-        count @ 1.. => (
+        1.. => (
             format!("{owner} had the state {name}, but its backend has changed"),
-            format!(
-                "point {} to the new state of {} once it is there, or restore the old backend",
-                snapshot.describe_party(reader),
-                join_briefly(count, &former.heirs)
-            ),
+            Add::Update(
+                vec![reader.stack],
+                ConsumerUpdate::NewState(former.heirs.clone()),
+            )
+            .into(),
         ),
         0 => (
             format!("{owner} had the state {name}, but its configuration is gone"),
-            format!("read another state, or restore {owner}"),
+            Add::Update(vec![reader.stack], ConsumerUpdate::Dependency(owner)).into(),
         ),
     };
     let rows = snapshot
@@ -223,7 +224,7 @@ fn state_findings(
                 row.stack
             ))
             .with_caveats(former.revision.map(describe_assumed_apply))
-            .with_help(help);
+            .with_step(help);
         let stored = former.revision.is_none().then_some(owner);
         finding.further_sources.extend(stored);
         finding.moved_stacks.clone_from(&former.heirs);
@@ -239,21 +240,27 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
     };
     let findings = revision.orphaned_uses.iter().map(|used| {
         let user = used.user;
-let owner = used.owner;
+        let owner = used.owner;
         let object = with_article(object_noun(&used.object_type));
-        let (verb, action, result) = if used.is_read {
-            ("reads", "reading", "each plan fails")
+        let (verb, result) = if used.is_read {
+            ("reads", "each plan fails")
         } else {
-            ("uses", "using", "it loses that object")
+            ("uses", "it loses that object")
         };
         let doubt = used.doubt.as_ref();
         let mut finding = CHECK
-            .finding(used.location.clone(), format!("{user} {verb} {object} of {}", owner.describe_deleted()))
+            .finding(
+                used.location.clone(),
+                format!("{user} {verb} {object} of {}", owner.describe_deleted()),
+            )
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
             .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
-            .with_caveats(doubt.map(|it| FindingNote::from(format!("it is unknown whether {user} still needs it")).because(it)))
-            .with_help(format!("stop {action} the object, or restore {owner} and first move its block to another stack"));
+            .with_caveats(doubt.map(|it| {
+                FindingNote::from(format!("it is unknown whether {user} still needs it"))
+                    .because(it)
+            }))
+            .with_step(Add::Update(vec![user], ConsumerUpdate::Dependency(owner)));
         finding.parties.push(user.into());
         finding.address = Some(used.address.clone());
         finding

@@ -18,7 +18,6 @@ pub(crate) mod missing_output;
 pub(crate) mod missing_stack;
 mod overlap;
 pub(crate) mod same_slot;
-mod shared_object_help;
 pub(crate) mod shared_state;
 pub(crate) mod unfinished_move;
 pub(crate) mod unknown_scope;

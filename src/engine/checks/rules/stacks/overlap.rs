@@ -18,10 +18,10 @@ use gantrycd_identity::{ProviderBehavior as _, ProviderRules};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, OverlapUse, object_noun};
 
-use super::harm_wording::{describe_change, describe_removal_remedy};
-use crate::fixes::keep_fix::{MOVE_REMEDY, describe_move_of_origin, is_kept_by_move};
+use super::harm_wording::describe_change;
+use crate::model::steps::Step;
 use crate::model::{Audience, Check, Finding};
-use crate::remedies::kept_object::offer_to_keep;
+use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
 
 /// The phrases that the checks for overlaps share.
 pub(super) struct OverlapWording<'a> {
@@ -170,20 +170,14 @@ impl<'a> OverlapWording<'a> {
         offer_to_keep(snapshot, finding.with_label(label), [cause])
     }
 
-    /// The help if the victims need an object that the cause removes.
-    pub(super) fn describe_removal_remedy(&self) -> String {
-        if let Some(help) = describe_move_of_origin(self.snapshot, self.cause) {
-            return help;
+    /// The step if the victims need an object that the cause removes.
+    pub(super) fn advise_on_removal(&self) -> Step {
+        let consumers = self.conflict.victim_stacks();
+        match self.snapshot.row(self.cause).change.action {
+            Action::Destroy => advise_on_deletion(self.snapshot, self.cause, consumers),
+            // An edit of its key has the same effect as a replacement.
+            _ => advise_on_replacement(self.snapshot, self.cause, consumers),
         }
-        let action = match self.snapshot.row(self.cause).change.action {
-            Action::Destroy if is_kept_by_move(self.snapshot, self.cause) => {
-                return MOVE_REMEDY.to_owned();
-            }
-            Action::Destroy => Action::Destroy,
-            // An edit of its key has the same effect.
-            _ => Action::Replace,
-        };
-        describe_removal_remedy(action, self.noun(), &self.conflict.victim_stacks())
     }
 
     pub(super) fn is_removal(&self) -> bool {

@@ -47,23 +47,20 @@
 //! }
 //! ```
 
-use std::iter::once;
-
 use gantrycd_base::text::with_article;
-use gantrycd_claims::{Harm, RowRef};
+use gantrycd_claims::Harm;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
 use super::harm_wording::{FAILS_IF_DIFFERENT, describe_double_creation, name_object};
 use super::overlap::{self, OverlapWording};
-use super::shared_object_help::SharedBlock;
 use crate::fixes::conflict_fixes;
-use crate::model::Phrase;
+use crate::model::steps::{Revision, Target};
 use crate::model::{Check, CheckScope, Finding, Severity};
-use crate::remedies::kept_object::describe_loss_remedy;
-use crate::remedies::moves::describe_move;
-use crate::remedies::shared_object::Release;
+use crate::remedies::kept_object::advise_on_loss;
+use crate::remedies::new_resource::advise_on_new_resource;
+use crate::remedies::shared_object::{advise_handover, advise_release};
 
 pub(crate) const CHECK: Check = Check {
     code: "same-slot",
@@ -95,46 +92,36 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     } else {
         finding
     };
+    let &OverlapWording {
+        snapshot,
+        conflict,
+        cause,
+        ..
+    } = wording;
+    let other = conflict.victim_rows().next()?;
     Some(match used.action {
-        Action::Destroy => {
-            let help = describe_loss_remedy(wording.snapshot, wording.cause);
-            wording.with_removal(finding).with_help(help)
+        Action::Destroy => wording
+            .with_removal(finding)
+            .with_step(advise_on_loss(snapshot, cause)),
+        Action::Import => finding.with_step(advise_handover(snapshot, other, cause.stack)),
+        Action::Create => {
+            let arguments = used.rule().naming_arguments();
+            finding
+                .with_notes(
+                    (used.effect == OverlapEffect::AdoptsIfEqual).then_some(FAILS_IF_DIFFERENT),
+                )
+                .with_step(advise_on_new_resource(
+                    snapshot,
+                    cause,
+                    arguments,
+                    other.stack,
+                    None,
+                ))
         }
-        Action::Import => finding.with_help(describe_move(&format!(
-            "its block in {}",
-            wording.stack_names().1
-        ))),
-        Action::Create => finding
-            .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then_some(FAILS_IF_DIFFERENT))
-            .with_help(
-                describe_separation(wording).unwrap_or_else(|| describe_slot_remedy(wording)),
-            ),
         _ => finding
             .with_essentials(["each apply in one stack overwrites the changes of the other"])
-            .with_help(describe_ending(wording)),
+            .with_step(advise_release(snapshot, cause, conflict.victim_rows())),
     })
-}
-
-fn list_rows(wording: &OverlapWording) -> impl Iterator<Item = RowRef> {
-    once(wording.cause).chain(wording.conflict.victim_rows())
-}
-
-fn describe_ending(wording: &OverlapWording) -> Phrase {
-    match Release::prove(wording.snapshot, wording.cause, list_rows(wording)) {
-        Ok(release) if SharedBlock::find(wording.snapshot, list_rows(wording)).is_some() => {
-            release.help(true).into()
-        }
-        // The block that stays overwrites the settings of the other.
-        Ok(release) => Phrase::from(release.help(false))
-            .then(". Before the next apply, merge its settings into the block that stays"),
-        Err(help) => help,
-    }
-}
-
-/// The help if one block fills the slot in all stacks. Returns `None` for different blocks.
-fn describe_separation(wording: &OverlapWording) -> Option<String> {
-    let block = SharedBlock::find(wording.snapshot, list_rows(wording))?;
-    Some(block.describe_separation(wording.noun(), wording.used.rule().naming_arguments()))
 }
 
 fn range_finding(wording: &OverlapWording) -> Finding {
@@ -148,9 +135,7 @@ fn range_finding(wording: &OverlapWording) -> Finding {
     let finding = wording
         .finding(&CHECK, title, "has a range that overlaps")
         .with_summary(format!("it overlaps the range of {}", wording.row_names()))
-        .with_help(describe_separation(wording).unwrap_or_else(|| {
-            "choose a range that no other subnet of the network has".to_owned()
-        }));
+        .with_step(Target::for_row(wording.snapshot, wording.cause).revise(Revision::OtherRange));
     if wording.used.is_further_key() {
         return with_lookup_doubt(finding);
     }
@@ -161,26 +146,6 @@ fn with_lookup_doubt(finding: Finding) -> Finding {
     finding
         .with_severity(Severity::Warning)
         .with_caveats(["a data source gives both stacks the same value, unless its result has changed since the last apply"])
-}
-
-/// The help for a new resource whose slot another stack fills. A slot can be a name or a setting,
-/// and a setting has no name to change.
-fn describe_slot_remedy(wording: &OverlapWording) -> String {
-    let noun = wording.noun();
-    let (_, stacks) = wording.stack_names();
-    if wording.snapshot.knows_all_rows(wording.cause.stack) {
-        format!(
-            "remove this new block and edit the {noun} in {stacks}, or use another name or target"
-        )
-    } else if let Ok(release) = Release::prove(wording.snapshot, wording.cause, list_rows(wording))
-        && let Some(ending) = release.describe_if_applied()
-    {
-        format!("merge these settings into the block of {stacks}. {ending}")
-    } else {
-        format!(
-            "if this block is not applied yet, remove it and edit the {noun} in {stacks}, or use another name or target"
-        )
-    }
 }
 
 fn title(wording: &OverlapWording, harm: Harm) -> String {

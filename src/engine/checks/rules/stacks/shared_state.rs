@@ -167,7 +167,7 @@ fn describe(
         .with_label(format!("`{id}` and `{other}` write the same state"))
         .with_related(format!("{other} has the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
-        .with_help(departure.help(stack, is_prefix));
+        .with_step(departure.help(stack, is_prefix));
     Some(finding)
 }
 

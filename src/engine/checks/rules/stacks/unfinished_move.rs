@@ -199,7 +199,9 @@ impl MoveReport<'_> {
             .with_caveats(main.describe_doubts())
             .with_notes(others);
         let finding = match main.import_harm() {
-            Some(harm) if !main.object.is_destroyed => finding.with_help(harm.help()),
+            Some(harm) if !main.object.is_destroyed => {
+                finding.with_step(harm.to_step(*to, address))
+            }
             _ => self.handover.advise(finding, main.object),
         };
         let mut finding =
@@ -208,7 +210,7 @@ impl MoveReport<'_> {
                 .with_conflict(snapshot, &self.conflict(main), vec![party]);
         finding.address.get_or_insert_with(|| address.to_string());
         // A mere guess must not replace the help of other findings.
-        if stack == *from && finding.severity >= Severity::Warning {
+        if stack == *from && (finding.severity >= Severity::Warning || main.object.is_certain()) {
             finding.causes.moved_rows = self
                 .found
                 .lost_objects()

@@ -282,11 +282,11 @@ fn finding(
         Some(refusal) => finding
             .with_label(refusal)
             .with_note("the apply would fail")
-            .with_help("use only `a-z`, `0-9`, `_` and `-`"),
+            .with_help("in the label, use only `a-z`, `0-9`, `_` and `-`"),
         None => finding
             .with_label(error.to_string())
             .with_note(consequence)
-            .with_help(format!("use {}", describe_valid_realms(scheme))),
+            .with_help(format!("in the tag, use {}", describe_valid_realms(scheme))),
     })
 }
 

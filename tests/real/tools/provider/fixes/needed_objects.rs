@@ -65,6 +65,18 @@ pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
     // No text of an output is kept, and the names are unrelated. So only the user knows of this rename.
     let reader = workspace.read("b/main.tf");
     workspace.write("b/main.tf", reader.replace("old_name", "new_name"));
+    // Only the user knows that the new names haven't been applied, so no fix reverts them.
+    for (file, new, old) in [
+        ("a/terraform.tfvars", "/edited", "/from-tfvars"),
+        ("a/names.tf", "store", "shop"),
+        ("a/names.tf", "shop-edited", "shop-uploads"),
+        ("a/names.tf", "/edited-and-ignored", "/ignored"),
+        ("a/names.tf", "release", "deploy"),
+        ("a/names.tf", "edited", "input"),
+    ] {
+        let text = workspace.read(file);
+        workspace.write(file, text.replace(&format!("{new:?}"), &format!("{old:?}")));
+    }
     for round in 0.. {
         let mut findings = check(workspace.root(), &[]);
         findings.retain(|finding| {
@@ -73,13 +85,7 @@ pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
                 .is_some_and(|harm| harm != "overwrites")
         });
         for fix in findings.iter().flat_map(|finding| items(&finding["fixes"])) {
-            let kinds = ["Keep the object", "Restore the recorded"];
-            assert!(
-                kinds
-                    .iter()
-                    .any(|kind| text(&fix["title"]).starts_with(kind)),
-                "{fix}"
-            );
+            assert!(text(&fix["title"]).starts_with("Keep the object"), "{fix}");
         }
         let Some(finding) = findings.first() else {
             break;

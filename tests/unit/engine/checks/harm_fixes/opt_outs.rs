@@ -27,13 +27,12 @@ fn blame(text: &str) -> Vec<&'static str> {
 #[test]
 fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
     let renamed = bucket("bucket = 'new'");
-    let restore = ["Restore the recorded name \"shop-files\" of aws_s3_bucket.b"];
     assert_eq!(
         actions(&workspace(&format!("$0{renamed}"), BUCKET, SHARES_BUCKET)),
-        restore
+        [""; 0]
     );
     let in_victim = SHARES_BUCKET.replace("resource", "$0resource");
-    assert_eq!(actions(&workspace(&renamed, BUCKET, &in_victim)), restore);
+    assert_eq!(actions(&workspace(&renamed, BUCKET, &in_victim)), [""; 0]);
 
     let unchanged = actions(&workspace(&bucket(""), BUCKET, &in_victim));
     assert!(unchanged.contains(&"Ignore aws_s3_bucket.b with a comment".to_owned()));
@@ -56,10 +55,7 @@ fn no_opt_out_is_offered_at_the_new_block_of_an_unfinished_move() {
 fn neither_a_reader_nor_its_owner_is_offered_an_opt_out() {
     let renamed = bucket("bucket = 'new'");
     let in_owner = actions(&workspace(&format!("$0{renamed}"), BUCKET, READS_BUCKET));
-    assert!(
-        matches!(&in_owner[..], [only] if only.starts_with("Restore")),
-        "{in_owner:?}"
-    );
+    assert!(in_owner.is_empty(), "{in_owner:?}");
     let in_reader = READS_BUCKET.replace("data '", "$0data '");
     assert_eq!(actions(&workspace(&renamed, BUCKET, &in_reader)), [""; 0]);
     assert_eq!(

@@ -12,7 +12,7 @@
 //! `events` had the topic.
 
 use gantrycd_analysis::{Fate, FormerObject, Snapshot, locate_deletion};
-use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Uncertainty, Victim, WeakUse};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
 use gantrycd_inputs::config::MergedBlock;
@@ -23,8 +23,9 @@ use gantrycd_plan::causes::Likelihood;
 use super::CHECK;
 use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_known_site;
+use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Learn};
 use crate::model::{Finding, Severity};
-use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
+use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings: Vec<_> = snapshot
@@ -53,7 +54,6 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     stacks.sort_unstable();
     stacks.dedup();
     let names = join_briefly(stacks.len(), &stacks);
-    let users = name_stacks(&stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let object = match (address.strip_prefix("output."), Address::parse(address)) {
         (Some(name), _) => format!("the output {name}"),
@@ -63,41 +63,45 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let (title, help) = match (former.fate, is_harmful) {
         (Fate::Relabelled(row), _) => (
             format!("The next apply destroys and recreates {object} that {names} read{ending}"),
-            describe_loss_remedy(snapshot, row),
+            advise_on_loss(snapshot, row),
         ),
         (Fate::SecondMatch, _) => (
             format!(
                 "A search of {names} {}, because it now also finds {address}",
                 if is_harmful { "fails" } else { "may fail" }
             ),
-            format!("give it other tags, or narrow the search in {users}"),
+            Add::Update(stacks, ConsumerUpdate::NarrowLookup).into(),
         ),
         (Fate::NewValue, _) => (
             format!(
                 "The new value of {object} makes {names} destroy {}",
                 conflict.victims.first().part.as_deref()?
             ),
-            format!("keep the old value, or change {users} before its next apply"),
+            Learn::Plan(stacks).into(),
         ),
         (Fate::Leaving, true) => (
             format!("This change removes {object} that {names} read{ending}"),
-            format!("undo the edit, or change {users} first"),
+            Add::Update(stacks, ConsumerUpdate::StopUsing(address.to_string())).into(),
         ),
         (Fate::Gone, true) => (
             format!("{owner} no longer has {object} that {names} need{ending}"),
-            format!("change {users} in this change too, or undo the edit and apply {owner} again"),
+            Add::Update(stacks, ConsumerUpdate::CatchUp(address.to_string())).into(),
         ),
         (Fate::Gone, false) if conflict.victims.iter().all(needs_apply) => (
             format!("{names} still use{ending} the old id of {object}"),
-            format!("review the plan of {users}, and apply it"),
+            Apply {
+                stacks,
+                time: ApplyTime::After,
+            }
+            .into(),
         ),
         _ if conflict.victims.iter().all(may_ask_elsewhere) => (
             format!("After this change, {names} may not find {object}"),
-            format!("undo the edit, or check the plan of {users}"),
+            Learn::Plan(stacks).into(),
         ),
         _ => (
             format!("This change removes {object} that {names} may need"),
-            format!("undo the edit, or check the plan of {users}"),
+            Learn::Plan(stacks).into(),
         ),
     };
     let location = locate_block(snapshot, former).or_else(|| snapshot.target_location(*owner))?;
@@ -110,7 +114,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             is_applied
                 .then(|| format!("the state of {owner} has this change of {address} already")),
         )
-        .with_help(help)
+        .with_step(help)
         .with_victims(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());

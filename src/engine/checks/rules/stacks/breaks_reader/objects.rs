@@ -14,17 +14,18 @@
 //! topic and certainly fails, the finding is an error.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse};
 use gantrycd_identity::stand_in::readable_id;
 use gantrycd_plan::Action;
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
-use crate::fixes::keep_fix::{MOVE_REMEDY, describe_move_of_origin, is_kept_by_move};
+use crate::fixes::keep_fix::{is_kept_by_move, move_step};
+use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate};
 use crate::model::{Audience, Finding, Severity};
-use crate::remedies::kept_object::offer_to_keep;
-use crate::rules::stacks::harm_wording::{describe_change, describe_removal_remedy};
+use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
+use crate::rules::stacks::harm_wording::describe_change;
 
 /// The maximum number of stacks whose use gets its own note.
 const MAX_NOTES: usize = 3;
@@ -116,21 +117,20 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         _ => None,
     };
     let describe = |victim: &Victim| describe_use(snapshot, victim);
-    let users = name_stacks(&stacks);
     let is_created_again = is_emptied || is_unbound || is_held && has_successor;
     let is_moved = is_kept_by_move(snapshot, owner);
-    let help = if is_moved {
-        MOVE_REMEDY.to_owned()
-    } else if let Some(help) = describe_move_of_origin(snapshot, owner) {
-        help
-    } else if is_emptied {
-        "undo the edit, or back up the data and restore it after the apply".to_owned()
-    } else if is_unbound {
-        format!("undo the edit, or apply {users} again right after this stack")
-    } else if is_renamed {
-        format!("keep the name, or write the new one into {users} too")
-    } else {
-        describe_removal_remedy(action, noun, &stacks)
+    let step = match action {
+        _ if is_emptied => advise_on_replacement(snapshot, owner, stacks),
+        _ if is_unbound && move_step(snapshot, owner).is_none() => Apply {
+            stacks,
+            time: ApplyTime::After,
+        }
+        .into(),
+        _ if is_renamed => Add::Update(stacks, ConsumerUpdate::NewName).into(),
+        Action::Destroy | Action::Keep | Action::Unknown => {
+            advise_on_deletion(snapshot, owner, stacks)
+        }
+        _ => advise_on_replacement(snapshot, owner, stacks),
     };
     let way_out = (first.grade == Grade::Named).then(|| {
         format!("if {user} means another {noun}, write `# gantrycd-ls: allow breaks-reader` above its block")
@@ -161,7 +161,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         )
         .with_notes(consequence)
         .with_details(way_out)
-        .with_help(help)
+        .with_step(step)
         .with_victims(conflict, describe);
     let finding = offer_to_keep(
         snapshot,

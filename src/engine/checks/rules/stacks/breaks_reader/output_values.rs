@@ -15,11 +15,12 @@
 use std::sync::Arc;
 
 use gantrycd_analysis::{OutputLoss, Snapshot};
-use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, Victim};
 
 use super::CHECK;
 use crate::fixes::output_fix::edit_location;
+use crate::model::steps::{Revision, Target};
 use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -89,10 +90,7 @@ fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
             "no plan fails, but with this value the next apply destroys or replaces {}",
             join_briefly(losses.len(), objects)
         ))
-        .with_help(format!(
-            "keep the old value, or write it into {} first",
-            name_stacks(&stacks)
-        ))
+        .with_step(Target::for_output(snapshot, owner.id).revise(Revision::PinValue(stacks)))
         .with_victims(&conflict, |victim| {
             format!("{} depends on it", snapshot.describe_party(victim.party))
         })

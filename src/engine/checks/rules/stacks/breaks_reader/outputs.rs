@@ -14,7 +14,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{KeyHash, join_briefly, name_stacks};
+use gantrycd_base::text::{KeyHash, join_briefly};
 use gantrycd_claims::{Conflict, MissingOutput};
 use gantrycd_identity::InstanceKey;
 use gantrycd_language::eval::Location;
@@ -23,6 +23,7 @@ use gantrycd_plan::causes::find_lost_keys;
 
 use super::CHECK;
 use crate::fixes::output_fix::{edit_location, find_new_name};
+use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Check, Finding};
 
 pub(super) fn finding(
@@ -76,18 +77,21 @@ pub(crate) fn owner_finding(
         ("breaks", "fails")
     };
     let names = join_briefly(readers.len(), &readers);
-    let users = name_stacks(&readers);
     let (verb, label, help) = match output.shape_change {
         Some(change) => (
             "changes",
             describe_lost_keys(snapshot, conflict, output)
                 .unwrap_or_else(|| describe_shape_change(name, change)),
-            format!("undo the edit, or update {users} in the same change"),
+            Add::Update(readers, ConsumerUpdate::NewShape(name.to_string())),
         ),
         None => (
             "removes",
             format!("{owner} no longer declares {name}"),
-            advise_on_removal(snapshot, output, &users),
+            Add::OldOutput {
+                name: name.to_string(),
+                new_name: find_new_name(snapshot, output).map(String::from),
+                consumers: readers,
+            },
         ),
     };
     let title = format!("{actor} {breaks} {names}: it {verb} the output {name}");
@@ -98,19 +102,9 @@ pub(crate) fn owner_finding(
             "after the apply, each {} of {names} {fails}",
             output.failing_command(),
         ))
-        .with_help(help)
+        .with_step(help)
         .with_victims(conflict, |it| format!("{} reads it", it.party.stack))
         .with_conflict(snapshot, conflict, vec![owner.into()])
-}
-
-fn advise_on_removal(snapshot: &Snapshot, output: &MissingOutput, users: &str) -> String {
-    match find_new_name(snapshot, output) {
-        Some(new) => format!(
-            "keep the output until no stack reads it. If you renamed it to `{new}`, keep both names, apply {}, and then change {users}",
-            output.owner
-        ),
-        None => format!("keep the output, or change {users} first"),
-    }
 }
 
 /// Names the lost keys that a reader has in its code, or that an instance of the owner has. A state

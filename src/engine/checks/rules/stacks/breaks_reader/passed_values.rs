@@ -15,10 +15,11 @@
 //! `app` still finds the parameter, but `jsondecode` fails with the new value.
 
 use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm};
-use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, Victim};
 
 use super::CHECK;
+use crate::model::steps::{Revision, Target};
 use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -80,10 +81,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
             snapshot.address(owner)
         ))
         .with_note(consequence)
-        .with_help(format!(
-            "keep the old value, or change {} first",
-            name_stacks(&stacks)
-        ))
+        .with_step(Target::for_row(snapshot, owner).revise(Revision::PinValue(stacks)))
         .with_victims(&conflict, |victim| {
             format!("{} depends on it", snapshot.describe_party(victim.party))
         });

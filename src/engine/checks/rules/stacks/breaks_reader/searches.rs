@@ -12,15 +12,16 @@
 //! list, such as `aws_subnets`, gets an empty one instead.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, Victim};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
 use gantrycd_plan::object_noun;
 
 use super::CHECK;
+use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
-use crate::remedies::kept_object::offer_to_keep;
+use crate::remedies::kept_object::{advise_on_deletion, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
@@ -45,12 +46,15 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         (false, false) => format!("After the next apply, {names} cannot find this {noun}"),
     };
     let property = describe_property(first);
-    let (label, remedy) = if is_removed {
-        (describe_change(snapshot, owner), format!("keep the {noun}"))
+    let (label, step) = if is_removed {
+        (
+            describe_change(snapshot, owner),
+            advise_on_deletion(snapshot, owner, stacks),
+        )
     } else {
         let address = snapshot.address(owner);
         let label = format!("{} changes {property} of {address}", owner.stack);
-        (label, format!("keep {property}"))
+        (label, Add::Update(stacks, ConsumerUpdate::Lookup).into())
     };
     let consequence = if search_type.is_list {
         format!(
@@ -76,10 +80,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_details(others)
         .with_summary(describe(first))
         .with_note(consequence)
-        .with_help(format!(
-            "{remedy}, or change the search in {} too",
-            name_stacks(&stacks)
-        ))
+        .with_step(step)
         .with_victims(conflict, describe);
     let finding = offer_to_keep(
         snapshot,

@@ -12,11 +12,12 @@
 //! The apply removes nothing, but the plan of `app` then fails, because two VPCs match.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, name_stacks};
+use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
 
 use super::CHECK;
 use super::searches::describe_search;
+use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -56,10 +57,7 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
             "{} needs exactly one {noun}, so its next plan fails",
             snapshot.describe_party(reader)
         ))
-        .with_help(format!(
-            "give this {noun} another name or other tags, or narrow the search in {} first",
-            name_stacks(&stacks)
-        ))
+        .with_step(Add::Update(stacks, ConsumerUpdate::NarrowLookup))
         .with_victims(&conflict, |victim| describe_search(snapshot, victim))
         .with_conflict(snapshot, &conflict, vec![stack.into()]);
     finding.address = Some(block.address.to_string());

@@ -13,11 +13,12 @@
 //! information. A removal that makes the reader's plan fail is an error.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{name_stacks, with_article};
+use gantrycd_base::text::with_article;
 use gantrycd_claims::Conflict;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation, OverlapRole};
 
 use super::CHECK;
+use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 use crate::rules::stacks::overlap::{self, OverlapWording};
 
@@ -36,12 +37,14 @@ fn finding(wording: &OverlapWording) -> Finding {
         OverlapRole::Parent => ("use", "used"),
         _ => ("read", "read"),
     };
-    let users = name_stacks(&wording.conflict.victim_stacks());
-    let (change, help) = if used.is_renamed() {
-        let help = format!("keep the name, or write the new one into {users} too");
-        ("renames", help)
+    let (change, step) = if used.is_renamed() {
+        let consumers = wording.conflict.victim_stacks();
+        (
+            "renames",
+            Add::Update(consumers, ConsumerUpdate::NewName).into(),
+        )
     } else {
-        ("destroys", wording.describe_removal_remedy())
+        ("destroys", wording.advise_on_removal())
     };
     let title = format!(
         "The next apply {change} {} that {stacks} {verb}{ending}",
@@ -76,6 +79,6 @@ fn finding(wording: &OverlapWording) -> Finding {
             wording.row_names()
         ))
         .with_notes(result)
-        .with_help(help);
+        .with_step(step);
     wording.with_removal(finding)
 }

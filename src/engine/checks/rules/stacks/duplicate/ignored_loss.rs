@@ -17,7 +17,7 @@ use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
 use gantrycd_plan::object_noun;
 
 use crate::model::Finding;
-use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
+use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
 use crate::rules::stacks::{duplicate_identity, duplicate_in_stack};
 
@@ -40,7 +40,7 @@ pub(crate) fn check_in_stack(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec
 }
 
 /// The row that removes the object. `None` for any other kind of conflict.
-pub(super) fn find_cause(conflict: &Conflict) -> Option<RowRef> {
+fn find_cause(conflict: &Conflict) -> Option<RowRef> {
     if !matches!(conflict.subject, ConflictSubject::IgnoredObject(_)) {
         return None;
     }
@@ -81,7 +81,7 @@ fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let finding = check
         .finding(location, title)
         .with_label(describe_change(snapshot, cause))
-        .with_help(describe_loss_remedy(snapshot, cause))
+        .with_step(advise_on_loss(snapshot, cause))
         .with_victims(conflict, |victim| {
             format!(
                 "{} manages the same object",

@@ -12,7 +12,6 @@
 //! the type takes no tags. It replaces the usual help, because a `removed` block would leave one of
 //! two objects in no state.
 
-use crate::model::{Phrase, Step, codes};
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
@@ -20,12 +19,13 @@ use gantrycd_claims::{Duplicate, RowRef};
 
 use crate::fixes::download_calls::is_downloaded;
 use crate::fixes::tag_reach::{find_missed_declaration, find_separating_declaration};
+use crate::model::steps::Add;
 use crate::model::{Finding, FixData};
 
 pub(super) struct RealmAdvice {
     /// The reason why the objects may only look the same.
     reason: String,
-    pub(super) help: Phrase,
+    pub(super) step: Add,
     /// Whether the user has kept the stacks apart, with tags that this type does not take.
     pub(super) needs_comment: bool,
 }
@@ -51,10 +51,7 @@ impl RealmAdvice {
             group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
         (group.claimants().across_stacks && !has_one_realm).then(|| Self {
             reason: format!("{stack} uses an emulator, so the objects may only look the same"),
-            help: Phrase::from(
-                "if they are separate objects, give them different realms. If not, ",
-            )
-            .then(Step::manual(codes::DUPLICATE_IDENTITY)),
+            step: Add::Realms,
             needs_comment: false,
         })
     }
@@ -62,23 +59,18 @@ impl RealmAdvice {
     fn for_untaggable_type(snapshot: &Snapshot, row: RowRef, declaration: &str) -> Self {
         let stack = row.stack;
         let resource_type = &snapshot.address(row).resource_type;
-        let (subject, owner) = if snapshot.stack(row).uses_emulator {
-            (
-                format!("{stack} uses an emulator, but its {declaration}"),
-                "emulator",
-            )
+        let is_emulated = snapshot.stack(row).uses_emulator;
+        let subject = if is_emulated {
+            format!("{stack} uses an emulator, but its {declaration}")
         } else {
-            (format!("the {declaration} of {stack}"), "stack")
-        };
-        let whereabouts = if is_downloaded(snapshot, row) {
-            " above the call of the module"
-        } else {
-            ""
+            format!("the {declaration} of {stack}")
         };
         Self {
             reason: format!("{subject} does not reach {resource_type}"),
-            help: format!("if each {owner} has its own object, add an ignore comment{whereabouts}")
-                .into(),
+            step: Add::IgnoreComment {
+                is_emulated,
+                is_at_call: is_downloaded(snapshot, row),
+            },
             needs_comment: true,
         }
     }
@@ -87,6 +79,6 @@ impl RealmAdvice {
         if self.needs_comment {
             finding.fix_data = FixData::UnreachedTag;
         }
-        finding.with_note(&self.reason).with_help(self.help.clone())
+        finding.with_note(&self.reason).with_step(self.step.clone())
     }
 }

@@ -3,10 +3,6 @@
 //! The words depend on the next apply. Two applied buckets give "legacy also manages this bucket",
 //! and the deletion of one block gives "The next apply destroys a bucket of legacy".
 
-use crate::model::{Phrase, Step};
-use crate::remedies::moves::describe_move;
-use crate::remedies::shared_object::Release;
-use gantrycd_analysis::UNFINISHED_MOVE;
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::{capitalize, join_briefly, with_article};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
@@ -18,13 +14,14 @@ use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow,
 
 use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, describe_object, have_one_identity, is_tentative};
+use crate::model::steps::{Add, Alternative, Learn, Recipe, Step};
 use crate::model::{Audience, Check, Finding, Severity};
-use crate::remedies::kept_object::describe_loss_remedy;
+use crate::remedies::kept_object::advise_on_loss;
+use crate::remedies::new_resource::advise_on_new_resource;
+use crate::remedies::shared_object::{advise_handover, advise_release};
 use crate::rules::stacks::harm_wording::{
-    FAILS_IF_DIFFERENT, describe_change, describe_collision_remedy, describe_double_creation,
-    describe_rename_remedy, name_object,
+    FAILS_IF_DIFFERENT, describe_change, describe_double_creation, name_object,
 };
-use crate::rules::stacks::shared_object_help::SharedBlock;
 
 /// The finding of one row of a duplicate, before it has words.
 pub(super) struct DuplicateWording<'a> {
@@ -44,7 +41,6 @@ pub(super) struct DuplicateWording<'a> {
     /// See [`find_newcomer`].
     pub(super) newcomer: Option<RowRef>,
     pub(super) realm_advice: Option<&'a RealmAdvice>,
-    pub(super) shared_block: Option<&'a SharedBlock<'a>>,
 }
 
 /// Some sorted rows, and the stacks that a text names for them.
@@ -97,7 +93,7 @@ impl DuplicateWording<'_> {
         let own = self.group.caused_by(self.row).map(|_| self.row);
         let cause = own.or(self.conflict.causing_row()).unwrap_or(self.row);
         match self.conflict.harm {
-            Some(harm) if self.objects == ClaimedObjects::OneEach => self.copied_tag(harm),
+            Some(_) if self.objects == ClaimedObjects::OneEach => self.copied_tag(),
             Some(Harm::Overwrites) => self.overwriting(),
             Some(harm) if harm.is_loss() => self.loss(cause, harm),
             Some(harm) => self.collision(self.newcomer.unwrap_or(cause), harm),
@@ -124,50 +120,27 @@ impl DuplicateWording<'_> {
         } else {
             format!("as {addresses}")
         };
-        let claim = self.snapshot.row(tentative).tentative_claim();
-        let help = if claim.is_some_and(|it| it.origin == IdOrigin::Declared) {
-            format!(
-                "if these are different objects, {}",
-                self.describe_own_tags()
-            )
-        } else if self.shared_block.is_some() {
-            format!(
-                "if {} hasn't been applied yet, use a variable to change the name in that stack only",
-                tentative.stack.quoted()
-            )
-        } else {
-            format!(
-                "if {} hasn't been applied yet, give its {} another name",
-                tentative.stack.quoted(),
-                self.noun()
-            )
-        };
         self.titled(format!(
             "{} is also declared {others}",
             capitalize(&self.object())
         ))
         .tentative_in(tentative.stack)
-        .with_help(format!(
-            "{help}. If the duplicate is intended, add an ignore comment"
-        ))
+        .with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
     }
 
     /// The finding for resources that share an identity tag, although each has its own object.
-    fn copied_tag(&self, harm: Harm) -> Finding {
-        let remedy = self.describe_own_tags();
-        let help = if harm.is_loss() {
-            format!("undo the edit, {remedy}, and apply that first")
-        } else {
-            remedy
-        };
+    fn copied_tag(&self) -> Finding {
         self.titled(self.also_managed())
             .with_note("the objects differ, but gantrycd treats them as one")
-            .with_help(help)
+            .with_step(self.advise_own_tags())
     }
 
-    fn describe_own_tags(&self) -> String {
+    fn advise_own_tags(&self) -> Add {
         let key = TagScheme::for_type(&self.group.key.resource_type).identity_key;
-        format!("give each {} its own value of `{key}`", self.noun())
+        Add::IdentityTags {
+            noun: self.noun().to_owned(),
+            key: key.to_owned(),
+        }
     }
 
     /// The finding for an apply that destroys or renames the object.
@@ -187,7 +160,7 @@ impl DuplicateWording<'_> {
             self.titled(format!("{} {verb} {}", self.apply_of(cause), self.object()))
                 .with_note(change)
         };
-        finding.with_help(describe_loss_remedy(self.snapshot, cause))
+        finding.with_step(advise_on_loss(self.snapshot, cause))
     }
 
     /// The finding for an apply that creates or imports an object which another resource has or
@@ -233,28 +206,21 @@ impl DuplicateWording<'_> {
         if let Some(advice) = self.realm_advice.filter(|advice| advice.needs_comment) {
             return advice.add_to(finding);
         }
-        let remedy = match (self.shared_block, owner) {
-            (Some(block), _) if change.action == Action::Create => self.describe_separation(block),
-            (_, None) if !is_renamed => describe_rename_remedy(noun),
-            _ => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
-        };
-        if change.action == Action::Import {
-            let old = owner.map(|it| self.snapshot.describe_party(*it));
-            finding.with_help(describe_move(old.as_deref().unwrap_or("its old block")))
-        } else if owner.is_some_and(|it| {
-            it.stack != cause.stack
-                && !it.stack.is_elsewhere()
-                && self.snapshot.row(*it).change.action == Action::Unknown
-        }) {
+        finding.with_step(match owner {
+            Some(old) if change.action == Action::Import => {
+                advise_handover(self.snapshot, *old, cause.stack)
+            }
+            None if change.action == Action::Import => Learn::WhichStateOwns.into(),
             // The owner may be giving the object up, and another name would then hide its loss.
-            finding.with_help(
-                Phrase::from(format!("to move the {noun}, "))
-                    .then(Step::manual(UNFINISHED_MOVE))
-                    .then(format!(". Otherwise {remedy}")),
-            )
-        } else {
-            finding.with_help(remedy)
-        }
+            Some(old)
+                if old.stack != cause.stack
+                    && !old.stack.is_elsewhere()
+                    && self.snapshot.row(*old).change.action == Action::Unknown =>
+            {
+                Learn::Plan(vec![old.stack]).into()
+            }
+            _ => self.advise_on_new(cause, owner.map(|_| Alternative::DataSource)),
+        })
     }
 
     /// The finding for a duplicate that stays, starts with new tags, or ends in an unknown way.
@@ -276,52 +242,48 @@ impl DuplicateWording<'_> {
             // An equal tag usually comes from a copy or from `count`.
             None if self.objects == ClaimedObjects::Unknown => finding
                 .with_note("their identity tags are equal, so gantrycd treats them as one object")
-                .with_details([
-                    Phrase::from("if they are one object, ").then(self.describe_remedy())
-                ])
-                .with_help(format!(
-                    "if the objects differ, {}",
-                    self.describe_own_tags()
-                )),
+                .with_detail(format!(
+                    "if they are one object, see {}",
+                    Recipe::ChooseOwner
+                ))
+                .with_step(self.advise_own_tags()),
             None => finding
                 .with_note(self.texts.consequence)
-                .with_help(self.describe_remedy()),
+                .with_step(self.advise()),
         }
     }
 
-    /// The help if the rows have one object, and no apply does more than to overwrite it.
-    fn describe_remedy(&self) -> Phrase {
-        let rows = &self.group.claimants().rows;
-        let is_new = |row: &RowRef| self.snapshot.row(*row).change.action == Action::Create;
-        if let Some(block) = self.shared_block
-            && rows.iter().any(is_new)
-        {
-            return self.describe_separation(block).into();
+    /// The step if the resources share one object, and no apply does more than overwrite it.
+    fn advise(&self) -> Step {
+        let rows = self.claimants.rows.iter().copied();
+        let mut candidates = self
+            .newcomer
+            .into_iter()
+            .chain([self.row])
+            .chain(rows.clone());
+        let is_new = |row: &RowRef| {
+            !row.stack.is_elsewhere() && self.snapshot.row(*row).change.action == Action::Create
+        };
+        match candidates.find(is_new) {
+            Some(new) => self.advise_on_new(new, None),
+            None => advise_release(self.snapshot, self.row, rows),
         }
-        match Release::prove(self.snapshot, self.row, rows.iter().copied()) {
-            Ok(release) => release.help(self.shared_block.is_some()).into(),
-            Err(_) if rows.iter().any(is_new) => describe_rename_remedy(self.noun()).into(),
-            Err(help) => help,
+    }
+
+    fn advise_on_new(&self, new: RowRef, alternative: Option<Alternative>) -> Step {
+        if self.has_identity_tag() {
+            return self.advise_own_tags().into();
         }
+        let arguments = ResourceType::find(&self.group.key.resource_type).used_arguments();
+        let mut others = self.owners.iter().chain(self.claimants.rows);
+        let owner = others.find(|row| **row != new).unwrap_or(&new);
+        advise_on_new_resource(self.snapshot, new, arguments, owner.stack, alternative)
     }
 
     fn has_identity_tag(&self) -> bool {
-        let claim = self.snapshot.row(self.row).planned_claim();
+        let row = self.snapshot.row(self.row);
+        let claim = row.planned_claim().or(row.tentative_claim());
         claim.is_some_and(|claim| claim.origin == IdOrigin::Declared)
-    }
-
-    fn describe_separation(&self, block: &SharedBlock) -> String {
-        let resource_type = &self.group.key.resource_type;
-        if self.has_identity_tag() {
-            let key = TagScheme::for_type(resource_type).identity_key;
-            return format!(
-                "these stacks share one block. Give `{key}` a value that differs between them"
-            );
-        }
-        block.describe_separation(
-            self.noun(),
-            ResourceType::find(resource_type).used_arguments(),
-        )
     }
 
     /// The finding for a duplicate that the configuration ends, while no stack loses the object.
@@ -340,9 +302,9 @@ impl DuplicateWording<'_> {
                     "the next plan of {} fails, because `prevent_destroy` protects the object",
                     row.stack
                 ))
-                .with_help(
+                .with_step(
                     self.realm_advice
-                        .map_or_else(|| self.describe_remedy(), |advice| advice.help.clone()),
+                        .map_or_else(|| self.advise(), |advice| advice.step.clone().into()),
                 ),
             None => self
                 .titled(format!("{} until the next apply", self.also_managed()))
@@ -366,7 +328,7 @@ impl DuplicateWording<'_> {
             "the endpoints differ: {}",
             join_briefly(servers.len(), names)
         ))
-        .with_help("give the resources different realms, so that gantrycd keeps them apart too")
+        .with_step(Add::Realms)
     }
 
     fn also_managed(&self) -> String {

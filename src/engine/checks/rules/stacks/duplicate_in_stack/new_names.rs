@@ -18,8 +18,8 @@ use gantrycd_plan::{NewName, Stack, object_noun};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::CHECK;
+use crate::model::steps::{Revision, Target};
 use crate::model::{RelatedLocation, StackFindings, limit_related};
-use crate::rules::stacks::harm_wording::describe_rename_remedy;
 
 pub(super) fn check(snapshot: &Snapshot, id: StackId, findings: &mut StackFindings) {
     let stack = snapshot.stacks.plan(id);
@@ -57,29 +57,20 @@ fn report(
     };
     let noun = object_noun(&new.address.resource_type);
     let names = join_briefly(others.len(), others.iter().map(|(address, _)| address));
-    // Another name would replace an applied resource.
-    let (verb, changeable) = match (&new.owner, others.len()) {
-        (Some(_), _) => ("already manages", "the new resource"),
-        (None, 1) => ("also creates", "one of them"),
-        (None, _) => ("also create", "one of them"),
+    let verb = match (&new.owner, others.len()) {
+        (Some(_), _) => "already manages",
+        (None, 1) => "also creates",
+        (None, _) => "also create",
     };
     let block = stack.resource(new.block);
-    let arguments = new
+    let written = new
         .arguments
         .iter()
         .filter(|it| block.attribute(it).is_some());
-    let (equal, help) = match &arguments
-        .map(|name| format!("`{name}`"))
-        .collect::<Vec<_>>()[..]
-    {
-        [] => ("name".to_owned(), describe_rename_remedy(noun)),
-        names => (
-            names.join(" and "),
-            format!(
-                "give {changeable} another {}, or delete it",
-                names.join(" or ")
-            ),
-        ),
+    let arguments: Vec<_> = written.map(ToString::to_string).collect();
+    let equal = match arguments[..] {
+        [] => "name".to_owned(),
+        _ => format!("`{}`", arguments.join("` and `")),
     };
     let mut finding = CHECK
         .finding(location, format!("{names} {verb} this {noun}"))
@@ -87,7 +78,9 @@ fn report(
             "{} of {} has the same {equal}, so the apply fails, or both manage one {noun}",
             new.address, stack.id
         ))
-        .with_help(help);
+        .with_step(
+            Target::for_address(stack.id, &new.address).revise(Revision::Rename(arguments, None)),
+        );
     if stack.completeness.is_tentative() {
         finding = finding.tentative_in(stack.id);
     }

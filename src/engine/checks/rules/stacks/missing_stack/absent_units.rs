@@ -16,6 +16,7 @@ use gantrycd_base::text::describe_stack;
 
 use super::CHECK;
 use crate::model::Finding;
+use crate::model::steps::{Add, ConsumerUpdate};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
@@ -31,7 +32,7 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
             let mut finding = CHECK
                 .finding(name.location.clone(), title)
                 .with_label("no `unit` block of the stack file has this label, so each apply fails")
-                .with_help("correct the name, or restore the unit");
+                .with_step(Add::Update(vec![reader], ConsumerUpdate::UnitName));
             finding.parties.push(reader.into());
             findings.push(finding);
         }

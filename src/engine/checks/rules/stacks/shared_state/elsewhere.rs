@@ -14,6 +14,7 @@
 
 use crate::remedies::own_state::Departure;
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::shell_word;
 use gantrycd_base::text::{count_noun, join_first};
 use gantrycd_claims::Conflict;
 
@@ -46,7 +47,11 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let published = &snapshot.first_row_elsewhere(other)?.stack;
     let names = published.repository.as_ref().zip(published.name.as_ref());
     let old_name = names.map(|(repository, name)| {
-        format!("if that is an old name of this stack, run `gantrycd-ls index forget {repository} {name}`")
+        format!(
+            "if that is an old name of this stack, run `gantrycd-ls index forget {} {}`",
+            shell_word(repository),
+            shell_word(name)
+        )
     });
     let finding = CHECK
         .finding(locate_address(stack)?, title)
@@ -54,6 +59,6 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_note(note)
         .with_details(describe_backend_files(snapshot, stack))
         .with_notes(old_name)
-        .with_help(departure.help(stack, false));
+        .with_step(departure.help(stack, false));
     Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
 }

@@ -50,7 +50,7 @@ fn finding(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> Option<Finding> {
         .with_caveats([
             describe_assumed_apply(revision).because(format!("no state of {from} is known"))
         ])
-        .with_help(advise_on_absorbed_stack(snapshot, absorbed));
+        .with_step(advise_on_absorbed_stack(snapshot, absorbed));
     let victims = created.iter().map(|address| Victim {
         part: Some(address.to_string().into()),
         ..Victim::new(*to, true)

@@ -89,7 +89,7 @@ fn finding(
         .finding(location.or_else(|| snapshot.target_location(stack))?, title)
         .with_severity(harm.severity())
         .with_label(harm.describe_cause(stack, address))
-        .with_help(harm.help());
+        .with_step(harm.to_step(stack, address));
     // The imports into one block or module call are one problem, if they have one remedy.
     let unread: Vec<_> = import
         .risks

@@ -10,6 +10,7 @@ use gantrycd_plan::UnreadUse;
 
 use crate::fixes::ignore_changes_fix::{describe_paths, list_entries};
 use crate::model::Severity;
+use crate::model::steps::{Add, Revision, Step, Target};
 
 #[derive(Clone, Copy)]
 pub(super) enum ImportHarm<'a> {
@@ -55,17 +56,12 @@ impl ImportHarm<'_> {
         }
     }
 
-    pub(super) fn help(self) -> String {
+    pub(super) fn to_step(self, stack: StackId, address: &Address) -> Step {
         match self {
-            Self::OtherValues(_) => {
-                "check the id of the import, and give the block the values that this object has. \
-                 If it has them already, add the argument to `ignore_changes`"
-                    .to_owned()
-            }
-            Self::Unread(unread) => format!(
-                "add `ignore_changes = [{}]` to the `lifecycle` block of the resource",
-                list_entries(unread)
-            ),
+            Self::OtherValues(_) => Target::for_address(stack, address)
+                .revise(Revision::MatchImport)
+                .into(),
+            Self::Unread(unread) => Add::IgnoreUnread(list_entries(unread)).into(),
         }
     }
 }

@@ -23,6 +23,7 @@ use rayon::prelude::*;
 
 use super::{CHECK, ScopeWording, TypedBlock};
 use crate::model::Finding;
+use crate::model::steps::{Revision, Target};
 
 /// A block of a shared module is compared only for its first stacks.
 const MAX_STACKS: usize = 16;
@@ -129,9 +130,9 @@ fn describe(
     let mut finding = CHECK
         .finding(block.header.clone(), title)
         .with_label(format!("it may conflict with `{}`", other.name.address))
-        .with_help(format!(
-            "if this block was never applied and means the same {noun}, use a data source instead"
-        ))
+        .with_step(
+            Target::for_address(own.stack.id, &own.name.address).revise(Revision::ReadInstead),
+        )
         .with_related(
             format!("{} has the same name", other.stack.id),
             snapshot.written_location(header),

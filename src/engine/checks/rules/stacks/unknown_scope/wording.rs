@@ -11,7 +11,7 @@ use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{OtherScope, PossibleCollision};
 use gantrycd_identity::stand_in::stand_in;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules};
-use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
+use gantrycd_inputs::project::{StackId, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{LazyStack, object_noun};
@@ -19,7 +19,8 @@ use gantrycd_plan::{LazyStack, object_noun};
 use super::{CHECK, TypedBlock, identify_problem};
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
-use crate::model::{Finding, Fix, Phrase, Step};
+use crate::model::steps::{Add, Learn, Step};
+use crate::model::{Finding, Fix};
 
 pub(super) struct ScopeWording<'a> {
     snapshot: &'a Snapshot,
@@ -55,7 +56,7 @@ impl<'a> ScopeWording<'a> {
         let fixes = self.list_fixes();
         let findings = blocks.into_iter().map(|(location, address)| {
             self.finding(location, address, problem)
-                .with_help(self.help(!fixes.is_empty()))
+                .with_step(self.help(!fixes.is_empty()))
                 .with_choices(fixes.clone())
         });
         findings.collect()
@@ -65,7 +66,7 @@ impl<'a> ScopeWording<'a> {
         let fixes = self.list_fixes();
         let problem = identify_problem(self.collision, &[]);
         self.finding(block.header.clone(), self.collision.addresses[0], problem)
-            .with_help(self.describe_setting(!fixes.is_empty()))
+            .with_step(self.advise_setting(!fixes.is_empty()))
             .with_choices(fixes)
     }
 
@@ -115,17 +116,16 @@ impl<'a> ScopeWording<'a> {
 
     /// Advises a fetch of the states if that can show the scope, and otherwise the setting. A state
     /// shows the account of a cloud, but neither a cluster nor a server.
-    fn help(&self, has_fix: bool) -> Phrase {
+    fn help(&self, has_fix: bool) -> Step {
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(self.collision.stack))
         {
-            return Phrase::from(Step::fetch("--all"))
-                .then(", because these resources may exist already");
+            return Learn::WhetherDeployed.into();
         }
-        self.describe_setting(has_fix).into()
+        self.advise_setting(has_fix).into()
     }
 
-    fn describe_setting(&self, has_fix: bool) -> String {
+    fn advise_setting(&self, has_fix: bool) -> Add {
         let PossibleCollision { stack, key, .. } = self.collision;
         let noun = self.behavior.scope_noun();
         let example = if self.behavior.endpoint_source().is_some() {
@@ -133,21 +133,19 @@ impl<'a> ScopeWording<'a> {
         } else {
             "ID"
         };
-        let way = if has_fix {
-            " with a quick fix, or"
-        } else {
-            ":"
-        };
-        format!(
-            "to find out, declare the {noun}{way} add \
-             `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
-            string_literal(
-                &self
-                    .snapshot
-                    .name_in_repository(self.snapshot.stacks.lazy(*stack))
-            ),
+        let name = self
+            .snapshot
+            .name_in_repository(self.snapshot.stacks.lazy(*stack));
+        let block = format!(
+            "stack {} {{ scopes = {{ {} = \"{example}\" }} }}",
+            string_literal(&name),
             format_key(key)
-        )
+        );
+        Add::Scope {
+            noun: noun.to_owned(),
+            block,
+            has_fix,
+        }
     }
 
     pub(super) fn list_fixes(&self) -> Vec<Fix> {

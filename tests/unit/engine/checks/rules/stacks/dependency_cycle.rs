@@ -33,7 +33,7 @@ fn two_stacks_that_read_from_each_other() {
         stack(
             "a",
             &["b"],
-            "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks from scratch, because each needs another one first. Help: remove one of these dependencies.",
+            "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks from scratch, because each needs another one first. Help: update stack `a` to stop depending on stack `b`.",
         ),
         stack("b", &["a"], "dependency-cycle: b → a → b"),
     ]
@@ -146,11 +146,12 @@ fn edits_close_and_open_a_cycle() {
             format!(
                 "{}: data.aws_sqs_queue.{name} reads an object of {owner}, which depends on \
                  {reader}: {reader} → {owner} → {reader}.{ending}",
-                title.replace("OWNER", owner)
+                title.replace("OWNER", owner),
+                ending = ending.replace("OWNER", owner).replace("READER", reader)
             )
         })
     };
-    let advice = " Note: you cannot create these stacks from scratch, because each needs another one first. Help: remove one of these dependencies.";
+    let advice = " Note: you cannot create these stacks from scratch, because each needs another one first. Help: update stack `READER` to stop depending on stack `OWNER`.";
     let stays = cycle("This stack and OWNER depend on each other", advice);
     let closes = cycle("The next apply causes a cycle with OWNER", advice);
     let opens = cycle("The next apply resolves the cycle with OWNER", "");

@@ -99,7 +99,8 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
         "The next apply destroys a bucket of b: a destroys aws_s3_bucket.b, because its block is gone. \
          Note: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
          arn:aws:s3:::logs (aws_s3_bucket, no realm). \
-         Help: keep it with a `removed` block with `lifecycle { destroy = false }`."
+         Help: to keep the object but stop managing it in stack `a`, use a `removed` block with \
+         `lifecycle { destroy = false }` for `aws_s3_bucket.b`."
     );
     assert_eq!(
         found[0].text.related[0].message,

@@ -196,14 +196,13 @@ fn cycles_long_chains_and_nested_loops_terminate() {
 }
 
 #[test]
-fn a_misspelt_name_is_fixed_where_it_is_written() {
+fn no_fix_guesses_an_output_from_its_spelling() {
     for reference in [".NAME", "[\"NAME\"]"] {
         let line = format!("locals {{ a = local.net{reference} }}");
         let before = workspace(&line.replace("NAME", "vp$0cid"), "");
-        fixture::check_action(
-            &before,
-            "Change to vpc_id",
-            &(line.replace("NAME", "vpc_id") + "\n"),
+        assert_eq!(
+            fixture::actions(&before),
+            ["Allow missing-output here with a comment"]
         );
     }
 }

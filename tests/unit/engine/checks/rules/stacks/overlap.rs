@@ -600,7 +600,10 @@ google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@sh
     let applied = text.replace("gcs", "local")
         + "#- a/terraform.tfstate\ngoogle_project_iam_binding.it .project=shop .role=roles/viewer\n";
     for (text, start) in [
-        (text, "if this block was never applied"),
+        (
+            text,
+            "if `google_project_iam_binding.it` in stack `a` hasn't been applied",
+        ),
         (&applied, "add `members` to `ignore_changes`"),
     ] {
         let found = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());

@@ -18,7 +18,8 @@ fn an_import_does_not_fail_and_the_fix_deletes_it() {
     let import = "import {\n  to = aws_s3_bucket.b\n  id = 'shop'\n}\n\n";
     let main = format!("{import}$0{}", bucket("bucket = 'shop'"));
     assert!(consequences(&main, VPC).starts_with("error: The next apply takes over"));
-    let after = "data \"aws_s3_bucket\" \"b\" {\n  bucket = \"shop\"\n}\n";
+    let after = "data \"aws_s3_bucket\" \"b\" {\n  bucket = \"shop\"\n}\n\n\
+        removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
     check_action(
         &workspace(&main, VPC),
         "Read it here, manage it in owner",
@@ -203,12 +204,13 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
     let row = |name: &str| {
         format!("aws_sns_topic.orders id=orders arn=arn:aws:sns:eu-west-1:111122223333:{name}")
     };
-    let own_tag = "give each topic its own value of `gantrycd:resource-identity`";
+    let own_tag =
+        "if the objects differ, give each topic its own value of `gantrycd:resource-identity`";
     for (copy, state, help, is_one_object) in [
         (
             block("\"orders\""),
             row("orders"),
-            "replace one block by a `removed`",
+            "to leave the object to stack",
             true,
         ),
         (block("\"test\""), row("test"), own_tag, false),
@@ -219,12 +221,7 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
             "if the objects differ",
             false,
         ),
-        (
-            String::new(),
-            row("test"),
-            "undo the edit, give each topic",
-            false,
-        ),
+        (String::new(), row("test"), own_tag, false),
     ] {
         let text = format!(
             "#- gantrycd.hcl\nscopes = {{ aws = \"111122223333\" }}\n\

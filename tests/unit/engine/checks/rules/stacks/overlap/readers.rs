@@ -2,7 +2,7 @@
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
-use gantrycd_support::fixture::{Fixture, actions, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 use super::endpoints::provider;
 use super::{block, forget, workspace};
@@ -52,16 +52,6 @@ fn a_reader_is_harmed_only_if_its_slot_stays_empty() {
         let found = findings.iter().find(|it| it.code == "breaks-reader");
         assert_eq!(found.map(|it| it.severity), expected, "{text}");
     }
-}
-
-#[test]
-fn a_fix_restores_the_name() {
-    let a = in_cluster(&secret("\"db-2\"").replace("\"x", "\"$0x"));
-    let titles = actions(&workspace(
-        [&a, OWNER],
-        [&in_cluster(&reader("\"db\"")), READER],
-    ));
-    assert!(titles.iter().any(|it| it.contains("db")), "{titles:?}");
 }
 
 #[test]

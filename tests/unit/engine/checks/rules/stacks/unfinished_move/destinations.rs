@@ -56,7 +56,7 @@ resource "aws_iam_role" "team" {
             + &stack("c", &[&output], &[&format!("output.teams={{\"{key}\":1}}")])
     };
     assert!(finish(&text("red")).contains(r#"to = aws_iam_role.team["red"]"#));
-    assert_refused(&text("blue"), "write its `import` block yourself");
+    assert_refused(&text("blue"), "If the fix refuses");
 }
 
 #[test]

@@ -224,7 +224,11 @@ fn a_comment_accepts_the_loss_of_its_own_object() {
     let text = pasted(&[comment, TABLE, KEY], &[TABLE_ROW, KEY_ROW]);
     assert_findings(
         &text,
-        &["warning in a: a destroys a key", wait, "warning in b"],
+        &[
+            "warning in a: a destroys a key",
+            "information in b: This must wait for stack `a`",
+            "warning in b",
+        ],
     );
 }
 
@@ -308,7 +312,7 @@ fn a_volume_with_another_encryption_is_another_volume() {
 }
 
 #[test]
-fn an_owner_that_may_give_up_the_object_gets_the_advice_for_a_move() {
+fn an_owner_that_may_give_up_the_object_rules_out_a_new_name() {
     let optional = TABLE
         .replace('{', "{\ncount = var.n\n")
         .replace('}', "\n}\nvariable \"n\" {}");
@@ -316,7 +320,7 @@ fn an_owner_that_may_give_up_the_object_gets_the_advice_for_a_move() {
         let text = stack("a", &[block], &[TABLE_ROW]) + &stack("b", &[TABLE], &[]);
         let messages = assert_findings(&text, &["error in a", "error in b"]);
         assert_eq!(
-            messages.contains("to move the table"),
+            messages.contains("review the real plan for stack `a`"),
             is_advised,
             "{messages}"
         );
@@ -336,7 +340,8 @@ output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
     let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
     let wait = findings.iter().find(|it| it.code == "apply-order").unwrap();
     assert!(
-        wait.message().contains("first finish the move to b"),
+        wait.message()
+            .contains("don't apply stack `a` until its `unfinished-move`"),
         "{}",
         wait.message()
     );

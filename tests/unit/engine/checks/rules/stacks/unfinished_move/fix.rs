@@ -363,3 +363,27 @@ fn a_block_that_ignores_its_name_moves_with_the_recorded_one() {
 }"#;
     assert!(finish(&pasted(&[table], &[TABLE_ROW])).contains(r#"id = "orders""#));
 }
+
+#[test]
+fn a_move_between_workspaces_and_directories_is_refused() {
+    let row = |name: &str| {
+        TABLE_ROW
+            .replace("=orders", &format!("={name}"))
+            .replace("/orders", &format!("/{name}"))
+    };
+    let table = |name: &str| TABLE.replace("= \"orders\"", &format!("= {name}"));
+    let workspace = |name: &str, rows: &str| {
+        format!("#- all/terraform.tfstate.d/{name}/terraform.tfstate\noutput.x\n{rows}\n")
+    };
+    let refusal = "don't all move to or from one other directory";
+
+    let mut merged = format!("#- all/main.tf\n{AWS}{}\n", table("terraform.workspace"));
+    let mut split = format!("#- all/main.tf\n{AWS}");
+    for name in ["dev", "prod"] {
+        merged += &(workspace(name, "") + &stack(name, &[], &[&row(name)]));
+        split +=
+            &(workspace(name, &row(name)) + &stack(name, &[&table(&format!("{name:?}"))], &[]));
+        assert_refused(&split, refusal);
+    }
+    assert_refused(&merged, refusal);
+}

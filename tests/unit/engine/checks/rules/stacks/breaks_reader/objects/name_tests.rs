@@ -245,7 +245,10 @@ resource "google_project_iam_member" "m" { member = data.google_service_account.
     };
     assert_eq!(
         finding.text.help().as_deref(),
-        Some("keep it with a `moved` block to its new address"),
+        Some(
+            "keep the object with a `moved` block from `google_service_account.old` to \
+             `google_service_account.new` in stack `a`, and confirm it with a plan"
+        ),
         "{finding:#?}"
     );
 }

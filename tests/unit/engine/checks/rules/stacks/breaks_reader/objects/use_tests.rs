@@ -199,7 +199,12 @@ fn only_a_lost_id_harms_its_user() {
         .text
         .help
         .clone();
-    assert!(help.unwrap().to_string().contains("add a second"));
+    assert!(
+        help.unwrap()
+            .to_phrase()
+            .to_string()
+            .contains("beside the old one")
+    );
 }
 
 #[test]

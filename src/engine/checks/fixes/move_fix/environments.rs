@@ -1,0 +1,53 @@
+//! Detects a move between workspaces on one side and a directory per environment on the other.
+//!
+//! `logs@dev` and `logs@prod` share their files. If they pair with the directories `dev` and
+//! `prod`, finishing one pair would also import or forget the resource in the other workspace.
+
+use gantrycd_analysis::StackMove;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::LazyStack;
+
+use super::{DirectoryMove, directories};
+
+/// The stack of a move whose directory also pairs with a third one, or may do so.
+pub(super) fn find_split(all: &DirectoryMove, found: &StackMove) -> Option<StackId> {
+    let snapshot = all.snapshot;
+    let [from, to] = all.directories();
+    for other in snapshot.stack_moves() {
+        if other.from == found.from || other.to == found.to {
+            continue;
+        }
+        let [other_from, other_to] = directories(snapshot, other);
+        let mut pairs = found
+            .objects
+            .iter()
+            .flat_map(|own| other.objects.iter().map(move |it| (own, it)));
+        match (other_from == from, other_to == to) {
+            (false, true) if pairs.any(|(own, it)| own.new_address == it.new_address) => {
+                return Some(found.to);
+            }
+            (true, false)
+                if pairs.any(|(own, it)| {
+                    snapshot.address(found.old_row(own)) == snapshot.address(other.old_row(it))
+                }) =>
+            {
+                return Some(found.from);
+            }
+            _ => {}
+        }
+    }
+    may_strand_environment(all, found).then_some(found.from)
+}
+
+/// Whether an environment whose state wasn't fetched may forget an object that nobody imports.
+fn may_strand_environment(all: &DirectoryMove, found: &StackMove) -> bool {
+    let [old, new] = [found.from, found.to].map(|id| all.snapshot.stacks.lazy(id));
+    if old.origin.suffix().is_none() || new.origin.suffix().is_some() {
+        return false;
+    }
+    let is_sibling = |it: &&LazyStack| {
+        it.directory == old.directory && it.id != old.id && it.origin.suffix().is_some()
+    };
+    let siblings: Vec<_> = all.stacks().filter(is_sibling).collect();
+    siblings.is_empty() || siblings.iter().any(|it| !it.knows_all_rows())
+}

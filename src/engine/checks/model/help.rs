@@ -1,0 +1,74 @@
+//! The help text of a finding: one of the [steps](super::steps), or free-form text.
+
+use serde::{Deserialize, Serialize};
+
+use super::steps::Step;
+use super::{Finding, Medium, Phrase};
+
+/// Tells the user what to do about a finding.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Help(Content);
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+enum Content {
+    Step(Box<Step>),
+    /// A step for the author of an edit, when no base shows whose edit it is.
+    StepForAuthor(Box<Step>),
+    FreeForm(Phrase),
+}
+
+impl Help {
+    pub(crate) fn for_author(step: Step) -> Self {
+        Self(Content::StepForAuthor(step.into()))
+    }
+
+    pub fn step(&self) -> Option<&Step> {
+        match &self.0 {
+            Content::Step(step) | Content::StepForAuthor(step) => Some(step),
+            Content::FreeForm(_) => None,
+        }
+    }
+
+    pub(crate) fn step_mut(&mut self) -> Option<&mut Step> {
+        match &mut self.0 {
+            Content::Step(step) | Content::StepForAuthor(step) => Some(step),
+            Content::FreeForm(_) => None,
+        }
+    }
+
+    pub fn describe(&self, medium: Medium) -> String {
+        self.to_phrase().describe(medium)
+    }
+
+    pub fn to_phrase(&self) -> Phrase {
+        match &self.0 {
+            Content::Step(step) => step.describe(),
+            Content::StepForAuthor(step) => Phrase::from(
+                "do not apply unless this edit is yours, because another branch may be applied. \
+                 If it is: ",
+            )
+            .then(step.describe()),
+            Content::FreeForm(text) => text.clone(),
+        }
+    }
+}
+
+impl From<Step> for Help {
+    fn from(step: Step) -> Self {
+        Self(Content::Step(step.into()))
+    }
+}
+
+impl Finding {
+    pub(crate) fn with_step(mut self, step: impl Into<Step>) -> Self {
+        self.text.set_step(step);
+        self
+    }
+
+    /// Adds free-form help. `clippy.toml` restricts this to the rules about tags, comments and
+    /// input files, whose advice can't destroy anything.
+    pub(crate) fn with_help(mut self, help: impl Into<Phrase>) -> Self {
+        self.text.help = Some(Help(Content::FreeForm(help.into())));
+        self
+    }
+}

@@ -1,0 +1,70 @@
+//! Everything that a cross-stack rule can tell the user to do.
+//!
+//! A false positive costs a minute, but bad advice can cost a production table. Even "revert the
+//! edit" destroys something once that edit has been applied, and cached state can never prove that
+//! it hasn't. So a rule picks a step and supplies the names, and only this module writes the
+//! sentence. `remedies` checks the preconditions, and falls back to [`Learn`] when one fails.
+
+mod add;
+mod apply;
+mod backend;
+mod learn;
+mod recipe;
+mod revise;
+mod take_fix;
+
+use gantrycd_base::text::{join_briefly, join_with};
+use gantrycd_inputs::project::StackId;
+use serde::{Deserialize, Serialize};
+
+use super::Phrase;
+
+pub use add::{Add, ConsumerUpdate, SPLIT_THE_CHANGE};
+pub use apply::{Apply, ApplyTime};
+pub use backend::{Backend, KeyEvidence};
+pub use learn::{Learn, Refusal};
+pub use recipe::Recipe;
+pub use revise::{Alternative, Revise, Revision, Target};
+pub use take_fix::TakeFix;
+
+macro_rules! steps {
+    ($($kind:ident),*) => {
+        /// One piece of advice. Each kind documents its precondition.
+        #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+        pub enum Step {
+            $($kind($kind),)*
+        }
+
+        impl Step {
+            pub fn describe(&self) -> Phrase {
+                match self {
+                    $(Self::$kind(step) => step.describe().into(),)*
+                }
+            }
+        }
+
+        $(impl From<$kind> for Step {
+            fn from(step: $kind) -> Self {
+                Self::$kind(step)
+            }
+        })*
+    };
+}
+
+steps!(Learn, Add, Revise, TakeFix, Apply, Backend);
+
+/// Advice must leave no stack out, so a long list is referred to rather than shortened.
+fn name_stacks(stacks: &[StackId]) -> String {
+    match stacks {
+        [only] => only.quoted(),
+        [_, _, _, _, ..] => format!("these {} stacks", stacks.len()),
+        _ => format!(
+            "stacks {}",
+            join_with("and", stacks.iter().map(|it| format!("`{it}`")))
+        ),
+    }
+}
+
+fn quote_all(names: &[impl std::fmt::Display]) -> String {
+    join_briefly(names.len(), names.iter().map(|name| format!("`{name}`")))
+}

@@ -1,0 +1,194 @@
+//! Advice to add something, or to update a consumer. It removes and renames no resource.
+
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use serde::{Deserialize, Serialize};
+
+use super::{Recipe, name_stacks, quote_all};
+
+/// The advice if stacks must wait for each other.
+pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
+     and move their users, then remove the old ones";
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Add {
+    /// A different value of the identity tag for each resource.
+    IdentityTags {
+        noun: String,
+        key: String,
+    },
+    Realms,
+    IgnoreComment {
+        is_emulated: bool,
+        is_at_call: bool,
+    },
+    /// `block` is the `stack` block that declares the scope.
+    Scope {
+        noun: String,
+        block: String,
+        has_fix: bool,
+    },
+    /// An output that consumers still read.
+    OldOutput {
+        name: String,
+        new_name: Option<String>,
+        consumers: Vec<StackId>,
+    },
+    NewOutput {
+        name: String,
+        owner: StackId,
+    },
+    OutputPart(StackId),
+    ListEntry {
+        noun: String,
+        list: String,
+        owner: StackId,
+    },
+    IgnoreTags,
+    /// `ignore_changes` for an exclusive list, whose entries then go into `additive` resources.
+    IgnoreList {
+        list: String,
+        additive: String,
+    },
+    /// `ignore_changes` with these entries, which an import doesn't read.
+    IgnoreUnread(String),
+    SplitChange,
+    Update(Vec<StackId>, ConsumerUpdate),
+}
+
+/// How a downstream stack must change.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ConsumerUpdate {
+    /// Stop using the object at this address before it goes away.
+    StopUsing(String),
+    /// Stop using all the objects that a problem lists.
+    StopUsingAll,
+    /// Stop using the object at this address, which is already gone.
+    CatchUp(String),
+    NewName,
+    NewShape(String),
+    Lookup,
+    NarrowLookup,
+    DependencyPath,
+    UnitName,
+    /// Read the new state of these stacks.
+    NewState(Vec<StackId>),
+    /// Stop depending on this stack.
+    Dependency(StackId),
+    /// Drop these `terraform_remote_state` blocks, which nothing refers to.
+    UnusedReads(Vec<String>),
+}
+
+impl Add {
+    pub(super) fn describe(&self) -> String {
+        match self {
+            Self::IdentityTags { noun, key } => {
+                format!("if the objects differ, give each {noun} its own value of `{key}`")
+            }
+            Self::Realms => format!(
+                "if they are separate objects, give them different realms. If not, see {}",
+                Recipe::ChooseOwner
+            ),
+            Self::IgnoreComment {
+                is_emulated,
+                is_at_call,
+            } => format!(
+                "if each {} has its own object, add an ignore comment{}",
+                if *is_emulated { "emulator" } else { "stack" },
+                if *is_at_call {
+                    " above the call of the module"
+                } else {
+                    ""
+                }
+            ),
+            Self::Scope {
+                noun,
+                block,
+                has_fix,
+            } => format!(
+                "to find out, declare the {noun}{} add `{block}` to {WORKSPACE_FILE}",
+                if *has_fix {
+                    " with a quick fix, or"
+                } else {
+                    ":"
+                }
+            ),
+            Self::OldOutput {
+                name,
+                new_name,
+                consumers,
+            } => {
+                let consumers = name_stacks(consumers);
+                match new_name {
+                    Some(new) => format!(
+                        "keep the output `{name}` beside `{new}` until you have updated {consumers}"
+                    ),
+                    None => format!("keep the output `{name}` until you have updated {consumers}"),
+                }
+            }
+            Self::NewOutput { name, owner } => format!(
+                "declare the output `{name}` in {}, or check that this is the stack you mean",
+                owner.quoted()
+            ),
+            Self::OutputPart(owner) => format!(
+                "correct the expression, or add the missing part to the `output` block in {}",
+                owner.quoted()
+            ),
+            Self::ListEntry { noun, list, owner } => format!(
+                "add the {noun} to `{list}` in {}. Keep both blocks, because deleting either one \
+                 removes the {noun}",
+                owner.quoted()
+            ),
+            Self::IgnoreTags => "add the key to `ignore_tags` of the provider".to_owned(),
+            Self::IgnoreList { list, additive } => format!(
+                "add `{list}` to `ignore_changes`, and use `{additive}` for new entries. Don't \
+                 delete this block or empty the list, because that removes every entry"
+            ),
+            Self::IgnoreUnread(entries) => format!(
+                "add `ignore_changes = [{entries}]` to the `lifecycle` block of the resource"
+            ),
+            Self::SplitChange => SPLIT_THE_CHANGE.to_owned(),
+            Self::Update(consumers, update) => update.describe(&name_stacks(consumers)),
+        }
+    }
+}
+
+impl ConsumerUpdate {
+    fn describe(&self, consumers: &str) -> String {
+        match self {
+            Self::StopUsing(address) => {
+                format!("before you apply this, update {consumers} to stop using `{address}`")
+            }
+            Self::StopUsingAll => {
+                format!("before you apply this, update {consumers} to stop using these objects")
+            }
+            Self::CatchUp(address) => {
+                format!("update {consumers} in this change to stop using the old `{address}`")
+            }
+            Self::NewName => format!("use the new name in {consumers} too"),
+            Self::NewShape(output) => {
+                format!("update {consumers} in this change to fit the new value of `{output}`")
+            }
+            Self::Lookup => format!("update the lookup in {consumers} so that it still matches"),
+            Self::NarrowLookup => format!(
+                "first narrow the lookup in {consumers} so that it only matches the existing object"
+            ),
+            Self::DependencyPath => {
+                format!("correct the path, or drop the dependency of {consumers}")
+            }
+            Self::UnitName => format!("correct the name in {consumers}, or declare that unit"),
+            Self::NewState(owners) => format!(
+                "once the state of {} is at its new address, point {consumers} to it",
+                name_stacks(owners)
+            ),
+            Self::Dependency(owner) => {
+                format!("update {consumers} to stop depending on {}", owner.quoted())
+            }
+            Self::UnusedReads(blocks) => {
+                format!(
+                    "delete {} in {consumers}, which nothing refers to",
+                    quote_all(blocks)
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Advice to apply another stack.
+
+use gantrycd_inputs::project::StackId;
+use serde::{Deserialize, Serialize};
+
+use super::name_stacks;
+use crate::model::{Command, Phrase};
+
+/// Requires that none of the stacks has a warning or an error of its own.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Apply {
+    pub stacks: Vec<StackId>,
+    pub time: ApplyTime,
+}
+
+/// When to apply the other stacks, relative to the stack with the finding.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ApplyTime {
+    Before,
+    After,
+}
+
+impl Apply {
+    pub(super) fn describe(&self) -> Phrase {
+        let stacks = name_stacks(&self.stacks);
+        match self.time {
+            ApplyTime::Before => Phrase::from(format!(
+                "review and apply the plan for {stacks} first, and then "
+            ))
+            .then(Command::fetch([])),
+            ApplyTime::After => {
+                format!("review and apply the plan for {stacks} right after this stack").into()
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Advice about where a state is stored. `remedies` lists the evidence that each step requires.
+
+use gantrycd_base::text::shell_word;
+use gantrycd_inputs::project::StackId;
+use serde::{Deserialize, Serialize};
+
+use crate::model::{Command, Phrase, codes};
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Backend {
+    /// The stack has lost its `backend` block.
+    RestoreBlock,
+    /// The stack now points to a state that isn't its own.
+    RestoreAddress(StackId),
+    /// The old state can't simply be copied, for this reason.
+    RestoreOrCompare(String),
+    /// Copy the state to the new address of `heir`, once `check` has shown that address is empty.
+    Copy {
+        heir: StackId,
+        check: Option<Command>,
+    },
+    RenameWorkspace {
+        old: String,
+        new: String,
+    },
+    /// Give a stack another value for a backend argument. The value itself can hold credentials.
+    OwnKey {
+        stack: StackId,
+        evidence: KeyEvidence,
+        argument: String,
+        is_passed: bool,
+    },
+    /// Fetch the state of a deleted stack, whose blocks another stack now has.
+    FetchDeleted {
+        stack: StackId,
+        since: String,
+    },
+    /// Import the objects of a deleted stack.
+    Absorb {
+        old: StackId,
+        new: StackId,
+        since: String,
+    },
+    /// Drop the state of a deleted stack. `cached_as` is its name for `refresh`.
+    Retire {
+        old: StackId,
+        new: StackId,
+        cached_as: Option<String>,
+    },
+}
+
+/// The evidence that a stack must leave a shared state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum KeyEvidence {
+    /// It has left a state of its own for this one.
+    Edited,
+    /// The change adds the stack.
+    New,
+    /// The state has resources that only the other stack declares.
+    Stranger,
+}
+
+impl Backend {
+    pub(super) fn describe(&self) -> Phrase {
+        match self {
+            Self::RestoreBlock => "restore the backend. To retire the stack, destroy its objects \
+                or move them to another stack first"
+                .into(),
+            Self::RestoreAddress(stack) => format!(
+                "restore the old address of the state, because the new one has objects that {} \
+                 never declared",
+                stack.quoted()
+            )
+            .into(),
+            Self::RestoreOrCompare(reason) => Phrase::from("restore the old address, or ")
+                .then(Command::manual(codes::ABANDONED_STATE))
+                .then(format!(". The old state may not fit, because {reason}")),
+            Self::Copy { heir, check } => {
+                let mut help = Phrase::from(
+                    "restore the old address in the backend. To use the new one instead, ",
+                );
+                if let Some(fetch) = check {
+                    help = help
+                        .then(fetch.clone())
+                        .then(format!(" first. Only if it reports \"no state yet\" for {heir}, "));
+                }
+                help.then("copy the state with `state pull` and `state push`")
+            }
+            Self::RenameWorkspace { old, new } => format!(
+                "rename the workspace {old} to {new} before the next `init`, or restore the old name"
+            )
+            .into(),
+            Self::OwnKey { stack, evidence, argument, is_passed } => {
+                evidence.describe(*stack, argument, *is_passed).into()
+            }
+            Self::FetchDeleted { stack, since } => format!(
+                "the import ids need the state of {stack}. Restore its directory with only the \
+                 `terraform` and `provider` blocks, fetch its state, and run \
+                 `gantrycd-ls finish-move --since {}`. Delete the directory after both applies",
+                shell_word(since)
+            )
+            .into(),
+            Self::Absorb { old, new, since } => format!(
+                "if {old} is merged into {new}, write the imports with \
+                 `gantrycd-ls finish-move --since {}`",
+                shell_word(since)
+            )
+            .into(),
+            Self::Retire { old, new, cached_as } => {
+                let action = match cached_as {
+                    Some(name) => format!(
+                        "delete its cached state with `gantrycd-ls refresh --force {}`",
+                        shell_word(name)
+                    ),
+                    None => "move its state file out of the repository".to_owned(),
+                };
+                format!("if {old} is merged into {new}, {action}, and never destroy {old}").into()
+            }
+        }
+    }
+}
+
+impl KeyEvidence {
+    fn describe(self, stack: StackId, argument: &str, is_passed: bool) -> String {
+        let place = if is_passed {
+            " in the pipeline and in `backend_config`"
+        } else {
+            ""
+        };
+        let separate =
+            format!("give {stack} its own `{argument}`{place}, and run `init -reconfigure` there");
+        match self {
+            Self::Edited => format!(
+                "restore the `{argument}` of {stack}, because its own state is still at the old address"
+            ),
+            Self::New => {
+                format!("{separate}. If it replaces the other stack, delete that directory instead")
+            }
+            Self::Stranger => {
+                format!("if {stack} had another `{argument}`, restore that. Otherwise {separate}")
+            }
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Advice to find out more. It changes neither an object nor a state, so it needs no evidence.
+
+use gantrycd_inputs::project::StackId;
+use serde::{Deserialize, Serialize};
+
+use super::{Recipe, Target, name_stacks};
+use crate::model::{Command, Phrase, codes};
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Learn {
+    /// Fetch the states to see whether the resources exist.
+    WhetherDeployed,
+    /// Fetch the states to see which one contains a shared object.
+    WhichStateOwns,
+    /// The cached state is older than the base, and disagrees with it.
+    StaleState {
+        stack: StackId,
+        base: String,
+    },
+    /// Two stacks write one state, and nothing shows whose it is.
+    WhoseState {
+        has_state: bool,
+    },
+    Merge(String),
+    OldSubmodule(String),
+    /// The base with this name has the same problem.
+    AlreadyInBase(String),
+    /// The resource that would need another name isn't part of the user's change.
+    NotYourResource(Target),
+    /// An edit of the block would also reach other instances.
+    SharedBlock(Target, Recipe),
+    /// Reverting may be destructive. `applied_in` is a stack whose state shows the edit.
+    MayBeApplied {
+        stack: StackId,
+        applied_in: Option<StackId>,
+    },
+    /// The stack that should be applied first has a finding with this code.
+    NotReady {
+        stack: StackId,
+        code: String,
+    },
+    Plan(Vec<StackId>),
+    SimilarOutput(String),
+    /// Only another repository can resolve the conflict.
+    AskOwners(StackId),
+    Recipe(Recipe),
+    Refusal(Refusal),
+}
+
+/// Why a fix isn't available.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Refusal(Phrase);
+
+impl Refusal {
+    pub(crate) fn new(reason: Phrase) -> Self {
+        Self(reason)
+    }
+}
+
+impl Learn {
+    pub(super) fn describe(&self) -> Phrase {
+        match self {
+            Self::WhetherDeployed => Phrase::from(Command::fetch(["--all"]))
+                .then(", because these resources may exist already"),
+            Self::WhichStateOwns => Phrase::from(Command::fetch(["--all"])).then(format!(
+                " to find out which state has the object, and then see {}",
+                Recipe::ChooseOwner
+            )),
+            // A change that has made one state stale often touches other stacks too.
+            Self::StaleState { stack, base } => {
+                Phrase::from(Command::fetch(["--all"])).then(format!(
+                    " first, because the cached state of {} is older than {base} and doesn't match it",
+                    stack.quoted()
+                ))
+            }
+            Self::WhoseState { has_state } => {
+                let mut help = Phrase::from("apply neither stack until you know whose state this is. ");
+                if !has_state {
+                    help = help.then(Command::fetch([])).then(", or ");
+                }
+                help.then(Command::manual(codes::SHARED_STATE))
+            }
+            Self::Merge(base) => format!("merge {base} before you apply").into(),
+            Self::OldSubmodule(path) => {
+                format!("run `git submodule update`, because your checkout of {path} is too old").into()
+            }
+            Self::AlreadyInBase(base) => Phrase::from(format!(
+                "do not apply from here yet. {base} has this code too, so either a colleague has \
+                 applied another branch, or a merged edit is not applied. "
+            ))
+            .then(Command::manual(codes::BRANCH_BEHIND)),
+            Self::NotYourResource(target) => {
+                Phrase::from(format!("{target} isn't part of your change, so it may be deployed. "))
+                    .then(Self::WhichStateOwns.describe())
+            }
+            Self::SharedBlock(target, recipe) => format!(
+                "{target} shares its block with other instances or stacks, so editing that block \
+                 affects them too. See {recipe}"
+            )
+            .into(),
+            Self::MayBeApplied { stack, applied_in } => {
+                let evidence = match applied_in {
+                    Some(other) => format!("{} has already applied this edit", other.quoted()),
+                    None => "this edit may already be applied elsewhere".to_owned(),
+                };
+                format!(
+                    "{evidence}, so reverting it can destroy objects too. Before you apply {}, see {}",
+                    stack.quoted(),
+                    Recipe::AppliedEdit
+                )
+                .into()
+            }
+            Self::NotReady { stack, code } => format!(
+                "don't apply {} until its `{code}` finding is resolved or suppressed",
+                stack.quoted()
+            )
+            .into(),
+            Self::Plan(stacks) => {
+                format!("review the real plan for {} before any apply", name_stacks(stacks)).into()
+            }
+            Self::SimilarOutput(name) => format!("did you mean `{name}`?").into(),
+            Self::AskOwners(stack) => {
+                format!("agree with the owners of {stack} on which stack manages the object").into()
+            }
+            Self::Recipe(recipe) => format!("before you change either resource, see {recipe}").into(),
+            Self::Refusal(Refusal(reason)) => reason.clone(),
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! Advice to take an edit back, or to pick another name for what it adds. Either one destroys an
+//! object once the edit has been applied, so the sentence always opens with that condition.
+
+use std::fmt;
+
+use gantrycd_base::text::join_with;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::StackId;
+use serde::{Deserialize, Serialize};
+
+use super::{Learn, Recipe, name_stacks};
+use crate::model::{Command, Phrase};
+
+/// Requires that the edit is the user's own, and that no state shows it applied. Without a base,
+/// the block must have one instance in one stack.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Revise {
+    pub target: Target,
+    pub revision: Revision,
+}
+
+/// The resource instance that an edit affects.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Target {
+    pub stack: StackId,
+    /// `None` if the edit concerns an output.
+    pub address: Option<Address>,
+    /// Whether its block has further instances, in this stack or in another one.
+    pub is_shared: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Revision {
+    /// Revert an edit that destroys an object which no fix can keep.
+    Revert,
+    /// Revert an edit that gives a resource the name of another one.
+    RevertName,
+    /// Revert a replacement, and create the new object beside the old one instead.
+    AddBeside {
+        consumers: Vec<StackId>,
+        has_data: bool,
+    },
+    /// Revert a new value, or write the old one into these consumers.
+    PinValue(Vec<StackId>),
+    /// Make an imported resource match its object.
+    MatchImport,
+    /// Give a new resource another value for one of these arguments.
+    Rename(Vec<String>, Option<Alternative>),
+    /// Drop a new resource that configures something which this stack already configures.
+    MergeInto(StackId),
+    OtherRange,
+    /// Replace a new exclusive list with resources of this type.
+    UseAdditive(String),
+    ReadInstead,
+}
+
+/// What the user can do instead of renaming a new resource.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Alternative {
+    DataSource,
+    IgnoreComment,
+}
+
+impl Revise {
+    /// Whether the edit adds the target, rather than changing an object that already exists.
+    pub fn is_about_new_resource(&self) -> bool {
+        !matches!(
+            self.revision,
+            Revision::Revert
+                | Revision::RevertName
+                | Revision::AddBeside { .. }
+                | Revision::PinValue(_)
+                | Revision::MatchImport
+        )
+    }
+
+    /// The step that replaces this one if no base shows which instance the edit has changed.
+    pub(crate) fn fallback_without_base(&self) -> Option<Learn> {
+        let recipe = if self.is_about_new_resource() {
+            Recipe::NewInstance
+        } else {
+            Recipe::AppliedEdit
+        };
+        let target = &self.target;
+        target
+            .is_shared
+            .then(|| Learn::SharedBlock(target.clone(), recipe))
+    }
+
+    pub(super) fn describe(&self) -> Phrase {
+        let Self { target, revision } = self;
+        let action = revision.describe(target);
+        if !self.is_about_new_resource() {
+            return format!(
+                "if your edit hasn't been applied anywhere yet, {action}. If it has, see {}",
+                Recipe::AppliedEdit
+            )
+            .into();
+        }
+        let mut help = Phrase::from(format!("if {target} hasn't been applied yet, {action}. "));
+        if target.is_shared {
+            help = help.then("Change only that instance, because others share its block. ");
+        }
+        match revision {
+            Revision::Rename(_, Some(Alternative::IgnoreComment)) => {
+                help.then("If the duplicate is intended, add an ignore comment")
+            }
+            _ => help
+                .then("If it has been applied, ")
+                .then(Command::fetch(["--all"])),
+        }
+    }
+}
+
+impl Revision {
+    fn describe(&self, target: &Target) -> String {
+        match self {
+            Self::Revert => format!(
+                "revert it for {target}, or follow \"{}\"",
+                Recipe::ForgetByHand.locate().1
+            ),
+            Self::RevertName => "revert it, because the new name or target is taken".to_owned(),
+            Self::AddBeside {
+                consumers,
+                has_data,
+            } => {
+                let mut steps =
+                    vec!["add the new resource and its attachments beside the old one".to_owned()];
+                if *has_data {
+                    steps.push("copy the data".to_owned());
+                }
+                if !consumers.is_empty() {
+                    steps.push(format!("switch {} to it", name_stacks(consumers)));
+                }
+                format!("revert it. Then {}", join_with("and", steps))
+            }
+            Self::PinValue(consumers) => {
+                format!(
+                    "revert it, or first write the old value into {}",
+                    name_stacks(consumers)
+                )
+            }
+            Self::MatchImport => "check the import ID, and give the block the values of that \
+                object. If it has them already, add the argument to `ignore_changes`"
+                .to_owned(),
+            Self::Rename(arguments, alternative) => {
+                let name = match arguments[..] {
+                    [] => "name".to_owned(),
+                    _ => join_with("or", arguments.iter().map(|name| format!("`{name}`"))),
+                };
+                let alternative = match alternative {
+                    Some(Alternative::DataSource) => {
+                        ", or read the existing object with a data source"
+                    }
+                    Some(Alternative::IgnoreComment) | None => "",
+                };
+                format!("give it another {name}{alternative}")
+            }
+            Self::MergeInto(owner) => format!(
+                "revert the edit that adds it, and put its settings into the other resource in {}",
+                owner.quoted()
+            ),
+            Self::OtherRange => {
+                "give it a range that no other subnet of the network uses".to_owned()
+            }
+            Self::UseAdditive(resource_type) => format!("use `{resource_type}` instead"),
+            Self::ReadInstead => "and means the same object, use a data source instead".to_owned(),
+        }
+    }
+}
+
+impl Target {
+    pub(crate) fn revise(self, revision: Revision) -> Revise {
+        Revise {
+            target: self,
+            revision,
+        }
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        match &self.address {
+            Some(address) => write!(out, "`{address}` in {}", self.stack.quoted()),
+            None => write!(out, "the output of {}", self.stack.quoted()),
+        }
+    }
+}

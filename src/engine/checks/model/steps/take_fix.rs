@@ -1,0 +1,98 @@
+//! Advice to use a fix, or to write the blocks that it would write.
+
+use gantrycd_base::text::count_noun;
+use gantrycd_inputs::project::StackId;
+use serde::{Deserialize, Serialize};
+
+use super::{Target, quote_all};
+use crate::model::{Command, Phrase};
+
+/// Without its `lifecycle`, Terraform's `removed` block destroys the object.
+const REMOVED_BLOCK: &str = "a `removed` block with `lifecycle { destroy = false }`";
+
+/// Requires that the blocks work here, and affect no other instance or caller.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum TakeFix {
+    /// "Keep the object" for a resource with a new address. The fix writes `related` more blocks.
+    Move {
+        stack: StackId,
+        from: String,
+        to: String,
+        related: usize,
+    },
+    /// "Keep the object" for resources that the change deletes.
+    Keep {
+        stack: StackId,
+        addresses: Vec<String>,
+    },
+    /// Forget an object that the stack `keeper` goes on managing.
+    Release { target: Target, keeper: StackId },
+    FinishMove {
+        /// The base that the checkout must merge first.
+        unmerged: Option<String>,
+        since: Option<String>,
+        /// The kind of scope that both stacks must share, if nothing proves that they do.
+        unproven_scope: Option<String>,
+    },
+}
+
+impl TakeFix {
+    pub(super) fn describe(&self) -> Phrase {
+        match self {
+            Self::Move {
+                stack,
+                from,
+                to,
+                related,
+            } => {
+                let mut help = format!(
+                    "keep the object with a `moved` block from `{from}` to `{to}` in {}",
+                    stack.quoted()
+                );
+                if *related > 0 {
+                    help += &format!(
+                        ", and likewise {}",
+                        count_noun(*related, "related resource")
+                    );
+                }
+                Phrase::from(help).then(", and confirm it with a plan")
+            }
+            Self::Keep { stack, addresses } => format!(
+                "to keep the object but stop managing it in {}, use {REMOVED_BLOCK} for {}{}",
+                stack.quoted(),
+                if addresses.len() > 1 { "each of " } else { "" },
+                quote_all(addresses)
+            )
+            .into(),
+            Self::Release { target, keeper } => {
+                let keeper = if *keeper == target.stack {
+                    "the other resource".to_owned()
+                } else {
+                    keeper.quoted()
+                };
+                format!(
+                    "to leave the object to {keeper}, copy any settings that are missing there. Then \
+                     swap {target}, and any attached resource that both declare, for {REMOVED_BLOCK}"
+                )
+                .into()
+            }
+            Self::FinishMove {
+                unmerged,
+                since,
+                unproven_scope,
+            } => {
+                let mut help = Phrase::from("to keep the object, ");
+                if let Some(base) = unmerged {
+                    help = help.then(format!("merge {base}, and "));
+                }
+                help = help.then(Command::FinishMove {
+                    since: since.clone(),
+                });
+                match unproven_scope {
+                    Some(scope) => help.then(format!(" (only if both stacks use one {scope})")),
+                    None => help,
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The step for a resource that is about to create an object which another resource manages.
+
+use std::collections::BTreeSet;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_inputs::project::StackId;
+
+use super::target::find_block;
+use crate::model::steps::{Alternative, Learn, Revision, Step, Target};
+
+/// Suggests another name for the resource. A setting such as a bucket policy has no name of its
+/// own, so it is merged into `owner` instead. `arguments` are those that identify the object.
+pub(crate) fn advise_on_new_resource(
+    snapshot: &Snapshot,
+    row: RowRef,
+    arguments: impl Iterator<Item = &'static str>,
+    owner: StackId,
+    alternative: Option<Alternative>,
+) -> Step {
+    if row.stack.is_elsewhere() {
+        return Learn::AskOwners(row.stack).into();
+    }
+    let target = Target::for_row(snapshot, row);
+    if snapshot.stack(row).record(row.row).is_some() {
+        // The edit renames an existing resource, and any third name would replace its object too.
+        return target.revise(Revision::RevertName).into();
+    }
+    // A data source would replace the whole block.
+    let alternative = alternative.filter(|_| !target.is_shared);
+    let names = select_names(snapshot, row, arguments);
+    let revision = if names.is_empty() {
+        Revision::MergeInto(owner)
+    } else {
+        Revision::Rename(names, alternative)
+    };
+    target.revise(revision).into()
+}
+
+/// The written arguments that the user can choose freely, as opposed to those that select a parent.
+fn select_names(
+    snapshot: &Snapshot,
+    row: RowRef,
+    arguments: impl Iterator<Item = &'static str>,
+) -> Vec<String> {
+    let block = find_block(snapshot, row);
+    let known = OverlapType::find(&snapshot.address(row).resource_type);
+    let selects_parent = |name: &str| {
+        let mut rules = known
+            .iter()
+            .flat_map(|known| &known.rules)
+            .map(|id| id.rule());
+        rules.any(|rule| rule.role == OverlapRole::Content && rule.is_named_by(name))
+    };
+    let mut names: BTreeSet<_> = arguments
+        .filter(|name| block.is_none_or(|it| it.locate_argument(name).is_some()))
+        .filter(|name| !selects_parent(name))
+        .collect();
+    // A name is easier to change than the path or the type beside it.
+    if names.iter().any(|name| name.ends_with("name")) {
+        names.retain(|name| name.ends_with("name"));
+    }
+    names.into_iter().map(String::from).collect()
+}

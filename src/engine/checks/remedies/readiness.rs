@@ -1,0 +1,54 @@
+//! Withholds the advice to apply a stack that has a warning or an error of its own.
+//!
+//! If `net` gets a new backend key, `app` seems to wait for its outputs. But applying `net` would
+//! create a second VPC, which is just what its `abandoned-state` warning says.
+
+use std::collections::BTreeMap;
+
+use gantrycd_inputs::project::StackId;
+
+use crate::model::steps::{Learn, Step};
+use crate::model::{Finding, Severity, codes};
+
+/// The stacks that shouldn't be applied yet, each with the code of a finding that says why.
+pub(crate) struct UnreadyStacks(BTreeMap<StackId, &'static str>);
+
+impl UnreadyStacks {
+    pub(crate) fn find<'a>(findings: impl Iterator<Item = &'a Finding>) -> Self {
+        let mut stacks = BTreeMap::new();
+        for finding in findings {
+            // `--before-apply` turns merely having to wait into an error.
+            if finding.severity >= Severity::Warning && !finding.advises_apply() {
+                for stack in finding.responsible_stacks() {
+                    let code = stacks.entry(stack).or_insert(finding.code);
+                    *code = finding.code.min(code);
+                }
+            }
+        }
+        Self(stacks)
+    }
+
+    pub(crate) fn hold_back(&self, finding: &mut Finding) {
+        let Some(Step::Apply(apply)) = finding.text.step() else {
+            return;
+        };
+        let Some((&stack, &code)) = apply.stacks.iter().find_map(|it| self.0.get_key_value(it))
+        else {
+            return;
+        };
+        finding.text.set_step(Learn::NotReady {
+            stack,
+            code: code.to_owned(),
+        });
+        if finding.code == codes::APPLY_ORDER {
+            let title = format!(
+                "This must wait for {}, which isn't ready to apply",
+                stack.quoted()
+            );
+            for site in &mut finding.causes.sites {
+                site.title.clone_from(&title);
+            }
+            finding.text.title = title;
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! A step is only suggested while its precondition holds.
+
+use super::behind::bucket;
+use super::early_apply::{topic, with_applied_reader};
+use super::one_list::{apply_bucket, move_bucket};
+use super::*;
+
+const REVERT: &str = "if your edit hasn't been applied anywhere yet, revert it";
+
+fn backdate_state(repository: &Repository, stack: &str) {
+    let path = format!(".gantrycd/state/{stack}.json");
+    let date = repository.read(&path).parse::<Value>().unwrap()["cached_at"].to_string();
+    repository.edit(&path, &date, "1700000000");
+}
+
+fn call(name: &str) -> String {
+    format!("module \"m\" {{\n  source = \"../m\"\n  name = \"{name}\"\n}}\n")
+}
+
+fn with_bucket_module(callers: &[&str]) -> Repository {
+    let repository = Repository::new(&[]);
+    let module = BUCKET.replace("shop-logs", "shop-${var.name}") + "variable \"name\" {}\n";
+    repository.write("m/main.tf", module);
+    for name in callers {
+        repository.add_stack(name, &call(name));
+        repository.import_state(name, &[("module.m.aws_s3_bucket.logs", bucket(name))]);
+    }
+    repository.commit();
+    repository
+}
+
+#[test]
+fn an_edit_that_dev_has_applied_is_not_reverted() {
+    let repository = with_bucket_module(&["dev", "prod"]);
+    repository.edit("m/main.tf", "shop-", "shop-new-");
+    for text in repository.advice() {
+        assert_says(&text, REVERT, "has already applied");
+    }
+    assert_says(&repository.run("check").out, "shares its block", REVERT);
+
+    repository.import_state("dev", &[("module.m.aws_s3_bucket.logs", bucket("new-dev"))]);
+    for text in repository.advice() {
+        assert_says(&text, "stack `dev` has already applied this edit", REVERT);
+    }
+}
+
+#[test]
+fn only_the_new_caller_of_a_module_gets_another_name() {
+    let repository = with_bucket_module(&["a"]);
+    repository.add_stack("b", &call("a"));
+    for text in repository.advice() {
+        assert_says(&text, "in stack `b` hasn't been applied yet", "data source");
+        assert!(text.contains("Change only that instance"), "{text}");
+    }
+    repository.commit();
+    assert_says(
+        &repository.advice()[1],
+        "isn't part of your change",
+        "give it another",
+    );
+}
+
+#[test]
+fn after_the_apply_only_the_consumer_changes() {
+    let repository = with_applied_reader(TOPIC);
+    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
+    for text in repository.advice() {
+        assert_says(&text, "update stack `b` in this change", "revert");
+    }
+}
+
+#[test]
+fn a_rename_after_a_failed_apply_has_no_finding() {
+    let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET)]);
+    apply_bucket(&repository);
+    repository.edit("b/main.tf", "shop-logs", "shop-other");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn stale_state_only_earns_the_advice_to_fetch() {
+    let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
+    apply_bucket(&repository);
+    backdate_state(&repository, "a");
+    move_bucket(&repository);
+    // Age alone doesn't make a state stale.
+    assert_eq!(repository.run("finish-move").code, Some(0));
+
+    repository.git("checkout .");
+    repository.write("a/colleague.tf", TOPIC);
+    repository.commit();
+    move_bucket(&repository);
+    let stale = "the cached state of stack `a` is older than";
+    for text in repository.advice() {
+        assert_says(&text, stale, "to keep the object");
+    }
+    assert!(!repository.actions("b/main.tf").contains("Finish the move"));
+    for command in ["finish-move --write", "finish-move --write --since=HEAD"] {
+        let refused = repository.run(command);
+        assert!(
+            refused.code == Some(1) && refused.err.contains(stale),
+            "{refused:?}"
+        );
+        assert_eq!(repository.read("b/main.tf"), BUCKET);
+    }
+    apply_bucket(&repository);
+    assert_eq!(repository.run("finish-move").code, Some(0));
+}
+
+#[test]
+fn a_state_that_lacks_a_merged_move_is_stale() {
+    let named = |name| BUCKET.replace("\"logs\"", name);
+    let moved = "moved {\n  from = aws_s3_bucket.logs\n  to = aws_s3_bucket.second\n}\n";
+    let repository = Repository::new(&[("a", &(named("\"second\"") + moved)), ("b", "")]);
+    apply_bucket(&repository);
+    backdate_state(&repository, "a");
+    repository.write("a/main.tf", named("\"third\""));
+    for text in repository.advice() {
+        assert_says(&text, "first, because the cached state", "keep the object");
+    }
+}
+
+#[test]
+fn an_edit_that_stale_state_hides_is_reported_as_not_checked() {
+    let repository = Repository::new(&[("a", BUCKET)]);
+    repository.import_state("a", &[]);
+    repository.write("a/main.tf", "\n");
+    let warns = || format!("{:?}", repository.run("check --since HEAD")).contains("may be unsafe");
+    assert!(!warns());
+    backdate_state(&repository, "a");
+    assert!(warns());
+}
+
+#[test]
+fn a_second_new_key_is_not_an_old_finding() {
+    let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
+    apply_bucket(&repository);
+    repository.edit("a/setup.tf", "\"a\"", "\"second\"");
+    repository.commit();
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.edit("a/setup.tf", "second", "third");
+    assert_eq!(repository.new_findings(), ["warning abandoned-state a"]);
+    for text in repository.advice() {
+        assert_says(&text, "s3:states/second", "copy the state");
+    }
+}
+
+#[test]
+fn the_help_of_a_problem_covers_each_missing_move() {
+    let counted = "resource \"aws_s3_bucket\" \"b\" {\n  count = 2\n  bucket = [\"shop-a\", \"shop-b\"][count.index]\n}\n";
+    let repository = Repository::new(&[("a", counted)]);
+    repository.edit(
+        "a/main.tf",
+        "[\"shop-a\", \"shop-b\"][count.index]",
+        "each.key",
+    );
+    repository.edit(
+        "a/main.tf",
+        "count = 2",
+        "for_each = toset([\"shop-a\", \"shop-b\"])",
+    );
+    for text in repository.advice() {
+        assert_says(&text, "and likewise 1 related resource", "`removed`");
+    }
+}
+
+#[test]
+fn a_pulled_rename_is_not_reverted() {
+    let repository = Repository::new(&[("a", &BUCKET.replace("shop-logs", "shop-new")), ("b", "")]);
+    apply_bucket(&repository);
+    backdate_state(&repository, "a");
+    assert_says(
+        &repository.advice()[1],
+        "help: run \"Fetch the states\" first",
+        "revert",
+    );
+    assert_says(
+        &repository.actions("a/main.tf"),
+        "Fetch the states",
+        "shop-logs",
+    );
+}
+
+#[test]
+fn a_stack_with_a_warning_is_not_applied_first() {
+    let repository = Repository::new(&[("net", TOPIC), ("app", ""), ("other", READER)]);
+    repository.import_state("net", &[("aws_sns_topic.sales", topic("sales"))]);
+    repository.import_state("other", &[("data.aws_sns_topic.sales", topic("sales"))]);
+    repository.write("net/outputs.tf", "output \"id\" { value = \"1\" }\n");
+    repository.write("app/main.tf", remote_state("net"));
+    let held_back = "don't apply stack `net` until its `breaks-reader` finding";
+    for text in repository.advice() {
+        assert_says(&text, "Apply net first", held_back);
+    }
+    let before = repository.run("affected --order --since=HEAD");
+    assert_eq!(before.err, "");
+
+    repository.write("net/main.tf", "\n");
+    for text in repository.advice() {
+        assert_says(&text, held_back, "Apply net first");
+    }
+    let after = repository.run("affected --order --since=HEAD");
+    assert!(after.err.contains(held_back), "{after:?}");
+    assert_eq!((after.code, after.out), (before.code, before.out));
+
+    repository.delete_directory(".git");
+    assert_says(&repository.advice()[1], held_back, "Apply net first");
+}
+
+#[test]
+fn a_baseline_accepts_a_destroyed_parent_after_the_apply() {
+    let subscription = format!(
+        "resource \"aws_sns_topic_subscription\" \"s\" {{\n  topic_arn = \"{TOPIC_ARN}\"\n}}\n"
+    );
+    let repository = Repository::new(&[("a", TOPIC), ("b", &subscription)]);
+    repository.import_state("a", &[("aws_sns_topic.sales", topic("sales"))]);
+    repository.import_state(
+        "b",
+        &[(
+            "aws_sns_topic_subscription.s",
+            json!({ "topic_arn": TOPIC_ARN }),
+        )],
+    );
+    repository.run("check --write-baseline=empty.json");
+    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    assert_eq!(repository.new_findings(), ["error destroys-parent a"]);
+    repository.run("check --write-baseline=known.json");
+
+    repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
+    assert_eq!(
+        repository.findings("--since=HEAD --baseline=empty.json"),
+        ["warning breaks-reader a"]
+    );
+    assert_eq!(
+        repository.findings("--since=HEAD --baseline=known.json"),
+        NOTHING
+    );
+}
+
+#[test]
+fn a_resource_cannot_take_the_name_of_one_that_the_change_deletes() {
+    let other = BUCKET.replace("logs", "files");
+    let repository = Repository::new(&[("a", &format!("{other}{BUCKET}"))]);
+    repository.write("a/main.tf", &other);
+    let mut editor = TestEditor::start(repository.root());
+    editor.open("a/main.tf");
+    editor.all_problems();
+    for (name, answer) in [
+        ("logs", "deletes a block with the new name"),
+        ("unused", "newText"),
+    ] {
+        let mut params = editor.position_params("a/main.tf", 0, 27);
+        params["newName"] = json!(name);
+        let result = editor.request_at_once("textDocument/rename", params);
+        let text = result.unwrap_or_else(|error| error).to_string();
+        assert!(text.contains(answer), "{text}");
+    }
+}
+
+#[test]
+fn a_suggested_command_quotes_the_stack() {
+    for (name, quoted) in [
+        ("web (old)", "'web (old)'"),
+        ("R&D", "'R&D'"),
+        ("live/a", "live/a"),
+    ] {
+        let repository = Repository::new(&[(name, TOPIC)]);
+        repository.edit(
+            &format!("{name}/setup.tf"),
+            "key    = \"",
+            "key    = \"new/",
+        );
+        let report = repository.run("check --since=HEAD").out;
+        assert!(
+            report.contains(&format!("`gantrycd-ls refresh {quoted}`")),
+            "{report}"
+        );
+    }
+}
