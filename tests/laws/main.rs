@@ -5,6 +5,7 @@ mod allow_law;
 mod case;
 mod case_files;
 mod case_run;
+mod deployed_advice;
 mod deployed_laws;
 mod edit;
 mod editor_laws;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_checks::steps::{Backend, Step, TakeFix};
 use gantrycd_checks::{Finding, Fix, Problem, Severity};
 use gantrycd_plan::{Action, ResolvedRow, Stack};
 use gantrycd_views::ide;
@@ -34,9 +35,10 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
             );
         };
         for problem in list_problems(&part.editor) {
-            let help = problem.text.help().unwrap_or_default();
-            if let Some(harm) = judge_help(*view, &help, problem.main(), whole) {
-                report(&help, vec![harm.to_owned()]);
+            if let Some(step) = problem.text.step()
+                && let Some(harm) = judge_step(*view, step, problem.main(), whole)
+            {
+                report(&step.describe().to_string(), vec![harm.to_owned()]);
             }
         }
         for fix in list_risky_fixes(case, part) {
@@ -70,15 +72,12 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
     join(trials)
 }
 
-fn judge_help(
+fn judge_step(
     view: View,
-    help: &str,
+    step: &Step,
     finding: &Finding,
     whole: &ReviewedEdit,
 ) -> Option<&'static str> {
-    if view == View::AppliedByColleague && help.contains("finish-move") {
-        return Some("undoes the move of a colleague");
-    }
     let has_resources = |id| {
         whole
             .snapshot
@@ -86,14 +85,23 @@ fn judge_help(
             .get_lazy(id)
             .is_some_and(|it| it.outline.keeps_objects)
     };
-    if help.starts_with("copy the state") && finding.stack().is_some_and(has_resources) {
-        return Some("overwrites a state");
+    let is_true = || list_problems(&whole.editor).any(|it| it.text.step() == Some(step));
+    match step {
+        Step::TakeFix(TakeFix::FinishMove { .. }) | Step::Revise(_)
+            if view == View::AppliedByColleague =>
+        {
+            Some("undoes the work of a colleague")
+        }
+        Step::Backend(Backend::Copy { heir, check: None }) if has_resources(*heir) => {
+            Some("overwrites a state")
+        }
+        Step::Backend(Backend::OwnKey { .. })
+            if finding.involved_stacks().all(has_resources) && !is_true() =>
+        {
+            Some("leaves a state behind")
+        }
+        _ => None,
     }
-    let is_true = || list_problems(&whole.editor).any(|it| it.text.help().as_deref() == Some(help));
-    (help.contains("init -reconfigure")
-        && finding.involved_stacks().all(has_resources)
-        && !is_true())
-    .then_some("leaves a state behind")
 }
 
 /// The replays have the same fifty duplicates, and each fix of them needs a review. So only one
@@ -106,7 +114,7 @@ fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
         && problem.findings().all(is_old_duplicate)
 }
 
-fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
+pub fn list_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
     let mut fixes = Vec::new();
     for file in part
         .editor
@@ -122,6 +130,11 @@ fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
             fixes.extend(offered.into_iter().map(|action| action.fix));
         }
     }
+    fixes
+}
+
+fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
+    let mut fixes = list_fixes(case, part);
     fixes.retain(|fix| {
         fix.edits
             .iter()

@@ -40,6 +40,11 @@ pub enum View {
     UnreadableFile,
     /// The change gives each local module a remote source.
     MissingModule,
+    /// The edit has been applied, but the state predates it. Users see the same as in the whole
+    /// case, so only the truth behind it differs.
+    AppliedButNotFetched,
+    /// A deployed stack in another account also calls each edited directory, with two instances.
+    SecondCaller,
 }
 
 impl View {
@@ -55,6 +60,10 @@ impl View {
         Self::UnreadableFile,
         Self::MissingModule,
     ];
+
+    /// The views in which more is deployed than the case says. Their findings can't be compared
+    /// with those of the whole case, but their advice must still be safe.
+    pub const WITH_MORE_DEPLOYED: [Self; 2] = [Self::AppliedButNotFetched, Self::SecondCaller];
 
     /// `None` if the case does not have the part that the view changes.
     pub fn write(self, case: &Case, whole: &ReviewedEdit) -> Option<Edit> {
@@ -75,6 +84,8 @@ impl View {
             }
             Self::UnreadableFile => with_unreadable_file(Edit::new(case)?),
             Self::MissingModule => with_missing_modules(Edit::new(case)?),
+            Self::AppliedButNotFetched => Edit::new(case),
+            Self::SecondCaller => with_second_caller(Edit::new(case)?),
         }
     }
 
@@ -229,4 +240,27 @@ fn with_missing_modules(mut edit: Edit) -> Option<Edit> {
         }
     }
     has_module.then_some(edit)
+}
+
+fn with_second_caller(edit: Edit) -> Option<Edit> {
+    let root = edit.fixture.path("");
+    let directories: BTreeSet<_> = edit
+        .older
+        .keys()
+        .filter(|path| path.extension() == Some("tf".as_ref()) && path.exists())
+        .filter_map(|path| path.parent()?.strip_prefix(&root).ok())
+        .collect();
+    for (number, directory) in directories.iter().enumerate() {
+        let call = format!(
+            "module \"m{number}\" {{\n  source = \"../{}\"\n  count = 2\n}}\n",
+            directory.display()
+        );
+        append(&root.join("second-caller/main.tf"), &call);
+    }
+    append(
+        &root.join("gantrycd.hcl"),
+        "\nstack \"second-caller\" { scopes = { aws = \"909090909090\" } }\n",
+    );
+    let has_caller = !directories.is_empty();
+    has_caller.then_some(edit)
 }

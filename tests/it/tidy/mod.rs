@@ -1,5 +1,6 @@
 //! The repository's own files: its manual, its layers and its dependencies.
 
+mod advice;
 mod dependencies;
 mod docs;
 mod examples;

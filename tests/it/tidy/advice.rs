@@ -1,0 +1,90 @@
+//! Keeps a list of all advice in `tests/data/advice.txt`, so that new advice shows up in review.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+use std::{env, fs};
+
+use regex::Regex;
+
+use super::words::{RUST_LITERAL, in_repository, texts};
+
+const STEPS: &str = "src/engine/checks/model/steps";
+
+fn is_risky(text: &str) -> bool {
+    static INSTRUCTION: LazyLock<Regex> = LazyLock::new(|| {
+        let start = r"^|[.,;:(] ?|\b(or|and|then|first|to|otherwise|never|not|don't) ";
+        let verb = "revert|undo|restore|rename|replace|delete|remove|drop|destroy|forget|apply";
+        let command =
+            r"\bstate (rm|mv|push|pull)\b|--force|-reconfigure|-migrate-state|finish-move";
+        let new_value = r"\b(give|pick|choose) .*(name|value|label)";
+        Regex::new(&format!("(?i)({start})({verb}) |{command}|{new_value}")).unwrap()
+    });
+    INSTRUCTION.is_match(text)
+}
+
+/// The string literals of a source file, each on one line.
+fn list_literals(code: &str) -> BTreeSet<String> {
+    static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\?\r?\n\s*").unwrap());
+    let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap();
+    RUST_LITERAL
+        .captures_iter(code)
+        .filter_map(|found| found.get(1))
+        .map(|it| {
+            LINE_BREAK
+                .replace_all(&code[it.start() + 1..it.end() - 1], "")
+                .trim()
+                .to_owned()
+        })
+        .collect()
+}
+
+#[test]
+fn the_snapshot_lists_every_step_and_every_risky_instruction() {
+    let mut snapshot = String::new();
+    for (file, code) in texts().iter().filter(|(file, _)| file.ends_with(".rs")) {
+        let mut literals = list_literals(code);
+        literals.retain(|it| it.contains(' ') && (file.starts_with(STEPS) || is_risky(it)));
+        if !literals.is_empty() {
+            snapshot += &format!("{file}\n  {}\n", Vec::from_iter(literals).join("\n  "));
+        }
+    }
+    let path = in_repository("tests/data/advice.txt");
+    if env::var_os("GANTRYCD_REGENERATE").is_some() {
+        fs::write(&path, &snapshot).unwrap();
+    }
+    assert!(
+        fs::read_to_string(path).unwrap() == snapshot,
+        "The advice has changed. Rerun with GANTRYCD_REGENERATE=1, and check that each new line \
+         of tests/data/advice.txt is safe even if the user's edit has already been applied."
+    );
+}
+
+#[test]
+fn instructions_are_told_apart_from_descriptions() {
+    for text in [
+        "undo the edit",
+        "keep it, or delete it",
+        "run `tofu state rm x`",
+        "Apply a first",
+    ] {
+        assert!(is_risky(text), "{text}");
+    }
+    for text in ["The next apply destroys a table", "a deleted stack"] {
+        assert!(!is_risky(text), "{text}");
+    }
+}
+
+#[test]
+fn every_recipe_is_a_section_of_the_manual() {
+    let texts = texts();
+    let pattern = Regex::new(r#"\("([a-z-]+\.md)", "([^"]+)"\)"#).unwrap();
+    let recipes = Vec::from_iter(pattern.captures_iter(&texts[&format!("{STEPS}/recipe.rs")]));
+    assert!(recipes.len() > 5);
+    for (_, [page, heading]) in recipes.iter().map(|it| it.extract()) {
+        let mut lines = texts[&format!("docs/guide/{page}")].lines();
+        assert!(
+            lines.any(|it| it.starts_with("##") && it.ends_with(heading)),
+            "{page}: {heading}"
+        );
+    }
+}
