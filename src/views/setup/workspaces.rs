@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_inputs::github::workflows::SelectedWorkspace;
-use gantrycd_inputs::project::{DEFAULT_WORKSPACE, WrittenStates};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackInput, WrittenStates};
 use gantrycd_inputs::settings::is_environment_name;
 
 use super::environment_files::{find_names, names_environment};
@@ -50,7 +50,9 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Wor
     if is_default_applied || stacks.iter().any(|it| it.is_declared) {
         return choice;
     }
-    choice.add_guesses(repository, directory);
+    if !shares_workspace_names(repository, directory) {
+        choice.add_guesses(repository, directory);
+    }
     if choice.names.iter().all(|name| name == DEFAULT_WORKSPACE) {
         let is_open =
             stacks.len() == 1 && directory.stack.state.is_none() && needs_workspaces(directory);
@@ -61,6 +63,18 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Wor
     }
     choice.question = (choice.names != selected).then_some(FileQuestion::GuessedWorkspaces);
     choice
+}
+
+/// Whether other directories select their workspaces through a `cloud` block too. Those names are
+/// unique across the organization, so guessing `prod` for each would give them all one state.
+fn shares_workspace_names(repository: &Repository, directory: &StackDirectory) -> bool {
+    let selects_by_tags = |stack: &StackInput| {
+        let backend = stack.backend.as_ref();
+        backend.is_some_and(|it| &*it.kind == "cloud" && !it.has_one_workspace())
+    };
+    let mut others = repository.snapshot.stacks.iter_lazy();
+    selects_by_tags(directory.stack)
+        && others.any(|it| it.directory != directory.stack.directory && selects_by_tags(it))
 }
 
 impl WorkspaceChoice {

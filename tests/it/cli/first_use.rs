@@ -371,3 +371,23 @@ fn the_hover_names_a_provider_that_is_missing_from_the_state() {
     .unwrap();
     assert!(text.contains("no `provider` field"), "{text}");
 }
+
+#[test]
+fn init_gives_no_two_directories_the_same_cloud_workspace() {
+    let code = "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { tags = [\"shop\"] }\n  }\n}\n\
+                variable \"size\" {}\n";
+    for directories in [&["a"][..], &["a", "b"]] {
+        let workspace = with_copies(directories, code);
+        for directory in directories {
+            workspace.write(&format!("{directory}/dev.tfvars"), "size = 1\n");
+            workspace.write(&format!("{directory}/prod.tfvars"), "size = 2\n");
+        }
+        let proposal = run(workspace.root(), &["init"]).out;
+        assert_eq!(
+            proposal.contains("\"prod\"]"),
+            directories.len() == 1,
+            "{proposal}"
+        );
+        assert_eq!(list_findings(&workspace, &[]), [""; 0]);
+    }
+}
