@@ -56,7 +56,7 @@ fn only_the_new_caller_of_a_module_gets_another_name() {
     assert_says(
         &repository.advice()[1],
         "isn't part of your change",
-        "give it another",
+        "choose another",
     );
 }
 

@@ -27,7 +27,7 @@ impl Apply {
             ApplyTime::Before => Phrase::from(format!(
                 "review and apply the plan for {stacks} first, and then "
             ))
-            .then(Command::fetch([])),
+            .then(Command::fetch(["--all"])),
             ApplyTime::After => {
                 format!("review and apply the plan for {stacks} right after this stack").into()
             }

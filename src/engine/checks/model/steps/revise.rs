@@ -145,7 +145,7 @@ impl Revision {
                 .to_owned(),
             Self::Rename(arguments, alternative) => {
                 let name = match arguments[..] {
-                    [] => "name".to_owned(),
+                    [] => "its name".to_owned(),
                     _ => join_with("or", arguments.iter().map(|name| format!("`{name}`"))),
                 };
                 let alternative = match alternative {
@@ -154,7 +154,7 @@ impl Revision {
                     }
                     Some(Alternative::IgnoreComment) | None => "",
                 };
-                format!("give it another {name}{alternative}")
+                format!("choose another value for {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
                 "revert the edit that adds it, and put its settings into the other resource in {}",
