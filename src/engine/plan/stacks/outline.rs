@@ -28,6 +28,8 @@ pub struct StackOutline {
     pub rows_not_compared: usize,
     /// The number of recorded rows with an identity.
     pub recorded_claims: usize,
+    /// Whether a resource in its state has no identity because of a malformed realm.
+    pub has_malformed_realms: bool,
     /// Whether the next apply keeps the object of a recorded resource.
     pub keeps_objects: bool,
     /// Whether the next apply removes the object of a row.
@@ -70,6 +72,9 @@ impl StackOutline {
             realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
             rows_not_compared: not_compared.count(),
             recorded_claims: claims.count(),
+            has_malformed_realms: recorded
+                .clone()
+                .any(|row| matches!(row.claim, Some(Err(NoIdentity::MalformedRealm(_))))),
             keeps_objects: recorded
                 .any(|row| row.address.mode == Mode::Managed && row.keeps_object()),
             removes_objects: stack

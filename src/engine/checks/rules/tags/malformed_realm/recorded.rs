@@ -20,6 +20,10 @@ pub(super) fn check(
     stack: &Stack,
     configured: &ResourceConfig,
 ) -> Option<Finding> {
+    // The outline avoids unpacking every state a second time.
+    if !snapshot.stacks.lazy(stack.id).outline.has_malformed_realms {
+        return None;
+    }
     let id = configured.row?;
     let attributes = &stack.record(id)?.row.attributes;
     let (realm, _) =
