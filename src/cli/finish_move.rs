@@ -114,13 +114,8 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
 
 /// The unfinished moves from or to the stacks below `path`.
 fn list_moves<'a>(snapshot: &'a Snapshot, path: &Path) -> Vec<&'a StackMove> {
-    let is_below = |id| {
-        snapshot
-            .stacks
-            .lazy(id)
-            .directory
-            .starts_with(directory_at(path))
-    };
+    let directory = directory_at(path);
+    let is_below = |id| snapshot.stacks.lazy(id).directory.starts_with(directory);
     let unfinished = snapshot.stack_moves().iter().filter(|it| !it.is_finished());
     unfinished
         .filter(|it| is_below(it.from) || is_below(it.to))
@@ -143,10 +138,15 @@ fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: 
                 .map(|it| it.id),
         );
     }
-    let needs_base = snapshot.revision.is_none() && !cached.is_empty();
-    let compared = needs_base
-        .then(|| compare_with_nearest_base(loaded))
-        .flatten();
+    let mut compared = None;
+    if snapshot.revision.is_none() && !cached.is_empty() {
+        match compare_with_nearest_base(loaded) {
+            Ok(found) => compared = found,
+            Err(reason) => print_message(format!(
+                "warning: the cached state may be stale, and couldn't be compared with Git: {reason}"
+            )),
+        }
+    }
     let mut is_refused = false;
     for stack in cached {
         if let Some(fetch) = advise_on_stale_state(compared.as_ref().unwrap_or(snapshot), stack) {
@@ -157,12 +157,15 @@ fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: 
     is_refused
 }
 
-/// Compares the workspace with the base that an editor would use, if Git can provide one.
-fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Option<Snapshot> {
+/// Compares the workspace with the base that an editor would use. Returns `None` if there is no
+/// commit to compare with.
+fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Result<Option<Snapshot>, String> {
     let root = &loaded.workspace.root;
-    let base = Base::find(root, None).ok()??;
-    let change = RevisionLookup::start(root, &base.name).finish(&loaded.workspace);
-    Some(change.ok()?.assume_applied(loaded))
+    let Some(base) = Base::find(root, None).map_err(|error| error.to_string())? else {
+        return Ok(None);
+    };
+    let change = RevisionLookup::start(root, &base.name).finish(&loaded.workspace)?;
+    Ok(Some(change.assume_applied(loaded)))
 }
 
 /// Finishes the moves from or to the stacks below `path`, in a copy of the snapshot. Returns `None`

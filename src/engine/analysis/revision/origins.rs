@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, Mode};
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{AppliedConfiguration, StackId};
 use gantrycd_plan::assumed::applied_configuration;
 use gantrycd_plan::moves::select_declared;
 use gantrycd_plan::{Action, LazyStack, ResolvedRow};
@@ -40,6 +40,24 @@ impl Removals {
             rows.filter(|row| !row.keeps_object())
                 .map(|row| (row.address.clone(), row.change.action))
                 .collect(),
+        )
+    }
+}
+
+/// Whether a stack's state lacks a resource that its configuration declares, or the reverse.
+struct StateMismatch(bool);
+
+impl StateMismatch {
+    fn find(stack: &LazyStack, declared: &AppliedConfiguration) -> Self {
+        let is_pending = |row: &ResolvedRow| {
+            let is_renamed =
+                row.change.action == Action::Rename || *row.planned_address() != row.address;
+            row.address.mode == Mode::Managed && (is_renamed || !row.keeps_object())
+        };
+        let mut addresses = declared.rows.keys();
+        Self(
+            addresses.any(|it| !declared.recorded.contains(it))
+                || stack.force().rows.unpack_all().iter().any(is_pending),
         )
     }
 }
@@ -77,16 +95,8 @@ impl Snapshot {
             }
             _ => return false,
         };
-        let is_pending = |row: &ResolvedRow| {
-            let is_renamed =
-                row.change.action == Action::Rename || *row.planned_address() != row.address;
-            row.address.mode == Mode::Managed && (is_renamed || !row.keeps_object())
-        };
-        declared
-            .rows
-            .keys()
-            .any(|it| !declared.recorded.contains(it))
-            || in_base.force().rows.unpack_all().iter().any(is_pending)
+        let find = || StateMismatch::find(in_base, declared);
+        in_base.answers.get_or_init(find).0
     }
 
     /// The resources whose state already reflects the change, so that reverting it would destroy

@@ -9,6 +9,7 @@
 //! The state of `b` has the generated id. No configuration shows that id, so only the name links
 //! them.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
@@ -96,11 +97,13 @@ impl StackEdit<'_> {
                 .any(|other| other.id != self.new.id && may_have_name(other, name))
     }
 
-    /// Whether the state contains neither version of a resource, as after a failed apply. Such a
-    /// stack has not applied the edit, so it can't have destroyed the old object.
-    fn awaits_creation(&self, address: &Address) -> bool {
-        let mut rows = self.new.force().rows.unpack_all().iter();
-        rows.any(|row| row.address == *address && row.change.action == Action::Create)
+    /// The resources of which the state contains neither version, as after a failed apply. The
+    /// edit hasn't been applied to them, so it can't have destroyed their old objects.
+    fn list_uncreated(&self) -> BTreeSet<&Address> {
+        let rows = self.new.force().rows.unpack_all().iter();
+        rows.filter(|row| row.change.action == Action::Create)
+            .map(|row| &row.address)
+            .collect()
     }
 
     /// Adds the stacks that manage or import an object whose block the change deletes, and whose
@@ -115,6 +118,7 @@ impl StackEdit<'_> {
             .filter_map(|it| it.row)
             .filter(|row| row.index() >= self.old.record_count())
             .collect();
+        let uncreated = LazyCell::new(|| self.list_uncreated());
         for row in unrecorded {
             let own = RowRef {
                 stack: self.old.id,
@@ -122,7 +126,7 @@ impl StackEdit<'_> {
             };
             if let Some(claim) = older.row(own).planned_claim() {
                 let address = older.address(own);
-                if self.awaits_creation(address) {
+                if uncreated.contains(address) {
                     continue;
                 }
                 let key = ObjectKey::new(address, claim);

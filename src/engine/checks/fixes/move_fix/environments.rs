@@ -3,6 +3,8 @@
 //! `logs@dev` and `logs@prod` share their files. If they pair with the directories `dev` and
 //! `prod`, finishing one pair would also import or forget the resource in the other workspace.
 
+use std::collections::BTreeSet;
+
 use gantrycd_analysis::StackMove;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
@@ -13,23 +15,24 @@ use super::{DirectoryMove, directories};
 pub(super) fn find_split(all: &DirectoryMove, found: &StackMove) -> Option<StackId> {
     let snapshot = all.snapshot;
     let [from, to] = all.directories();
+    let imported: BTreeSet<_> = found.objects.iter().map(|it| &it.new_address).collect();
+    let forgotten: BTreeSet<_> = found
+        .objects
+        .iter()
+        .map(|it| snapshot.address(found.old_row(it)))
+        .collect();
     for other in snapshot.stack_moves() {
         if other.from == found.from || other.to == found.to {
             continue;
         }
         let [other_from, other_to] = directories(snapshot, other);
-        let mut pairs = found
-            .objects
-            .iter()
-            .flat_map(|own| other.objects.iter().map(move |it| (own, it)));
+        let mut objects = other.objects.iter();
         match (other_from == from, other_to == to) {
-            (false, true) if pairs.any(|(own, it)| own.new_address == it.new_address) => {
+            (false, true) if objects.any(|it| imported.contains(&it.new_address)) => {
                 return Some(found.to);
             }
             (true, false)
-                if pairs.any(|(own, it)| {
-                    snapshot.address(found.old_row(own)) == snapshot.address(other.old_row(it))
-                }) =>
+                if objects.any(|it| forgotten.contains(snapshot.address(other.old_row(it)))) =>
             {
                 return Some(found.from);
             }
