@@ -71,8 +71,8 @@ impl TakeFix {
                     keeper.quoted()
                 };
                 format!(
-                    "to leave the object to {keeper}, copy any settings that are missing there. Then \
-                     swap {target}, and any attached resource that both declare, for {REMOVED_BLOCK}"
+                    "copy missing settings to {keeper}, then swap {target} and any duplicated \
+                     attachment for {REMOVED_BLOCK}"
                 )
                 .into()
             }

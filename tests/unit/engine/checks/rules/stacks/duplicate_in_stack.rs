@@ -6,7 +6,7 @@ fn one_object_at_two_addresses() {
         r#"
 #- a/main.tf
 resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd treats them as one object. Help: to leave the object to the other resource
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd treats them as one object. Help: copy missing settings to the other resource
 resource "aws_iam_policy" "two" {
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.two[0] of a is the same object as aws_iam_policy.one of a
   count = 2
