@@ -65,10 +65,14 @@ impl TakeFix {
             )
             .into(),
             Self::Release { target, keeper } => {
-                let keeper = if *keeper == target.stack {
-                    "the other resource".to_owned()
+                // Any longer, and VS Code's hover needs scrolling to reach "Quick Fix".
+                let (keeper, target) = if *keeper == target.stack {
+                    ("the other resource".to_owned(), target.to_string())
                 } else {
-                    keeper.quoted()
+                    (
+                        keeper.quoted(),
+                        format!("the resource in {}", target.stack.quoted()),
+                    )
                 };
                 format!(
                     "copy missing settings to {keeper}, then swap {target} and any duplicated \
