@@ -236,6 +236,13 @@ fn find_harmed_ids(
     ids: IdUsers,
 ) -> [Vec<Victim>; 2] {
     let [mut staying, mut leaving] = ids.finish().map(|users| claims.harmed_users(owner, users));
+    if claims.empties_object(owner) {
+        // The permission stays valid, but the data that it gave access to is gone.
+        for user in &mut staying {
+            user.doubt
+                .take_if(|it| *it == HarmDoubt::Weak(WeakUse::Permission));
+        }
+    }
     if ResourceType::find(&snapshot.address(owner).resource_type).users_survive {
         for user in staying.iter_mut().filter(|user| !user.grade.is_possible()) {
             user.doubt = Some(HarmDoubt::Weak(WeakUse::Survives));
