@@ -15,6 +15,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_claims::{
@@ -24,7 +25,7 @@ use gantrycd_claims::{
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{
     RootEvidence, RowId, SameState, SameStateReason, StackId, StateAddress, WrittenStates,
-    are_checkouts_of_one,
+    are_checkouts_of_one, may_set_variables,
 };
 use gantrycd_inputs::published::IndexUsage;
 use gantrycd_inputs::terragrunt::UnitGap;
@@ -127,6 +128,7 @@ fn are_twins(first: &StateWriter, second: &StateWriter) -> bool {
         && state_version(first.stack) == state_version(second.stack)
         && !first.stack.outline.removes_objects
         && !second.stack.outline.removes_objects
+        && first.stack.directory != second.stack.directory
         && first.digest() == second.digest()
 }
 
@@ -163,7 +165,8 @@ fn compare_writers(
         own.compare(other),
         SameState::Same | SameState::MayBeSame(SameStateReason::Address)
     );
-    if !is_one_state || first.stack.directory == second.stack.directory {
+    let has_backend_files = stacks.iter().all(|it| it.origin.is_backend_file());
+    if !is_one_state || first.stack.directory == second.stack.directory && !has_backend_files {
         return None;
     }
     let mut shared = first.addresses(second).to_vec();
@@ -185,7 +188,28 @@ fn compare_writers(
     let destroyed = planned.map(|[a, b]| [find_destroyed(&a, &b), find_destroyed(&b, &a)]);
     let destroyed = destroyed.unwrap_or_default();
     let destroys = destroyed.iter().any(|it| !it.is_empty());
-    (destroys || first.digest().differs_from(second.digest())).then_some(destroyed)
+    let differs =
+        || first.digest().differs_from(second.digest()) || have_own_var_files(snapshot, stacks);
+    (destroys || differs()).then_some(destroyed)
+}
+
+/// Whether two environments of a directory each have a variable file named after them, although
+/// no setting assigns it. Without one, their backend files may only differ in credentials.
+fn have_own_var_files(snapshot: &Snapshot, stacks: [&LazyStack; 2]) -> bool {
+    let has_own_file = |stack: &LazyStack| {
+        snapshot.editable_files().any(|file| {
+            let below = file
+                .path
+                .strip_prefix(&stack.directory)
+                .ok()
+                .and_then(Path::to_str);
+            let mut words = below.unwrap_or_default().split(['/', '\\', '.']);
+            words.any(|word| Some(word) == stack.origin.suffix())
+                && may_set_variables(stack, &file.path)
+                && !stack.is_passed(&file.path)
+        })
+    };
+    stacks[0].directory == stacks[1].directory && stacks.into_iter().all(has_own_file)
 }
 
 /// The stack after it has loaded the shared state.

@@ -45,7 +45,15 @@ impl Departure {
         if let Some(id) = stacks.iter().filter(is_edited).max() {
             Self::Proven(*id, KeyEvidence::Edited)
         } else if let Some(id) = stacks.iter().filter(is_new).max() {
-            Self::Proven(*id, KeyEvidence::New)
+            let directory = |id: &StackId| &snapshot.stacks.lazy(*id).directory;
+            if stacks
+                .iter()
+                .any(|other| other != id && directory(other) == directory(id))
+            {
+                Self::Proven(*id, KeyEvidence::NewEnvironment)
+            } else {
+                Self::Proven(*id, KeyEvidence::New)
+            }
         } else if has_state && let Some(id) = stranger {
             Self::Proven(id, KeyEvidence::Stranger)
         } else {

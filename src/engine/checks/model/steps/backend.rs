@@ -56,6 +56,8 @@ pub enum KeyEvidence {
     Edited,
     /// The change adds the stack.
     New,
+    /// The change adds the stack as a further backend file of a directory.
+    NewEnvironment,
     /// The state has resources that only the other stack declares.
     Stranger,
 }
@@ -136,6 +138,7 @@ impl KeyEvidence {
             Self::New => {
                 format!("{separate}. If it replaces the other stack, delete that directory instead")
             }
+            Self::NewEnvironment => separate,
             Self::Stranger => {
                 format!("if {stack} had another `{argument}`, restore that. Otherwise {separate}")
             }

@@ -1,6 +1,6 @@
-//! Two directories with different configurations write the same state.
+//! Two stacks with different configurations write the same state.
 //!
-//! This happens if you copy a directory and keep its backend `key`. The first apply of the copy
+//! This happens if you copy a directory or a backend file and keep its `key`. The first apply of the copy
 //! loads the state of the original, and destroys each resource that the copy does not declare.
 //!
 //! # Example
