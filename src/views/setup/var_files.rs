@@ -14,7 +14,8 @@ use gantrycd_inputs::project::{
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
-use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
+use super::environment_files::names_environment;
+use super::file_pattern::{is_literal, path_from, steps, with_wildcard, words};
 use super::home_files::FileUse;
 use super::repository::{Repository, StackDirectory, ValueFile};
 use super::scopes::environment_words;
@@ -23,6 +24,9 @@ use super::scopes::environment_words;
 pub(super) const COMMON_NAMES: &[&str] = &[
     "all", "base", "common", "defaults", "global", "globals", "shared",
 ];
+
+/// A variable file with one of these words in its path may never be applied.
+const SAMPLE_WORDS: &[&str] = &["example", "examples", "sample", "template", "test", "tests"];
 
 /// The value for `var_files`, by the end of the label: empty, `@NAME` or `@*`.
 type VarFileLists = BTreeMap<String, Vec<String>>;
@@ -231,7 +235,13 @@ impl VariableSearch<'_> {
         if has_several && self.backend.workspaces.len() > 1 {
             unclear.extend(only_matches);
         }
-        if !unclear.is_empty() {
+        if let Some(file) = unclear
+            .first()
+            .filter(|it| unclear.len() == 1 && self.is_only_environment(it))
+            && chosen.iter().all(|it| it.1 == FileRole::Common)
+        {
+            chosen.insert((usize::MAX, FileRole::Environment, self.path_to(file)));
+        } else if !unclear.is_empty() {
             let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
             return Err(FileQuestion::UnassignedVariableFiles(names));
         }
@@ -241,6 +251,20 @@ impl VariableSearch<'_> {
             .map(|(.., path)| path)
             .chain(backend_files)
             .collect())
+    }
+
+    /// Whether a lone file such as `prod.tfvars` belongs to the directory's only state.
+    fn is_only_environment(&self, path: &Path) -> bool {
+        let (home, name) = (self.directory.path, self.path_to(path));
+        path.starts_with(home)
+            && is_literal(&name)
+            && names_environment(&name)
+            && !words(&name).any(|it| SAMPLE_WORDS.contains(&it))
+            && self.backend.names().next().is_none()
+            && self
+                .repository
+                .file(path)
+                .is_some_and(|it| !self.may_be_for_one_environment(it, home))
     }
 
     /// Whether a file of another directory has the name of a file beside each backend file. That one
