@@ -137,6 +137,19 @@ impl TemplateWriter {
                     TemplatePart::If(..) | TemplatePart::For(_) => None,
                 })
             }
+            ExpressionKind::Call(call) if call.name.text == "format" => {
+                let (format, arguments) = call.arguments.split_first()?;
+                let mut arguments = arguments.iter();
+                for (position, text) in format.literal()?.0.split('%').enumerate() {
+                    if position == 0 {
+                        self.text += text;
+                    } else {
+                        self.write(scope, arguments.next()?)?;
+                        self.text += text.strip_prefix('s')?;
+                    }
+                }
+                Some(())
+            }
             _ => match scope.evaluation.find_symbol(scope.instance, expression)? {
                 (InstanceId::ROOT, ModuleSymbol::Variable(name)) => {
                     self.text.extend(["${var.", &name, "}"]);
