@@ -41,7 +41,7 @@ Codes, which `gantrycd-ls explain CODE` describes:
                        emulator-without-realm
   Comments             malformed-ignore, misplaced-ignore, unused-ignore, malformed-allow
   Files and states     unreadable-state, unreadable-file, analysis-limit, syntax, workspace-file,
-                       github-settings, unchecked-module";
+                       github-settings, unchecked-module, unused-var-file";
 
 /// Arguments of `check`.
 #[derive(clap::Args)]

@@ -41,6 +41,8 @@ pub(super) struct SinceSummary {
     pub(super) older: ProblemCounts,
     /// The parts of the change or of the revision that could not be compared.
     pub(super) gaps: Vec<String>,
+    /// The edits that weren't checked, with one line for each cause.
+    pub(super) unchecked: Vec<String>,
 }
 
 /// The result of `check --since`.
@@ -234,6 +236,7 @@ impl ChangeSince {
                 commits_behind: self.git.commits_behind,
                 older,
                 gaps,
+                unchecked: Vec::new(),
             },
         });
         Ok(new)

@@ -69,6 +69,9 @@ pub struct ResourceType {
     pub renames: Vec<&'static str>,
     /// The arguments in the id for which the provider plans an update that is no such renaming.
     uncompared: Vec<&'static str>,
+    /// The top-level arguments that can force replacement, but that `replaces.json` can't cover,
+    /// such as scripts, secrets and deeply nested blocks.
+    pub may_replace: Vec<&'static str>,
     pub deletion: Deletion,
     /// For a setting without a rule as a content: the type of its parent, and the key that names it.
     pub(super) setting_of: Option<(&'static str, &'static str)>,
@@ -289,6 +292,13 @@ impl ResourceType {
     /// Whether the arguments and the placement decide the id.
     pub fn has_predictable_id(&self) -> bool {
         self.terraform_identity.is_none() && self.id.iter().any(IdForm::is_predictable)
+    }
+
+    /// Whether a second resource with the same arguments is known to get an ID of its own.
+    pub fn has_generated_id(&self) -> bool {
+        self.second_resource.is_some()
+            || self.generated_id.is_some()
+            || self.has_id_form() && !self.has_predictable_id()
     }
 
     pub fn has_id_form(&self) -> bool {

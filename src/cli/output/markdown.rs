@@ -238,7 +238,8 @@ impl SummaryPage<'_> {
         let snapshot = self.report.snapshot;
         let gaps = self
             .report
-            .unchecked_lines
+            .unchecked
+            .lines
             .iter()
             .chain(&self.report.gap_lines);
         let mut lines: Vec<_> = gaps.map(|line| self.prose(line)).collect();

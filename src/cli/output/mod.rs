@@ -75,7 +75,8 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
             Some(_) => super::print_gaps(
                 coverage,
                 report
-                    .unchecked_lines
+                    .unchecked
+                    .lines
                     .iter()
                     .chain(&report.gap_lines)
                     .map(String::as_str),
@@ -88,6 +89,9 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
         // The log of a pipeline must show a partial comparison, wherever the report goes.
         for gap in report.summary.since.iter().flat_map(|it| &it.gaps) {
             super::print_message(format!("warning: {gap}"));
+        }
+        if matches!(options.format, CheckFormat::Junit | CheckFormat::Sarif) {
+            report.unchecked.lines.iter().for_each(super::print_message);
         }
     }
     Ok(())

@@ -1,9 +1,11 @@
 //! The result of `check`, which every output format reads.
 
+use std::collections::HashSet;
+
 use gantrycd_analysis::{ChangeReach, Snapshot, TouchedObject};
 use gantrycd_base::text::count_noun;
-use gantrycd_checks::{Finding, Fix, Problem, ReportProblems, list_fixes};
-use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation, describe_unchecked_edits};
+use gantrycd_checks::{Finding, Fix, Problem, ReportProblems, Severity, list_fixes};
+use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation, UncheckedLines};
 use serde::Serialize;
 
 use super::problem_counts::ProblemCounts;
@@ -21,7 +23,7 @@ pub(crate) struct CheckReport<'a> {
     pub(super) problems: Vec<Problem<'a>>,
     pub(super) anchors: ReportProblems<'a>,
     /// The edits of a change that were not compared.
-    pub(super) unchecked_lines: Vec<String>,
+    pub(super) unchecked: UncheckedLines,
     /// The gaps for people. With `--since`, only those that concern the change have a line.
     pub(super) gap_lines: Vec<String>,
     /// Whether one of these gaps can hide a problem.
@@ -43,27 +45,37 @@ impl<'a> CheckReport<'a> {
     ) -> Self {
         let snapshot = workspace.checked_snapshot();
         let advisor = Advisor::new(&workspace.snapshot);
-        let change = ChangeReach::find(snapshot);
+        let mut change = ChangeReach::find(snapshot);
+        if let Some(change) = &mut change {
+            drop_reported_edits(change, findings);
+        }
         let coverage = CoverageReport::for_review(&advisor, snapshot, None);
+        let mut unchecked = UncheckedLines::default();
         let (mut gap_lines, mut has_gaps) = match &change {
             Some(change) if workspace.review.is_some() => {
                 let concerning = CoverageReport::for_review(&advisor, snapshot, Some(change));
+                unchecked = UncheckedLines::new(&advisor, snapshot, change, has_details);
                 let lines = if has_details {
                     concerning.messages().map(str::to_owned).collect()
                 } else {
-                    concerning.lines_for_change()
+                    concerning.lines_for_change(change)
                 };
                 (lines, !concerning.gaps.is_empty())
             }
             _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
         };
-        let mut unchecked_lines = Vec::new();
         if let Some(review) = &workspace.review {
-            if let Some(change) = &change {
-                unchecked_lines = describe_unchecked_edits(&change.unchecked, has_details);
-            }
             gap_lines.splice(..0, review.summary.gaps.iter().cloned());
-            has_gaps |= !review.summary.gaps.is_empty() || !unchecked_lines.is_empty();
+            has_gaps |= !review.summary.gaps.is_empty() || unchecked.edit_count > 0;
+        }
+        let mut summary = CheckSummary::new(
+            workspace,
+            coverage,
+            ProblemCounts::new(findings),
+            outside_paths,
+        );
+        if let Some(since) = &mut summary.since {
+            since.unchecked.clone_from(&unchecked.lines);
         }
         let anchors = ReportProblems::new(snapshot, findings);
         Self {
@@ -72,18 +84,13 @@ impl<'a> CheckReport<'a> {
             findings,
             problems: anchors.list(),
             anchors,
-            unchecked_lines,
+            unchecked,
             gap_lines,
             has_gaps,
             has_details,
             is_review: change.is_some() && workspace.review.is_some(),
             touched: change.map_or_else(Vec::new, |change| change.touched),
-            summary: CheckSummary::new(
-                workspace,
-                coverage,
-                ProblemCounts::new(findings),
-                outside_paths,
-            ),
+            summary,
         }
     }
 
@@ -115,6 +122,17 @@ impl<'a> CheckReport<'a> {
         }
         (all, listed.untried_count)
     }
+}
+
+/// An edit that already has a warning or an error needs no further line.
+fn drop_reported_edits(change: &mut ChangeReach, findings: &[Finding]) {
+    let failing = findings
+        .iter()
+        .filter(|it| it.severity >= Severity::Warning);
+    let reported: HashSet<_> = failing.map(|it| (it.stack(), it.address.clone())).collect();
+    change
+        .unchecked
+        .retain(|it| !reported.contains(&(it.stack, Some(it.subject.clone()))));
 }
 
 /// The numbers of a check. Each finding of a cycle or of one cause counts here, unlike in the text.

@@ -20,7 +20,8 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
     let omitted = describe_outside_paths(report).map(|note| note + "\n");
     let rest = gaps.chain(step.clone()).chain(omitted);
     report
-        .unchecked_lines
+        .unchecked
+        .lines
         .iter()
         .map(|line| format!("{}\n", escape_control_characters(line)))
         .chain([summary_line(report, problems)])
@@ -47,13 +48,22 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let counts = counts.map(|(count, words)| format!(", {count} {words}"));
     format!(
-        "{} in {}{}. Compared {}.{}\n",
+        "{} in {}{}. Compared {}.{}{}\n",
         problems,
         count_noun(summary.stacks, "stack"),
         String::from_iter(counts),
         summary.coverage.share(),
-        describe_older(report).unwrap_or_default()
+        describe_older(report).unwrap_or_default(),
+        describe_unchecked(report)
     )
+}
+
+/// Keeps the summary line from reading as an all-clear if part of a change wasn't checked.
+fn describe_unchecked(report: &CheckReport) -> String {
+    match report.unchecked.edit_count {
+        0 => String::new(),
+        count => format!(" {} not checked.", count_noun(count, "edit")),
+    }
 }
 
 /// The end of the summary line, which counts the problems that `--since` leaves out. Older notes need

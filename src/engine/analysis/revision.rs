@@ -21,6 +21,7 @@
 mod absorbed_stacks;
 mod assumptions;
 pub(crate) mod bases;
+mod changed_files;
 mod collisions;
 mod defaults;
 pub(crate) mod deployments;
@@ -53,7 +54,9 @@ use gantrycd_base::files::Overlay;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{RowRef, SharedKey};
 use gantrycd_identity::Address;
-use gantrycd_inputs::project::{Assumptions, StackId, StackInput, StateAddress, Workspace};
+use gantrycd_inputs::project::{
+    Assumptions, StackId, StackInput, StateAddress, Workspace, locating_arguments,
+};
 use gantrycd_plan::moves::MoveSign;
 use gantrycd_plan::{Action, LazyStack, PendingImport};
 use heirs::find_inherited_states;
@@ -82,6 +85,10 @@ pub struct Revision {
     /// The stacks that the revision lacks.
     pub(super) added_stacks: Vec<StackId>,
     pub(crate) edited_files: EditedTexts,
+    /// The older version of each changed file.
+    overlay: Overlay,
+    /// The stacks whose state location was edited, and is incomplete in one of the versions.
+    unresolved_backends: Vec<StackId>,
     /// The state addresses that stacks have certainly given up, each with the older id.
     abandoned_states: BTreeMap<StateAddress, StackId>,
     /// Those of these states whose configuration lives on at another address.
@@ -204,6 +211,7 @@ impl Revision {
         let mut edited = BTreeMap::new();
         let mut abandoned_states = BTreeMap::new();
         let mut deleted = BTreeMap::new();
+        let mut unresolved_backends = Vec::new();
         for (&id, &successor) in &successors {
             if successor.is_none() {
                 deleted.extend(older.stacks.get_lazy(id).map(|old| (id, old.clone())));
@@ -215,6 +223,7 @@ impl Revision {
                     .map(|it| it.id)
                     .zip(older.stacks.get_lazy(id).cloned()),
             );
+            unresolved_backends.extend(new.filter(|it| may_move_state(old, it)).map(|it| it.id));
             let is_given_up = |address: &StateAddress| {
                 new.is_none_or(|new| new.find_state_address().is_some_and(|it| it != *address))
             };
@@ -234,6 +243,8 @@ impl Revision {
             bases: bases.clone(),
             added_stacks,
             edited_files,
+            overlay: overlay.clone(),
+            unresolved_backends,
             added: find_added_signs(older, current, &diff.stacks, &successors),
             pasted: find_pasted_blocks(older, current, &diff.stacks, &successors, &mut cut_pastes),
             cut_pastes,
@@ -352,6 +363,21 @@ impl OlderSnapshot {
             && !old.has_same_changes(new)
             && fits_only_today()
     }
+}
+
+/// Whether the backend points elsewhere now, and an unknown part hides which state that is.
+fn may_move_state(old: &LazyStack, new: &LazyStack) -> bool {
+    let locate = |stack: &LazyStack| {
+        let backend = stack.backend.as_ref()?;
+        let names = locating_arguments(&backend.kind);
+        let mut arguments = backend.arguments.clone();
+        arguments.retain(|name, _| names.is_empty() || names.contains(&&**name));
+        Some((backend.kind.clone(), arguments))
+    };
+    [old, new]
+        .iter()
+        .any(|it| it.find_state_address().is_none())
+        && (locate(old) != locate(new) || old.directory != new.directory)
 }
 
 fn is_edited(old: &LazyStack, new: &LazyStack, overlay: &Overlay) -> bool {

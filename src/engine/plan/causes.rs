@@ -18,17 +18,21 @@
 mod argument_digests;
 mod block_sources;
 mod change_sources;
+mod edit_effects;
 mod edit_reach;
 mod leaders;
 mod literals;
 mod output_sources;
 mod source_locator;
 mod stack_edits;
+mod stack_version;
 mod suspects;
 
+pub use argument_digests::InputEdits;
 pub use block_sources::find_change_sources;
 pub use change_sources::{changes_object, locate_replacing_argument};
+pub use edit_effects::CollisionRisk;
 pub use leaders::find_leader;
 pub use output_sources::{find_leader_of_output, find_lost_keys, find_output_sources};
 pub use source_locator::{ChangeSource, Likelihood};
-pub use stack_edits::{OlderStack, ResourceEdit, StackEdits};
+pub use stack_edits::{OlderStack, OutputEdit, ResourceEdit, StackEdits};

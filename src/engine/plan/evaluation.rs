@@ -350,7 +350,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The value of a symbol. `None` if it is undeclared or depends on itself.
-    fn symbol_value(&self, instance: InstanceId, symbol: ModuleSymbol) -> Option<Value> {
+    pub(crate) fn symbol_value(&self, instance: InstanceId, symbol: ModuleSymbol) -> Option<Value> {
         let key = (instance, symbol);
         if let Some(known) = self.symbol_values.borrow().get(&key) {
             if known.is_none() {

@@ -197,6 +197,12 @@ impl OverlapRule {
         })
     }
 
+    /// Whether the key contains the resource's own ID, as the key of its inline list does.
+    pub fn has_own_id(&self) -> bool {
+        let mut inputs = self.key.iter().flat_map(ValueTemplate::inputs);
+        inputs.any(|(input, _)| matches!(input, KeyInput::Id | KeyInput::Attribute("id" | "arn")))
+    }
+
     /// Whether the rule applies whichever values the other attributes have.
     pub fn is_unconditional(&self) -> bool {
         self.when.is_empty() && self.unless.is_empty()

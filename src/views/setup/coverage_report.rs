@@ -1,11 +1,10 @@
 //! The coverage in words, with the remedy for each gap. All outputs print this.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
 use std::time::SystemTime;
 
 use gantrycd_analysis::{
-    ChangeReach, Coverage, EditObstacle, Gap, Snapshot, UncheckedEdit, count_reviewed_coverage,
+    ChangeReach, Coverage, EditObstacle, Gap, Snapshot, count_reviewed_coverage,
     count_stack_coverage,
 };
 use gantrycd_base::text::{count_noun, join_briefly, join_first};
@@ -15,7 +14,6 @@ use serde::Serialize;
 
 use super::remedy::GapRemedy;
 use super::{Advisor, Recommendation, RefreshScope};
-use crate::report::name_missing_part;
 
 /// A summary prints at most this many gaps.
 const MAX_GAPS: usize = 3;
@@ -192,8 +190,14 @@ impl CoverageReport {
     }
 
     /// The lines for a pull request. Its author does not set up the workspace, so the usual gaps of the
-    /// set-up show only [at an edit](describe_unchecked_edits).
-    pub fn lines_for_change(&self) -> Vec<String> {
+    /// set-up show only [at an edit](super::UncheckedLines).
+    pub fn lines_for_change(&self, change: &ChangeReach) -> Vec<String> {
+        let is_listed = |reason| {
+            change
+                .unchecked
+                .iter()
+                .any(|it| it.obstacle == EditObstacle::Gap(reason))
+        };
         self.gaps
             .iter()
             .filter_map(|gap| match gap.reason {
@@ -208,45 +212,11 @@ impl CoverageReport {
                 | GapReason::UnknownUses
                 | GapReason::UnknownReplacements
                 | GapReason::Limit => Some(gap.without_remedy.clone()),
-                reason if name_missing_part(reason).is_none() => Some(gap.message.clone()),
+                reason if !reason.is_of_setup() && !is_listed(reason) => Some(gap.message.clone()),
                 _ => None,
             })
             .collect()
     }
-}
-
-/// One line for each obstacle.
-pub fn describe_unchecked_edits(edits: &[UncheckedEdit], names_all: bool) -> Vec<String> {
-    let mut groups: BTreeMap<String, (BTreeSet<&str>, BTreeSet<StackId>)> = BTreeMap::new();
-    for edit in edits {
-        let (reason, users) = match &edit.obstacle {
-            EditObstacle::Gap(gap) => match name_missing_part(*gap) {
-                Some(part) => (format!("for lack of {part}"), &[][..]),
-                // This gap has a line of its own.
-                None => continue,
-            },
-            EditObstacle::UnreadCode(users) => ("with the unread modules".to_owned(), &users[..]),
-            EditObstacle::UnknownOwner(users) => {
-                ("with an unknown dependency".to_owned(), &users[..])
-            }
-        };
-        let (subjects, stacks) = groups.entry(reason).or_default();
-        subjects.insert(&edit.subject);
-        stacks.extend(users);
-    }
-    groups
-        .into_iter()
-        .map(|(mut reason, (subjects, stacks))| {
-            if !stacks.is_empty() {
-                reason += &format!(" of {}", join_briefly(stacks.len(), stacks));
-            }
-            let shown = if names_all { subjects.len() } else { MAX_GAPS };
-            format!(
-                "Not compared {reason}: {}",
-                join_first(shown, subjects.len(), subjects)
-            )
-        })
-        .collect()
 }
 
 impl GapReport {

@@ -127,7 +127,7 @@ impl Advisor<'_> {
 
     /// Whether `init` would propose variable files. `init` reads all small files of the repository,
     /// so it is tried only before its first run.
-    fn finds_variable_files(&self) -> bool {
+    pub(super) fn finds_variable_files(&self) -> bool {
         let Some(found) = &self.has_variable_files else {
             return false;
         };

@@ -25,6 +25,7 @@ mod repository;
 pub(crate) mod scope_blocks;
 mod scopes;
 mod settings_edit;
+mod unchecked_lines;
 mod var_files;
 mod variable_block;
 mod workspace_hints;
@@ -45,12 +46,12 @@ use repository::{Repository, StackDirectory};
 
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
-pub use coverage_report::describe_unchecked_edits;
 pub use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
 pub(crate) use remedy::RefreshScope;
 pub use settings_edit::SettingsEdit;
+pub use unchecked_lines::UncheckedLines;
 
 /// The settings that `init` adds, and the questions that it leaves to the user.
 #[derive(Default)]

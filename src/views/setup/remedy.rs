@@ -103,16 +103,16 @@ pub enum GapRemedy {
     CorrectUnit,
     #[error("run `gantrycd-ls init` to add `scopes` to gantrycd.hcl")]
     AddScopes,
-    #[error("name it for each stack in gantrycd.hcl, as in `{0}`")]
+    #[error("declare the scope of each stack in gantrycd.hcl, as in `{0}`")]
     SetScope(ScopeExample),
     #[error(
-        "name it for each stack in gantrycd.hcl, as in `{0}`. A label works too, but only within \
+        "declare the scope of each stack in gantrycd.hcl, as in `{0}`. A label works too, but only within \
          this repository"
     )]
     SetEndpoint(ScopeExample),
     #[error("set `allowed_account_ids`, `project` or `subscription_id` in the provider block")]
     SetScopeInProvider,
-    #[error("name it in a provider block of the root module")]
+    #[error("name the server in a provider block of the root module")]
     SetEndpointInProvider,
     /// Holds `region` or `zone`.
     #[error("write the `{0}` of your applies into the provider block")]

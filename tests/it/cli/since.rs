@@ -11,6 +11,7 @@ mod early_apply;
 mod edited_reads;
 mod edited_users;
 mod editor;
+mod everyday_mistakes;
 mod external_readers;
 mod filters;
 mod foreign_edits;
@@ -133,10 +134,11 @@ provider "aws" {{
                 .split_once('[')
                 .unwrap_or((address, ""));
             let parts = Vec::from_iter(block.rsplit('.'));
-            let provider = if parts[1].starts_with("postgresql_") {
-                "cyrilgdn/postgresql"
-            } else {
-                "hashicorp/aws"
+            let provider = match parts[1].split('_').next() {
+                Some("postgresql") => "cyrilgdn/postgresql",
+                Some("google") => "hashicorp/google",
+                Some("azurerm") => "hashicorp/azurerm",
+                _ => "hashicorp/aws",
             };
             let mut instance = json!({ "attributes": attributes });
             if !key.is_empty() {

@@ -43,6 +43,18 @@ pub struct Gap {
 }
 
 impl Gap {
+    /// The part of a gap that is in some stacks, which must be sorted.
+    pub fn in_stacks(snapshot: &Snapshot, reason: GapReason, stacks: Vec<StackId>) -> Self {
+        let mut extent = GapExtent::default();
+        for id in &stacks {
+            if let Some(part) = snapshot.stacks.lazy(*id).outline.coverage.gaps.get(&reason) {
+                extent.resources += part.resources;
+                part.causes.iter().for_each(|cause| extent.add_cause(cause));
+            }
+        }
+        Self::new(snapshot, reason, extent, stacks)
+    }
+
     fn new(
         snapshot: &Snapshot,
         reason: GapReason,

@@ -14,6 +14,7 @@
 mod new_labels;
 mod new_values;
 mod old_ids;
+mod possible_duplicates;
 mod recorded_users;
 mod searches;
 
@@ -105,6 +106,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             }
             edit.add_readers_of_old_ids(&mut gone);
         }
+        edit.add_possible_duplicates(reviewed, &mut leaving);
         add_unwritten_readers(older, reviewed, owner, &mut leaving);
         for (objects, fate) in [
             (gone, Fate::Gone),

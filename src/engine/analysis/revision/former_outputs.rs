@@ -115,7 +115,7 @@ fn list_possible_readers<'a>(
 
 /// Whether a stack reads a state, and has one of the names in its text. This test spares most
 /// stacks an evaluation.
-fn may_name_output(stack: &LazyStack, names: &BTreeSet<&str>) -> bool {
+pub(super) fn may_name_output(stack: &LazyStack, names: &BTreeSet<&str>) -> bool {
     let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
     let mut texts = modules
         .flat_map(|it| &it.files)

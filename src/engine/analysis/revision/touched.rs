@@ -13,6 +13,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use gantrycd_claims::{RowRef, User};
 use gantrycd_identity::overlap::{
@@ -21,13 +22,16 @@ use gantrycd_identity::overlap::{
 use gantrycd_identity::{Address, ResourceType, TagScheme};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{OlderStack, ResourceEdit, StackEdits};
+use gantrycd_plan::causes::{InputEdits, OlderStack, OutputEdit, ResourceEdit, StackEdits};
 use gantrycd_plan::uses::{find_search, searchable_objects};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
 use rayon::prelude::*;
 
+use super::changed_files::ChangedFiles;
 use super::has_other_inputs;
-use super::unchecked_edits::{UncheckedEdit, UnreadUsers, find_gap};
+use super::unchecked_edits::{
+    EditAudit, OtherStacks, UncheckedEdit, find_gap, list_outside_blocks,
+};
 use crate::Snapshot;
 use crate::harm::uses::{configured_uses, users_of};
 
@@ -37,6 +41,8 @@ pub struct ChangeReach {
     /// The object with the most users comes first.
     pub touched: Vec<TouchedObject>,
     pub unchecked: Vec<UncheckedEdit>,
+    /// The changed files of any kind that are outside of modules, and that no stack is known to use.
+    pub unassigned_files: Vec<PathBuf>,
     /// Whether it may edit or remove an object or an output. Otherwise no stack can lose one.
     changes_objects: bool,
     stacks: BTreeSet<StackId>,
@@ -62,20 +68,24 @@ impl ChangeReach {
     /// without a revision and without a plan.
     pub fn find(snapshot: &Snapshot) -> Option<Self> {
         let revision = snapshot.revision.as_deref();
-        let stacks = snapshot.stacks.iter_lazy();
-        let changed =
-            stacks.filter(|it| it.plan.is_some() || revision.is_some_and(|all| all.edits(it.id)));
-        let changed: Vec<_> = changed.into_iter().collect();
+        let files = ChangedFiles::new(snapshot);
+        let changed = snapshot.stacks.iter_lazy().filter(|it| {
+            it.plan.is_some()
+                || revision.is_some_and(|all| all.edits(it.id))
+                || files.has_values_of(it)
+        });
+        let changed: Vec<_> = changed.collect();
         if changed.is_empty() && revision.is_none() {
             return None;
         }
-        let unread = UnreadUsers::list(snapshot);
+        let others = OtherStacks::new(snapshot);
         let parts: Vec<_> = changed
             .par_iter()
-            .map(|it| Self::for_stack(snapshot, it, &unread))
+            .map(|it| Self::for_stack(snapshot, it, &files, &others))
             .collect();
         let mut reach = Self {
-            unchecked: UncheckedEdit::list_outside_stacks(snapshot),
+            unchecked: list_outside_blocks(snapshot, &files),
+            unassigned_files: files.list_unassigned(snapshot),
             changes_objects: revision.is_some_and(|it| it.deleted_stacks().next().is_some()),
             ..Self::default()
         };
@@ -92,19 +102,29 @@ impl ChangeReach {
         Some(reach)
     }
 
-    fn for_stack(snapshot: &Snapshot, lazy: &LazyStack, unread: &UnreadUsers) -> Self {
+    fn for_stack(
+        snapshot: &Snapshot,
+        lazy: &LazyStack,
+        files: &ChangedFiles,
+        others: &OtherStacks,
+    ) -> Self {
+        // Both versions of a stack are equal if the change only edits values that stay unknown.
         let old = snapshot
             .revision
             .as_ref()
-            .and_then(|it| it.edited.get(&lazy.id));
+            .and_then(|it| match it.edited.get(&lazy.id) {
+                Some(old) => Some(&**old),
+                None => (!it.is_new_stack(lazy.id) && lazy.plan.is_none()).then_some(lazy),
+            });
         let snapshot = &snapshot.with_temporary(lazy.id);
         let stack = snapshot.stacks.plan(lazy.id);
         let search = UserSearch::new(snapshot, stack);
         let edits = match (stack.saved_plan(), old) {
             (Some(plan), _) => StackEdits::from_plan(stack, plan),
-            (None, Some(old)) => search.find_edits_since(old),
-            // A new stack only adds objects.
-            (None, None) => StackEdits::default(),
+            (None, Some(old)) => {
+                search.find_edits_since(old, &files.find_input_edits(snapshot, old, lazy))
+            }
+            (None, None) => StackEdits::for_new_stack(stack),
         };
         let gaps = &lazy.outline.coverage.gaps;
         let is_new_gap = |reason: &&GapReason| {
@@ -117,12 +137,16 @@ impl ChangeReach {
                 .iter()
                 .filter_map(|edit| find_gap(snapshot, stack, edit)),
         );
-        let mut unchecked = UncheckedEdit::list(snapshot, stack, &edits, unread);
-        match old {
-            Some(old) => unchecked.extend(UncheckedEdit::list_lost_values(old, lazy)),
-            None if stack.plan.is_none() => unchecked = UncheckedEdit::list_in_new_stack(lazy),
-            None => {}
-        }
+        let touched = search.find_touched(&edits);
+        let audit = EditAudit {
+            snapshot,
+            stack,
+            old,
+            files,
+            others,
+            touched: &touched,
+        };
+        let unchecked = audit.list_unchecked(&edits);
         let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
         Self {
             changes_objects: has_unread_code
@@ -131,8 +155,9 @@ impl ChangeReach {
                     .resources
                     .iter()
                     .any(|edit| edit.action != Action::Create),
-            touched: search.find_touched(&edits),
+            touched,
             unchecked,
+            unassigned_files: Vec::new(),
             stacks: BTreeSet::from([stack.id]),
             own_gaps: reasons
                 .into_iter()
@@ -213,7 +238,7 @@ impl<'a> UserSearch<'a> {
         search
     }
 
-    fn find_edits_since(&self, old: &LazyStack) -> StackEdits {
+    fn find_edits_since(&self, old: &LazyStack, input_edits: &InputEdits) -> StackEdits {
         let new = self.snapshot.stacks.lazy(self.stack.id);
         let older = OlderStack {
             context: &old.evaluation_context(),
@@ -224,7 +249,9 @@ impl<'a> UserSearch<'a> {
             },
             has_same_inputs: old.has_same_state(new)
                 && old.scopes == new.scopes
-                && !has_other_inputs(old, new, &old.overlay),
+                && !has_other_inputs(old, new, &old.overlay)
+                && input_edits.variables.is_empty(),
+            input_edits,
         };
         let mut edits = StackEdits::between(&older, self.stack, |edit| self.is_wanted(edit));
         if self.snapshot.has_newly_unread_code(new.id) {
@@ -234,7 +261,7 @@ impl<'a> UserSearch<'a> {
                 .retain(|edit| edit.row.is_some() && edit.action.removes_object());
             edits
                 .outputs
-                .retain(|(_, action)| *action == Action::Destroy && new.has_all_files());
+                .retain(|it| it.action == Action::Destroy && new.has_all_files());
         }
         new.drop_inactive_bodies();
         edits
@@ -279,7 +306,7 @@ impl<'a> UserSearch<'a> {
                 }
             }
         }
-        let outputs = edits.outputs.iter().map(|(name, action)| {
+        let outputs = edits.outputs.iter().map(|OutputEdit { name, action, .. }| {
             let block = self.stack.module().and_then(|root| root.outputs.get(name));
             TouchedObject {
                 stack: self.stack.id,
@@ -328,13 +355,14 @@ impl<'a> UserSearch<'a> {
         })
     }
 
-    /// Whether a resource has a gap or a user.
+    /// Whether an edit of a resource could need a line in the report.
     fn is_wanted(&self, edit: &ResourceEdit) -> bool {
         let parents = self
             .list_parents(edit)
             .map(|row| (self.stack.rows[*row].planned_address(), Some(*row)));
         let mut objects = parents.chain([(&edit.address, edit.row)]);
-        find_gap(self.snapshot, self.stack, edit).is_some()
+        self.stack.real_state().is_none()
+            || find_gap(self.snapshot, self.stack, edit).is_some()
             || objects.any(|(address, row)| !self.find_users(address, row, false).is_empty())
     }
 

@@ -1,275 +1,251 @@
-//! Lists the edits of a change whose effect on other stacks is unknown.
+//! Accounts for every edit of a change, and lists those whose effect on other stacks is unknown.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" {
-//!   bucket = var.log_bucket  # It was var.bucket. Neither has a known value.
+//!   bucket        = var.log_bucket  # It was var.bucket. Neither has a known value.
+//!   force_destroy = true            # It was false.
 //! }
 //! ```
 //!
-//! Most workspaces have some gap. A reviewer needs only those that can hide harm of this change.
+//! An edit is listed unless it is irrelevant to other stacks, like that of `force_destroy`, or the
+//! checks had everything they need to judge it.
+
+mod other_stacks;
+mod resources;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use arcstr::ArcStr;
-use gantrycd_claims::RowRef;
-use gantrycd_inputs::project::{LikelyRole, StackId};
-use gantrycd_plan::causes::{ResourceEdit, StackEdits};
-use gantrycd_plan::predict::is_plain_name;
-use gantrycd_plan::{Action, GapReason, LazyStack, Stack};
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{LikelyRole, StackId, is_module_file};
+use gantrycd_plan::causes::{OutputEdit, StackEdits};
+use gantrycd_plan::{GapReason, LazyStack, Stack};
 
-use crate::Snapshot;
-use crate::harm::uses::{has_blocks_of_type, row_coverage};
+use super::changed_files::ChangedFiles;
+use crate::{Snapshot, TouchedObject};
+
+pub(super) use other_stacks::OtherStacks;
+pub(super) use resources::find_gap;
 
 pub struct UncheckedEdit {
-    /// The edited part, such as `aws_s3_bucket.logs in live/shop`.
+    /// The address of the edited block, or the path of an edited file.
     pub subject: String,
+    pub stack: Option<StackId>,
     pub obstacle: EditObstacle,
 }
 
+/// Why an edit couldn't be checked.
+#[derive(PartialEq, Eq)]
 pub enum EditObstacle {
+    /// Something is unknown about the edited stack.
     Gap(GapReason),
-    /// It removes something, and these stacks may need that in code which was not read.
-    UnreadCode(Vec<StackId>),
-    /// It changes an output, and these units have a dependency with an unknown path.
-    UnknownOwner(Vec<StackId>),
+    /// Something is unknown about these other stacks, which may use the edited object.
+    GapElsewhere(GapReason, Vec<StackId>),
+    /// Only the configuration was searched for consumers, because these stacks have no state.
+    UsesInState(Vec<StackId>),
+    /// The edited or the read state can't be matched with a stack.
+    UnknownStateAddress,
+    /// A provider may now deploy to another account, region or server.
+    ProviderTarget,
+    /// No stack in the workspace calls the edited module.
+    NoCaller,
 }
 
-/// The stacks whose uses are not all known.
-pub(super) struct UnreadUsers {
-    with_unread_code: Vec<StackId>,
-    with_unknown_owner: Vec<StackId>,
-    with_unknown_scope: Vec<StackId>,
-}
-
-impl UnreadUsers {
-    pub(super) fn list(snapshot: &Snapshot) -> Self {
-        let select = |test: fn(&LazyStack) -> bool| {
-            snapshot
-                .stacks
-                .iter_lazy()
-                .filter(|it| test(it))
-                .map(|it| it.id)
-                .collect()
-        };
-        Self {
-            // A state shows the uses of unread code.
-            with_unread_code: select(|it| {
-                it.real_state().is_none()
-                    && it.outline.coverage.gaps.keys().any(|gap| gap.hides_code())
-            }),
-            with_unknown_scope: select(|it| {
-                it.real_state().is_none()
-                    && it.completeness.is_deployed()
-                    && it
-                        .outline
-                        .coverage
-                        .gaps
-                        .contains_key(&GapReason::UnknownScope)
-            }),
-            with_unknown_owner: select(|it| {
-                it.unit
-                    .as_ref()
-                    .is_some_and(|unit| !unit.unknown_dependencies.is_empty())
-            }),
-        }
+impl From<GapReason> for EditObstacle {
+    fn from(reason: GapReason) -> Self {
+        Self::Gap(reason)
     }
 }
 
-impl UncheckedEdit {
-    pub(super) fn list(
-        snapshot: &Snapshot,
-        stack: &Stack,
-        edits: &StackEdits,
-        unread: &UnreadUsers,
-    ) -> Vec<Self> {
+/// Everything that decides whether the edits of one stack were checked.
+pub(super) struct EditAudit<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) stack: &'a Stack,
+    /// `None` for a new stack.
+    pub(super) old: Option<&'a LazyStack>,
+    pub(super) files: &'a ChangedFiles,
+    pub(super) others: &'a OtherStacks<'a>,
+    pub(super) touched: &'a [TouchedObject],
+}
+
+impl EditAudit<'_> {
+    pub(super) fn list_unchecked(&self, edits: &StackEdits) -> Vec<UncheckedEdit> {
+        // Naming every field makes the compiler ask for a verdict on any new kind of edit.
+        let StackEdits {
+            resources,
+            outputs,
+            unread_calls,
+            providers,
+            imports,
+        } = edits;
         let mut found = Vec::new();
-        let mut add = |part: String, obstacle| {
-            found.push(Self {
-                subject: format!("{part} in {}", stack.id),
+        let mut add = |subject: String, obstacle: Option<EditObstacle>| {
+            let stack = Some(self.stack.id);
+            found.extend(obstacle.map(|obstacle| UncheckedEdit {
+                subject,
+                stack,
                 obstacle,
-            })
+            }));
         };
-        let others = |all: &[StackId]| -> Vec<_> {
-            all.iter().copied().filter(|id| *id != stack.id).collect()
-        };
-        let users = others(&unread.with_unread_code);
-        let unscoped = others(&unread.with_unknown_scope);
-        let moved = list_moved_types(stack, edits);
-        for edit in edits.resources.iter().filter(|it| may_change_identity(it)) {
-            if matches!(edit.action, Action::Create | Action::Destroy)
-                && moved.contains(&edit.address.resource_type)
-            {
-                continue;
-            }
-            if let Some(gap) = find_gap(snapshot, stack, edit) {
-                add(edit.address.to_string(), EditObstacle::Gap(gap));
-            } else if edit.action.removes_object()
-                && unscoped.iter().any(|id| {
-                    has_blocks_of_type(snapshot.stacks.lazy(*id), &edit.address.resource_type)
-                })
-            {
-                add(
-                    edit.address.to_string(),
-                    EditObstacle::Gap(GapReason::UnknownScope),
-                );
-            } else if edit.action.removes_object() && !users.is_empty() {
-                add(
-                    edit.address.to_string(),
-                    EditObstacle::UnreadCode(users.clone()),
-                );
-            }
+        for edit in resources {
+            add(edit.address.to_string(), self.audit_resource(edit));
         }
-        let readers = others(&unread.with_unknown_owner);
-        if stack.unit.is_some() && !readers.is_empty() {
-            for (name, _) in &edits.outputs {
-                add(
-                    format!("output.{name}"),
-                    EditObstacle::UnknownOwner(readers.clone()),
-                );
+        for edit in outputs {
+            add(format!("output.{}", edit.name), self.audit_output(edit));
+        }
+        for (call, gap) in unread_calls {
+            add(call.clone(), Some((*gap).into()));
+        }
+        for key in providers {
+            add(
+                format!("provider.{}", key.as_str()),
+                Some(EditObstacle::ProviderTarget),
+            );
+        }
+        for target in imports {
+            add(target.clone(), self.audit_import(target));
+        }
+        for name in self.list_unresolved_reads() {
+            add(
+                format!("outputs.{name}"),
+                Some(EditObstacle::UnknownStateAddress),
+            );
+        }
+        for name in self.list_lost_values() {
+            add(name.into(), Some(GapReason::UnknownValue.into()));
+        }
+        if let Some(gap) = self.find_unit_gap() {
+            for path in self.current().used_paths(&self.files.paths) {
+                add(self.snapshot.relative(path).into(), Some(gap.into()));
             }
-        }
-        for (call, gap) in &edits.unread_calls {
-            add(call.clone(), EditObstacle::Gap(*gap));
-        }
-        if stack.plan.is_none()
-            && let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap)
-        {
-            add("the unit".to_owned(), EditObstacle::Gap(gap.into()));
         }
         found
     }
 
+    fn current(&self) -> &LazyStack {
+        self.snapshot.stacks.lazy(self.stack.id)
+    }
+
+    fn has_consumers(&self, address: &str) -> bool {
+        self.touched.iter().any(|it| it.address == address)
+    }
+
+    fn audit_output(&self, edit: &OutputEdit) -> Option<EditObstacle> {
+        if self.others.may_read_unnoticed(self.current(), &edit.name) {
+            return Some(EditObstacle::UnknownStateAddress);
+        }
+        let is_read = self.has_consumers(&format!("output.{}", edit.name));
+        (edit.is_unknown && is_read).then_some(GapReason::UnknownValue.into())
+    }
+
+    fn audit_import(&self, target: &str) -> Option<EditObstacle> {
+        // A target with a computed key stands for all instances of its block.
+        let exact = Address::parse(target).map(|it| it.to_string());
+        let prefix = target.split_inclusive('[').next()?;
+        let rows = self.stack.rows.unpack_all().iter_enumerated();
+        let mut rows = rows
+            .filter(
+                |(_, row)| match (&exact, row.planned_address().to_string()) {
+                    (Some(exact), address) => address == *exact,
+                    (None, address) => address.starts_with(prefix),
+                },
+            )
+            .peekable();
+        if rows.peek().is_none() {
+            return Some(GapReason::UnknownValue.into());
+        }
+        let gap =
+            rows.find_map(|(id, _)| self.stack.row_coverage(id, &self.snapshot.registry).gap());
+        gap.map(EditObstacle::Gap)
+    }
+
+    /// Why the blocks of a Terragrunt unit may be missing, so that no edit of its files is checked.
+    fn find_unit_gap(&self) -> Option<GapReason> {
+        let older = self.old.and_then(|it| it.unit.as_ref());
+        let gap = self.stack.unit.iter().chain(older).find_map(|it| it.gap)?;
+        self.stack.plan.is_none().then(|| gap.into())
+    }
+
+    /// The outputs that the stack starts to read from a state without a known owner.
+    fn list_unresolved_reads(&self) -> Vec<&str> {
+        if self.stack.plan.is_some() || self.stack.state_readers().next().is_none() {
+            return Vec::new();
+        }
+        let has_owner = |state| {
+            self.snapshot
+                .claim_indexes()
+                .any(|it| !it.states.owners(state).is_empty())
+        };
+        let reads = self.current().guessed_reads().iter();
+        let mut reads: BTreeSet<_> = reads
+            .filter(|it| !has_owner(&it.state))
+            .map(|it| (&it.state, &it.name))
+            .collect();
+        if let Some(old) = self.old.filter(|_| !reads.is_empty()) {
+            for read in old.guessed_reads() {
+                reads.remove(&(&read.state, &read.name));
+            }
+        }
+        reads.into_iter().map(|(_, name)| name.as_str()).collect()
+    }
+
     /// The variables that lose their known value, as after a new workflow.
-    pub(super) fn list_lost_values(old: &LazyStack, new: &LazyStack) -> Vec<Self> {
-        if old.input_variables == new.input_variables || new.assumed.is_some() {
-            return Vec::new();
-        }
-        let causes = |stack: &LazyStack| {
-            stack
-                .outline
-                .coverage
-                .gaps
-                .get(&GapReason::UnknownValue)
-                .map(|gap| gap.causes.clone())
-                .unwrap_or_default()
-        };
-        causes(new)
-            .difference(&causes(old))
-            .filter(|name| {
-                old.module()
-                    .is_some_and(|root| root.variables.contains(name.trim_start_matches("var.")))
-            })
-            .map(|name| Self {
-                subject: format!("{name} in {}", new.id),
-                obstacle: EditObstacle::Gap(GapReason::UnknownValue),
-            })
-            .collect()
-    }
-
-    pub(super) fn list_in_new_stack(stack: &LazyStack) -> Vec<Self> {
-        stack
-            .outline
-            .coverage
-            .gaps
-            .keys()
-            .filter(|gap| !needs_only_apply(**gap))
-            .map(|gap| Self {
-                subject: format!("parts of the new stack {}", stack.id),
-                obstacle: EditObstacle::Gap(*gap),
-            })
-            .collect()
-    }
-
-    /// The edited directories that may be stacks, but do not count as such.
-    pub(super) fn list_outside_stacks(snapshot: &Snapshot) -> Vec<Self> {
-        let Some(revision) = &snapshot.revision else {
+    fn list_lost_values(&self) -> Vec<Box<str>> {
+        let new = self.current();
+        let Some(old) = self
+            .old
+            .filter(|old| old.input_variables != new.input_variables && new.assumed.is_none())
+        else {
             return Vec::new();
         };
-        snapshot
-            .unused_directories
-            .iter()
-            .filter(|unused| {
-                revision
-                    .edited_files
-                    .in_directory(&unused.module.directory)
-                    .next()
-                    .is_some()
-                    && !matches!(unused.role(), LikelyRole::Module)
-            })
-            .map(|unused| Self {
-                subject: snapshot.relative(&unused.module.directory).into(),
-                obstacle: EditObstacle::Gap(GapReason::UnnamedStack),
-            })
+        let [before, after] = [old, new].map(|stack| {
+            let gap = stack.outline.coverage.gaps.get(&GapReason::UnknownValue);
+            gap.map(|gap| gap.causes.clone()).unwrap_or_default()
+        });
+        let was_declared = |name: &str| {
+            old.module()
+                .is_some_and(|root| root.variables.contains(name.trim_start_matches("var.")))
+        };
+        after
+            .difference(&before)
+            .filter(|it| was_declared(it))
+            .cloned()
             .collect()
     }
 }
 
-/// The types whose new addresses only replace old ones. Any loss would have given the stack an
-/// assumed state.
-fn list_moved_types<'a>(stack: &Stack, edits: &'a StackEdits) -> BTreeSet<&'a ArcStr> {
-    let mut gains = BTreeMap::new();
-    if stack.state.is_none() {
-        for edit in &edits.resources {
-            *gains.entry(&edit.address.resource_type).or_insert(0) += match edit.action {
-                Action::Create => 1,
-                Action::Destroy => -1,
-                _ => 0,
-            };
-        }
-    }
-    gains.retain(|_, gain| *gain == 0);
-    gains.into_keys().collect()
-}
-
-/// Whether the cloud generates the id. A new object with such an id collides with no other.
-fn needs_only_apply(gap: GapReason) -> bool {
-    gap == GapReason::NoState
-}
-
-/// Whether an edit may give a resource another object. An update in place takes no object from
-/// another stack, and claims none.
-fn may_change_identity(edit: &ResourceEdit) -> bool {
-    match edit.action {
-        Action::Keep => false,
-        Action::Update => edit.arguments.iter().any(|name| {
-            matches!(&**name, "count" | "for_each")
-                || is_plain_name(&edit.address.resource_type, name)
-        }),
-        _ => true,
-    }
-}
-
-/// The reason why an edited resource is not compared.
-pub(super) fn find_gap(
-    snapshot: &Snapshot,
-    stack: &Stack,
-    edit: &ResourceEdit,
-) -> Option<GapReason> {
-    let gap_of_row = |row| {
-        row_coverage(
-            snapshot,
-            RowRef {
-                stack: stack.id,
-                row,
-            },
-        )
-        .gap()
-    };
-    let gap = match (edit.row, edit.block) {
-        // A tentative identity reveals duplicates, but not what depends on the old object.
-        (Some(row), _) if stack.rows[row].extras.is_tentative => Some(GapReason::NoState),
-        (Some(row), _) => match gap_of_row(row) {
-            // An assumed row lacks its generated id.
-            Some(GapReason::NoRule) if stack.assumed.is_some() => Some(GapReason::NoState),
-            gap => gap,
-        },
-        // Its instances may be unknown, so that no address fits its rows.
-        (None, Some(block)) => stack
-            .block_coverage(block, &snapshot.registry)
-            .gap()
-            .or_else(|| stack.rows_of_resource(block).find_map(gap_of_row)),
-        (None, None) if stack.real_state().is_none() => Some(GapReason::NoState),
-        (None, None) => None,
-    };
-    gap.filter(|gap| edit.action != Action::Create || !needs_only_apply(*gap))
+/// Lists the edits that no stack's blocks reflect: those of incomplete backends, and of directories
+/// that no stack uses.
+pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
+    let backends = snapshot
+        .revision
+        .iter()
+        .flat_map(|it| &it.unresolved_backends);
+    let backends = backends.map(|id| UncheckedEdit {
+        subject: "backend".to_owned(),
+        stack: Some(*id),
+        obstacle: EditObstacle::UnknownStateAddress,
+    });
+    let unused = snapshot.unused_directories.iter();
+    let roles: BTreeMap<_, _> = unused.map(|it| (&*it.module.directory, it)).collect();
+    let edited = files.paths.iter().filter(|it| is_module_file(it));
+    let directories = edited.filter_map(|path| {
+        let directory = path.parent()?;
+        let obstacle = match roles.get(directory).map(|it| it.role()) {
+            Some(LikelyRole::Stack) => GapReason::UnnamedStack.into(),
+            Some(_) => EditObstacle::NoCaller,
+            None if snapshot.stacks_of(snapshot.file(path)?).is_empty()
+                && snapshot.stacks_affected_by(path).is_empty() =>
+            {
+                EditObstacle::NoCaller
+            }
+            None => return None,
+        };
+        let subject = snapshot.relative(path).into();
+        Some(UncheckedEdit {
+            subject,
+            stack: None,
+            obstacle,
+        })
+    });
+    backends.chain(directories).collect()
 }

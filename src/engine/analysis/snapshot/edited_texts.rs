@@ -60,6 +60,16 @@ impl EditedTexts {
         self.0.insert(path.clone(), edited.into());
     }
 
+    /// Both versions of each file. A file that the workspace doesn't load has neither.
+    pub(crate) fn versions(
+        &self,
+    ) -> impl Iterator<Item = (&Arc<Path>, Versions<Option<&ConfigFile>>)> {
+        self.0.iter().map(|(path, edited)| {
+            let (old, new) = (edited.old.as_deref(), edited.new.as_deref());
+            (path, Versions { old, new })
+        })
+    }
+
     pub(crate) fn in_directory(
         &self,
         directory: &Path,

@@ -187,6 +187,19 @@ impl Snapshot {
         edited.0.keys().filter_map(|path| self.file(path))
     }
 
+    /// The first line of code that the user of an editor has edited in a file.
+    pub fn first_typed_line(&self, path: &Arc<Path>) -> Option<Location> {
+        let edited = self
+            .edits
+            .since_base
+            .as_ref()
+            .unwrap_or(&self.edits.unsaved);
+        Some(Location::new(
+            path,
+            *edited.0.get(path)?.list_edits().first()?,
+        ))
+    }
+
     /// Whether the user of an editor has deleted a block in a directory.
     pub fn has_deleted_blocks_in(&self, directory: &Path) -> bool {
         let mut files = self.edits.all().flat_map(|it| it.in_directory(directory));

@@ -324,6 +324,10 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         WeakUse::MayRemain => format!(
             "the object of {stack} still exists if the deleted block was forgotten or never applied"
         ),
+        WeakUse::PossibleDuplicate => format!(
+            "if {} uses the same account, the apply destroys its object too",
+            stack.quoted()
+        ),
         WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
         WeakUse::OnlyInState => format!(
             "only the state of {stack} has this data source, so another branch may have its block"

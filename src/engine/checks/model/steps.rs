@@ -54,7 +54,7 @@ macro_rules! steps {
 steps!(Learn, Add, Revise, TakeFix, Apply, Backend);
 
 /// Advice must leave no stack out, so a long list is referred to rather than shortened.
-fn name_stacks(stacks: &[StackId]) -> String {
+pub(crate) fn name_stacks(stacks: &[StackId]) -> String {
     match stacks {
         [only] => only.quoted(),
         [_, _, _, _, ..] => format!("these {} stacks", stacks.len()),

@@ -55,6 +55,7 @@ pub static ALL: &[Check] = &[
     inputs::unreadable_state::CHECK,
     inputs::unreadable_file::CHECK,
     inputs::unchecked_module::CHECK,
+    inputs::unused_var_file::CHECK,
     inputs::analysis_limit::CHECK,
     inputs::syntax::CHECK,
     inputs::workspace_file::CHECK,

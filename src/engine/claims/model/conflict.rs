@@ -139,6 +139,8 @@ pub enum WeakUse {
     Recreated,
     /// The other manager of the object may have forgotten it, or may never have had it.
     MayRemain,
+    /// The stack declares an object with the same name, but a scope is unknown.
+    PossibleDuplicate,
     /// Neither the change nor its base has the block of the recorded data source.
     OnlyInState,
     /// The data source now asks for a name that no stack declares.

@@ -4,119 +4,215 @@
 //! locals { retention = 30 }
 //!
 //! resource "aws_cloudwatch_log_group" "app" {
-//!   retention_in_days = local.retention  # It was 30.
+//!   count             = contains(["dev"], var.env) ? 1 : 0  # The list also had "prod".
+//!   retention_in_days = local.retention                     # It was 30.
 //! }
 //! ```
 //!
-//! A digest stands for the value, and not for its spelling: a literal that moves into a local keeps
-//! it.
+//! A known value is digested by its content, so moving a literal into a local isn't an edit. An
+//! unknown value is digested by all the code that computes it, so the edit of `count` shows up even
+//! though `var.env` has no value.
 
-use std::collections::BTreeMap;
-use std::hash::{Hash, Hasher};
+mod expressions;
+mod references;
 
-use gantrycd_identity::{Address, Mode};
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, Hash};
+
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, InstanceKey};
+use gantrycd_inputs::config::{Argument, MergedBlock};
 use gantrycd_language::eval::Value;
-use rustc_hash::FxHasher;
+use gantrycd_language::syntax::{Body, NestedBlock};
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::evaluation::{BlockInstance, Evaluation};
-
-/// A policy document can include another one. Deeper data sources count only by their address.
-const MAX_DEPTH: usize = 3;
+use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope};
+use references::Referent;
 
 /// The digests of a block, by the name of the argument or of the nested blocks. A null argument has
 /// none.
 pub(super) type ArgumentDigests = BTreeMap<Box<str>, u64>;
 
+/// A key that an enclosing expression selects, such as `id` in `local.network.id`. `None` stands
+/// for an unknown key, which may select any element.
+type Selector = Option<InstanceKey>;
+
+/// The edits outside of a stack's modules that may have changed a value which is unknown anyway.
+#[derive(Default)]
+pub struct InputEdits {
+    /// The names with an edited definition in a variable file or a Terragrunt file.
+    pub variables: BTreeSet<Box<str>>,
+    /// Whether an edited file may be read by a function such as `templatefile`.
+    pub has_data_files: bool,
+}
+
 pub(super) struct Digester<'a> {
     pub(super) evaluation: Evaluation<'a>,
-    /// The recorded address of each moved resource, so that a `moved` block changes no digest.
-    pub(super) old_addresses: BTreeMap<&'a Address, &'a Address>,
+    /// The previous address of each moved resource, so that a `moved` block changes no digest.
+    pub(super) old_addresses: BTreeMap<Address, Address>,
+    /// `None` for the older revision.
+    input_edits: Option<&'a InputEdits>,
+    followed: RefCell<FxHashMap<(Referent, Vec<Selector>), u64>>,
+    depth: Cell<usize>,
+}
+
+/// Where an expression is evaluated.
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    scope: EvaluationScope<'a>,
+    /// The block that provides `each`.
+    block: Option<&'a MergedBlock>,
 }
 
 impl<'a> Digester<'a> {
-    /// Digests each argument of a block, except those in `ignore_changes`. `depth` is the number of
-    /// data sources on the way to the block.
-    pub(super) fn digest_block(&self, block: &BlockInstance<'a>, depth: usize) -> ArgumentDigests {
-        let mut digests = ArgumentDigests::new();
-        for name in block.block.provider_arguments() {
-            if !block.block.may_ignore_path(&name)
-                && let Some(digest) = self.digest_argument(block, &name, depth)
-            {
-                digests.insert(name, digest);
-            }
+    pub(super) fn new(evaluation: Evaluation<'a>, input_edits: Option<&'a InputEdits>) -> Self {
+        Self {
+            evaluation,
+            old_addresses: BTreeMap::new(),
+            input_edits,
+            followed: RefCell::default(),
+            depth: Cell::default(),
         }
-        digests
     }
 
-    /// Digests the value of an argument, and the sources of its unknown parts. Returns `None` for
-    /// null, which Terraform treats like a missing argument.
-    pub(super) fn digest_argument(
-        &self,
-        block: &BlockInstance<'a>,
-        name: &str,
-        depth: usize,
-    ) -> Option<u64> {
-        let evaluation = &self.evaluation;
-        let value = evaluation.argument_or_blocks(block, name);
-        let mut hasher = FxHasher::default();
-        if value.is_null() {
-            return None;
-        }
-        hash_value(&value, &mut hasher);
+    /// Digests each argument of a block, except for meta-arguments and those in `ignore_changes`.
+    pub(super) fn digest_block(&self, block: &BlockInstance) -> ArgumentDigests {
+        let names = block.block.provider_arguments().into_iter();
+        names
+            .filter(|name| !block.block.may_ignore_path(name))
+            .filter_map(|name| self.digest_argument(block, &name).map(|it| (name, it)))
+            .collect()
+    }
+
+    /// Digests an argument, or the nested blocks with that keyword. `path` can continue into them,
+    /// as in `metadata.name`. Returns `None` for null, which Terraform treats like a missing argument.
+    pub(super) fn digest_argument(&self, block: &BlockInstance, path: &str) -> Option<u64> {
+        let (name, rest) = split_path(path);
+        let value = self.evaluation.argument_or_blocks(block, name);
         if value.is_wholly_known() {
-            return Some(hasher.finish());
+            return digest_nested(&value, rest);
         }
-        let sources = evaluation.find_sources(block, name);
-        sources.transforming_code.hash(&mut hasher);
-        for part in &sources.known {
-            part.answers
-                .get_or_init(|| ValueDigest::new(&part.value))
-                .hash(&mut hasher);
+        if let Some(argument) = block.block.attribute(name) {
+            return Some(self.digest_written(block, &argument, &[]));
         }
-        for source in &sources.attributes {
-            source.path.hash(&mut hasher);
-            let is_followed = source.address.mode == Mode::Data && depth < MAX_DEPTH;
-            match evaluation.resource_at(&source.address) {
-                Some(data) if is_followed => self.digest_block(&data, depth + 1).hash(&mut hasher),
-                _ => {
-                    let old = self.old_addresses.get(&source.address).copied();
-                    old.unwrap_or(&source.address).hash(&mut hasher);
-                }
-            }
+        let nested = [block.block.blocks(name), block.block.dynamic_blocks(name)].concat();
+        combine(nested.iter().filter_map(|(file, nested)| {
+            let context = Context {
+                scope: self.evaluation.scope(block, file),
+                block: Some(block.block),
+            };
+            self.digest_nested_block(context, nested, rest)
+        }))
+    }
+
+    /// Digests the arguments that decide which instances a block has.
+    pub(super) fn digest_repetition(&self, block: &BlockInstance) -> Option<u64> {
+        let arguments = [
+            block.block.attribute("count"),
+            block.block.attribute("for_each"),
+            block.block.lifecycle("enabled"),
+        ];
+        combine(
+            arguments
+                .iter()
+                .flatten()
+                .map(|it| self.digest_written(block, it, &[])),
+        )
+    }
+
+    fn digest_written(&self, block: &BlockInstance, argument: &Argument, path: &[Selector]) -> u64 {
+        let context = Context {
+            scope: self.evaluation.scope(block, argument.file),
+            block: Some(block.block),
+        };
+        self.digest_expression(context, &argument.value, path)
+    }
+
+    fn digest_nested_block(
+        &self,
+        context: Context,
+        block: &NestedBlock,
+        path: &str,
+    ) -> Option<u64> {
+        if !block.is_dynamic() {
+            return self.digest_body(context, &block.body, path);
         }
-        Some(hasher.finish())
+        let content =
+            self.digest_body(context, &block.body.blocks("content").next()?.body, path)?;
+        Some(hash((
+            content,
+            self.digest_body(context, &block.body, "for_each"),
+        )))
+    }
+
+    /// Digests the part of a body at a dotted path, or all of it if the path is empty.
+    fn digest_body(&self, context: Context, body: &Body, path: &str) -> Option<u64> {
+        let (wanted, rest) = split_path(path);
+        let is_wanted = |name: &str| path.is_empty() || name == wanted;
+        let mut parts = Vec::new();
+        for attribute in body.attributes.iter().filter(|it| is_wanted(&it.name.text)) {
+            parts.push((
+                &*attribute.name.text,
+                self.digest_expression(context, &attribute.value, &[]),
+            ));
+        }
+        for block in body
+            .blocks
+            .iter()
+            .filter(|it| is_wanted(it.effective_keyword()))
+        {
+            let digest = self.digest_nested_block(context, block, rest);
+            parts.extend(digest.map(|it| (block.effective_keyword(), it)));
+        }
+        if !path.is_empty() {
+            return combine(parts.into_iter().map(|(_, digest)| digest));
+        }
+        parts.sort_by_key(|(name, _)| *name);
+        Some(hash(parts))
     }
 }
 
-#[derive(Hash)]
-struct ValueDigest(u64);
-
-impl ValueDigest {
-    fn new(value: &Value) -> Self {
-        let mut hasher = FxHasher::default();
-        hash_value(value, &mut hasher);
-        Self(hasher.finish())
-    }
+pub(super) fn hash(content: impl Hash) -> u64 {
+    FxBuildHasher.hash_one(content)
 }
 
-/// Hashes the content of a value. It leaves out locations and marks, and whether a collection was
-/// converted.
-fn hash_value(value: &Value, hasher: &mut FxHasher) {
+/// Joins digests into one. A single digest stays as it is, however deeply its block is nested.
+pub(super) fn combine(digests: impl Iterator<Item = u64>) -> Option<u64> {
+    digests.reduce(|first, second| hash((1, first, second)))
+}
+
+/// Digests the values at a dotted path in known nested blocks.
+fn digest_nested(value: &Value, path: &str) -> Option<u64> {
+    if path.is_empty() {
+        return (!value.is_null()).then(|| digest_value(value, &[]));
+    }
+    let (name, rest) = split_path(path);
+    let blocks = value.elements().iter().chain([value]);
+    combine(blocks.filter_map(|block| digest_nested(block.entry_value(name)?, rest)))
+}
+
+/// Digests the selected part of a value, ignoring locations, marks and collection types.
+fn digest_value(value: &Value, path: &[Selector]) -> u64 {
+    if let [Some(key), rest @ ..] = path {
+        return select(value, key).map_or(0, |part| digest_value(part, rest));
+    }
     if value.is_primitive() && value.is_known() {
-        return value.data.hash(hasher);
+        return hash(&value.data);
     }
-    value.is_known().hash(hasher);
-    for entry in value
-        .entries()
-        .iter()
-        .filter(|entry| !entry.value.is_null())
-    {
-        entry.key.hash(hasher);
-        hash_value(&entry.value, hasher);
+    let rest = path.get(1..).unwrap_or_default();
+    let entries = value.entries().iter().filter(|it| !it.value.is_null());
+    let mut entries: Vec<_> = entries
+        .map(|it| (&it.key, digest_value(&it.value, rest)))
+        .collect();
+    entries.sort_unstable();
+    let elements = combine(value.elements().iter().map(|it| digest_value(it, rest)));
+    hash((value.is_known(), entries, elements))
+}
+
+fn select<'v>(value: &'v Value, key: &InstanceKey) -> Option<&'v Value> {
+    match key {
+        InstanceKey::Name(name) => value.entry_value(name),
+        InstanceKey::Index(index) => value.elements().get(usize::try_from(*index).ok()?),
     }
-    value.elements().len().hash(hasher);
-    value
-        .elements()
-        .iter()
-        .for_each(|element| hash_value(element, hasher));
 }

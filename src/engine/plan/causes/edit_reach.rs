@@ -67,7 +67,7 @@ fn digest_outputs<'a>(
                     module_instance,
                     repetition: Repetition::Single,
                 };
-                digests.insert((path, name), digester.digest_argument(&output, "value", 0));
+                digests.insert((path, name), digester.digest_argument(&output, "value"));
             }
         }
     }

@@ -14,36 +14,73 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
-use gantrycd_identity::replacement::Trait;
-use gantrycd_identity::template::split_path;
-use gantrycd_identity::{Address, Mode};
+use gantrycd_base::versions::Versions;
+use gantrycd_identity::Address;
 use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
-use super::argument_digests::{ArgumentDigests, Digester};
+use super::argument_digests::{ArgumentDigests, InputEdits};
+use super::edit_effects::{CollisionRisk, may_replace};
 use super::edit_reach::find_reached_nodes;
-use crate::evaluation::{BlockInstance, Evaluation, Instance, InstanceId, Repetition};
-use crate::model::doubt::module_address;
-use crate::model::{Action, Doubt, GapReason, Stack, StackContext};
+use super::stack_version::{Declared, StackVersion, index_rows};
+use crate::evaluation::Moves;
+use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext};
 
 #[derive(Default)]
 pub struct StackEdits {
     pub resources: Vec<ResourceEdit>,
     /// The outputs that get another value, or that are removed.
-    pub outputs: Vec<(ArcStr, Action)>,
+    pub outputs: Vec<OutputEdit>,
     /// The added, edited and deleted calls whose module was not read, by their address.
     pub unread_calls: BTreeMap<String, GapReason>,
+    /// The provider configurations that may now deploy to another account, region or server.
+    pub providers: BTreeSet<ScopeKey>,
+    /// The targets of the added and edited `import` blocks, as they are written.
+    pub imports: Vec<String>,
 }
 
 pub struct ResourceEdit {
     pub address: Address,
     pub row: Option<RowId>,
     pub block: Option<ResourceId>,
+    /// The block in the older revision.
+    pub old_block: Option<ResourceId>,
     /// `Unknown` for an update that may be a replacement, and for a deletion that may keep the object.
     pub action: Action,
     /// The arguments that get another value.
     pub arguments: Vec<Box<str>>,
+    /// The edited arguments whose new value is at least partly unknown.
+    pub unknown_arguments: Vec<Box<str>>,
+    /// Only a new resource has one.
+    pub collision_risk: CollisionRisk,
+}
+
+pub struct OutputEdit {
+    pub name: ArcStr,
+    pub action: Action,
+    /// Whether the output stays, and its new value is at least partly unknown.
+    pub is_unknown: bool,
+}
+
+impl ResourceEdit {
+    fn new(
+        address: Address,
+        row: Option<RowId>,
+        block: Option<ResourceId>,
+        action: Action,
+    ) -> Self {
+        Self {
+            address,
+            row,
+            block,
+            old_block: None,
+            action,
+            arguments: Vec::new(),
+            unknown_arguments: Vec::new(),
+            collision_risk: CollisionRisk::None,
+        }
+    }
 }
 
 /// The version of a stack in an older revision.
@@ -53,6 +90,7 @@ pub struct OlderStack<'a> {
     pub plan: &'a Stack,
     /// Whether only the code of its modules differs.
     pub has_same_inputs: bool,
+    pub input_edits: &'a InputEdits,
 }
 
 impl StackEdits {
@@ -61,129 +99,298 @@ impl StackEdits {
         let current = plan.changes.iter().filter(|entry| entry.deposed.is_none());
         let resources = current.filter_map(|entry| {
             let row = *rows.get(&entry.address)?;
+            let action = match (entry.action, stack.rows.change(row).action) {
+                (ResourceAction::Update, action) if action != Action::Rename => Action::Update,
+                (_, action) => action,
+            };
             Some(ResourceEdit {
-                address: entry.address.clone(),
-                row: Some(row),
-                block: stack.rows.resource_id(row),
-                action: match entry.action {
-                    ResourceAction::Update if stack.rows.change(row).action != Action::Rename => {
-                        Action::Update
-                    }
-                    _ => stack.rows.change(row).action,
-                },
                 arguments: entry
                     .changed_arguments
                     .iter()
                     .map(|name| name.as_str().into())
                     .collect(),
+                ..ResourceEdit::new(
+                    entry.address.clone(),
+                    Some(row),
+                    stack.rows.resource_id(row),
+                    action,
+                )
             })
         });
-        let outputs = plan
-            .outputs
-            .iter()
-            .filter_map(|(name, action)| match action {
-                ResourceAction::Update => Some((name.clone(), Action::Update)),
-                ResourceAction::Delete => Some((name.clone(), Action::Destroy)),
-                _ => None,
-            });
-        Self {
+        let outputs = plan.outputs.iter().filter_map(|(name, action)| {
+            let action = match action {
+                ResourceAction::Update => Action::Update,
+                ResourceAction::Delete => Action::Destroy,
+                _ => return None,
+            };
+            Some(OutputEdit {
+                name: name.clone(),
+                action,
+                is_unknown: false,
+            })
+        });
+        let mut edits = Self {
             resources: resources.collect(),
             outputs: outputs.collect(),
-            unread_calls: BTreeMap::new(),
+            ..Self::default()
+        };
+        if let Some(version) = StackVersion::new(stack, &stack.input_variables, stack, None) {
+            edits.assess_new_resources(&version);
         }
+        edits
     }
 
-    /// Lists the edits between two versions of a stack. Comparing arguments is slow. So after the
-    /// first edited resource, only the wanted ones follow.
+    /// Lists everything in a stack that the older revision lacks.
+    pub fn for_new_stack(stack: &Stack) -> Self {
+        let mut edits = Self::default();
+        let Some(version) = StackVersion::new(stack, &stack.input_variables, stack, None) else {
+            return edits;
+        };
+        for (address, declared) in version.list_resources() {
+            let row = version.rows.get(&address).copied();
+            edits.resources.push(ResourceEdit::new(
+                address,
+                row,
+                Some(declared.block),
+                Action::Create,
+            ));
+        }
+        edits.assess_new_resources(&version);
+        let calls = version.list_unread_calls(|_, _| false).into_iter();
+        edits.unread_calls = calls.map(|(address, (gap, _))| (address, gap)).collect();
+        edits.imports = version.digest_imports().into_keys().collect();
+        edits
+    }
+
+    /// Lists the edits between two versions of a stack. Comparing arguments is slow, so after the
+    /// first edit, a resource that keeps its object is only compared if it `is_wanted`.
     pub fn between(
         old: &OlderStack,
         new: &Stack,
         is_wanted: impl Fn(&ResourceEdit) -> bool,
     ) -> Self {
         let [old_inputs, new_inputs] = hide_lost_values(old.context, new);
-        let before = Revision::new(old.context, &old_inputs, old.plan);
-        let after = Revision::new(new, &new_inputs, new);
-        let mut older_resources = before.list_resources();
-        let mut edits = Self::default();
-        let reached = match (&before.digester, &after.digester) {
-            (Some(before), Some(after)) if old.has_same_inputs => find_reached_nodes(before, after),
-            _ => None,
+        let before = StackVersion::new(old.context, &old_inputs, old.plan, None);
+        let after = StackVersion::new(new, &new_inputs, new, Some(old.input_edits));
+        let (Some(before), Some(mut after)) = (before, after) else {
+            return Self::for_new_stack(new);
         };
-        let is_reached = |node| reached.as_ref().is_none_or(|it| it.contains(&node));
-        let mut has_edit = false;
-        for (address, block) in after.list_resources() {
-            let row = after.rows.get(&address).copied();
-            let recorded = row.map_or(&address, |row| new.address(row));
-            let older = older_resources
-                .remove_entry(&address)
-                .or_else(|| older_resources.remove_entry(recorded));
+        let resources = Versions {
+            old: before.list_resources(),
+            new: after.list_resources(),
+        };
+        after.digester.old_addresses = find_moves(&after, &resources);
+        let reached = old
+            .has_same_inputs
+            .then(|| find_reached_nodes(&before.digester, &after.digester));
+        let comparison = Comparison {
+            before: &before,
+            after: &after,
+            reached: reached.flatten(),
+        };
+        let mut edits = Self {
+            resources: comparison.compare_resources(resources, is_wanted),
+            outputs: comparison.compare_outputs(),
+            unread_calls: comparison.compare_unread_calls(),
+            providers: comparison.compare_providers(),
+            imports: comparison.compare_imports(),
+        };
+        edits.assess_new_resources(&after);
+        edits
+    }
 
+    fn assess_new_resources(&mut self, version: &StackVersion) {
+        let is_new = |edit: &ResourceEdit| edit.action == Action::Create;
+        let created = self
+            .resources
+            .iter()
+            .filter(|it| is_new(it))
+            .map(|it| it.address.clone())
+            .collect();
+        for edit in self.resources.iter_mut().filter(|it| is_new(it)) {
+            edit.collision_risk = edit.block.map_or(CollisionRisk::UniqueKey, |block| {
+                let resource = version.instance(&edit.address, block);
+                CollisionRisk::find(
+                    version.evaluation(),
+                    &edit.address.resource_type,
+                    &resource,
+                    &created,
+                )
+            });
+        }
+    }
+}
+
+type Resources = Versions<BTreeMap<Address, Declared>>;
+
+/// Maps the new address of each moved resource to its old one.
+fn find_moves(after: &StackVersion, resources: &Resources) -> BTreeMap<Address, Address> {
+    let evaluation = after.evaluation();
+    let is_declared = |address: &Address| resources.new.contains_key(address);
+    let gone: Vec<_> = resources.old.keys().filter(|it| !is_declared(it)).collect();
+    let moved = Moves::new(evaluation.tree, evaluation.stack)
+        .moved_addresses(gone.iter().copied(), &is_declared);
+    let pairs = moved.into_iter().zip(gone);
+    pairs
+        .filter_map(|(new, old)| Some((new?, old.clone())))
+        .collect()
+}
+
+struct Comparison<'a> {
+    before: &'a StackVersion<'a>,
+    after: &'a StackVersion<'a>,
+    /// The modules whose values can differ, or `None` for all of them.
+    reached: Option<BTreeSet<NodeId>>,
+}
+
+impl Comparison<'_> {
+    fn is_reached(&self, node: NodeId) -> bool {
+        self.reached.as_ref().is_none_or(|it| it.contains(&node))
+    }
+
+    fn compare_resources(
+        &self,
+        mut resources: Resources,
+        is_wanted: impl Fn(&ResourceEdit) -> bool,
+    ) -> Vec<ResourceEdit> {
+        let Self { before, after, .. } = self;
+        let mut edits = Vec::new();
+        let mut has_edit = false;
+        for (address, declared) in resources.new {
+            let moved_from = after.digester.old_addresses.get(&address);
+            let older = resources
+                .old
+                .remove_entry(&address)
+                .or_else(|| resources.old.remove_entry(moved_from?));
+            // The older revision can have a pending removal too.
+            let removal = after
+                .find_removal(&address)
+                .filter(|it| before.find_removal(&address) != Some(*it));
             // A provider block also reaches the modules that get no edited value.
             let is_displaced = after.is_displaced(&address) && !before.is_displaced(&address);
-            if !is_reached(block.module_node)
-                && older.is_some()
-                && !is_displaced
-                && after.find_removal(&address).is_none()
+            let action = match removal {
+                Some(action) => action,
+                None if older.is_none() => Action::Create,
+                None if is_displaced => Action::Unknown,
+                None => Action::Update,
+            };
+            let row = after.rows.get(&address).copied();
+            let mut edit = ResourceEdit::new(address, row, Some(declared.block), action);
+            if action == Action::Update
+                && (!self.is_reached(declared.block.module_node) || has_edit && !is_wanted(&edit))
             {
                 continue;
             }
-            let mut edit = ResourceEdit {
-                address,
-                row,
-                block: Some(block),
-                action: Action::Update,
-                arguments: Vec::new(),
-            };
-            if has_edit && !is_wanted(&edit) {
-                continue;
-            }
-            if let Some((address, id)) = &older {
-                edit.arguments = list_differences(
-                    &before.digest_resource(address, *id),
-                    &after.digest_resource(&edit.address, block),
-                );
+            if let Some((old_address, old)) = older {
+                self.compare_arguments(&mut edit, &old_address, Versions { old, new: declared });
             }
             if is_displaced && edit.arguments.is_empty() {
                 edit.arguments.push("provider".into());
             }
-            // The older revision can have a pending removal too.
-            edit.action = match after.find_removal(&edit.address) {
-                Some(action) if before.find_removal(&edit.address) != Some(action) => action,
-                _ if older.is_none() => Action::Create,
-                _ if is_displaced => Action::Unknown,
-                _ if edit.arguments.is_empty() => continue,
-                _ if may_replace(new, &edit.address, row, &edit.arguments) => Action::Unknown,
-                _ => Action::Update,
-            };
-            has_edit |= edit.action != Action::Create;
-            edits.resources.push(edit);
-        }
-
-        for address in older_resources.into_keys() {
-            let row = after.rows.get(&address).copied();
-            let action = row.map_or(Action::Destroy, |row| new.rows.change(row).action);
-            edits.resources.push(ResourceEdit {
-                address,
-                row,
-                block: None,
-                action,
-                arguments: Vec::new(),
-            });
-        }
-        edits.outputs = compare_outputs(&before, &after);
-        let new_calls = after.list_unread_calls(|node, _| is_reached(node));
-        // The older tree can number its nodes in another way.
-        let old_calls = before.list_unread_calls(|_, address| {
-            new_calls
-                .get(address)
-                .is_some_and(|(_, digests)| !digests.is_empty())
-        });
-        for (address, (gap, _)) in old_calls.iter().chain(&new_calls) {
-            if old_calls.get(address) != new_calls.get(address) {
-                edits.unread_calls.insert(address.clone(), *gap);
+            if action != Action::Update || !edit.arguments.is_empty() {
+                has_edit |= action != Action::Create;
+                edits.push(edit);
             }
         }
+        for (address, old) in resources.old {
+            let row = after.rows.get(&address).copied();
+            let action = row.map_or(Action::Destroy, |row| after.plan.rows.change(row).action);
+            edits.push(ResourceEdit {
+                old_block: Some(old.block),
+                ..ResourceEdit::new(address, row, None, action)
+            });
+        }
         edits
+    }
+
+    fn compare_arguments(
+        &self,
+        edit: &mut ResourceEdit,
+        old_address: &Address,
+        declared: Versions<Declared>,
+    ) {
+        let Self { before, after, .. } = *self;
+        edit.old_block = Some(declared.old.block);
+        edit.arguments = list_differences(
+            &before.digest_resource(old_address, declared.old),
+            &after.digest_resource(&edit.address, declared.new),
+        );
+        if edit.arguments.is_empty() {
+            return;
+        }
+        let old = before.instance(old_address, declared.old.block);
+        let new = after.instance(&edit.address, declared.new.block);
+        edit.unknown_arguments = edit.arguments.clone();
+        edit.unknown_arguments.retain(|it| {
+            !after
+                .evaluation()
+                .argument_or_blocks(&new, it)
+                .is_wholly_known()
+        });
+        if edit.action == Action::Update
+            && may_replace(
+                edit,
+                Versions {
+                    old: (before, &old),
+                    new: (after, &new),
+                },
+            )
+        {
+            edit.action = Action::Unknown;
+        }
+    }
+
+    fn compare_outputs(&self) -> Vec<OutputEdit> {
+        let outputs = self.after.digest_outputs();
+        let older = self.before.digest_outputs().into_iter();
+        let edited = older.filter(|(name, old)| outputs.get(name) != Some(old));
+        let edits = edited.map(|(name, _)| {
+            let value = self
+                .after
+                .output(&name)
+                .map(|it| self.after.evaluation().argument(&it, "value"));
+            OutputEdit {
+                name,
+                action: if value.is_some() {
+                    Action::Update
+                } else {
+                    Action::Destroy
+                },
+                is_unknown: value.is_some_and(|it| !it.is_wholly_known()),
+            }
+        });
+        edits.collect()
+    }
+
+    fn compare_unread_calls(&self) -> BTreeMap<String, GapReason> {
+        let new = self
+            .after
+            .list_unread_calls(|node, _| self.is_reached(node));
+        // The older tree can number its nodes in another way.
+        let old = self.before.list_unread_calls(|_, address| {
+            new.get(address).is_some_and(|(_, digest)| digest.is_some())
+        });
+        old.iter()
+            .chain(&new)
+            .filter(|(address, _)| old.get(*address) != new.get(*address))
+            .map(|(address, (gap, _))| (address.clone(), *gap))
+            .collect()
+    }
+
+    /// Only compares the configurations that both versions have. A resource that switches to
+    /// another one has an edit of its own.
+    fn compare_providers(&self) -> BTreeSet<ScopeKey> {
+        let old = self.before.digest_providers();
+        let new = self.after.digest_providers().into_iter();
+        let edited = new.filter(|(key, digest)| old.get(key).is_some_and(|it| it != digest));
+        edited.map(|((_, key), _)| key).collect()
+    }
+
+    fn compare_imports(&self) -> Vec<String> {
+        let old = self.before.digest_imports();
+        let mut new = self.after.digest_imports();
+        new.retain(|target, digest| old.get(target) != Some(digest));
+        new.into_keys().collect()
     }
 }
 
@@ -223,194 +430,11 @@ fn has_known_value(stack: &StackContext, name: &str) -> bool {
     }
 }
 
-fn compare_outputs(before: &Revision, after: &Revision) -> Vec<(ArcStr, Action)> {
-    let outputs = after.digest_outputs();
-    let edits = before
-        .digest_outputs()
-        .into_iter()
-        .filter_map(|(name, old)| match outputs.get(&name) {
-            Some(new) if *new == old => None,
-            Some(_) => Some((name, Action::Update)),
-            None => Some((name, Action::Destroy)),
-        });
-    edits.collect()
-}
-
-fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
-    let rows = stack.rows.unpack_all().iter_enumerated();
-    // A current object comes before its deposed ones, and must win.
-    rows.rev()
-        .map(|(id, row)| (row.planned_address(), id))
-        .collect()
-}
-
 fn list_differences(old: &ArgumentDigests, new: &ArgumentDigests) -> Vec<Box<str>> {
     let names: BTreeSet<_> = old.keys().chain(new.keys()).collect();
     names
         .into_iter()
         .filter(|name| old.get(*name) != new.get(*name))
         .cloned()
-        .collect()
-}
-
-/// Whether an edited argument can replace the object, and no state shows that it does not.
-fn may_replace(stack: &Stack, address: &Address, row: Option<RowId>, edited: &[Box<str>]) -> bool {
-    let recorded = row.filter(|row| stack.record(*row).is_some());
-    let has_no_doubt = |row: RowId| {
-        let extras = &stack.rows[row].extras;
-        extras.doubt.is_none() && extras.replacement_doubt.is_none()
-    };
-    if recorded.is_some_and(has_no_doubt) {
-        return false;
-    }
-    stack.list_compared_arguments(address).any(|it| {
-        let (name, nested) = split_path(it.path);
-        !it.has(Trait::Updates)
-            && (nested.is_empty() || recorded.is_some())
-            && edited.iter().any(|it| **it == *name)
-    })
-}
-
-/// One of the two versions of a stack.
-struct Revision<'a> {
-    plan: &'a Stack,
-    rows: BTreeMap<&'a Address, RowId>,
-    /// `None` without a configuration.
-    digester: Option<Digester<'a>>,
-}
-
-impl<'a> Revision<'a> {
-    fn new(stack: &'a StackContext, inputs: &'a InputVariables, plan: &'a Stack) -> Self {
-        let addresses = plan
-            .rows
-            .unpack_all()
-            .iter()
-            .map(|row| (row.planned_address(), &row.address));
-        Self {
-            plan,
-            rows: index_rows(plan),
-            digester: stack.tree.as_ref().map(|tree| Digester {
-                evaluation: Evaluation::new(tree, inputs, stack),
-                old_addresses: addresses.filter(|(new, old)| new != old).collect(),
-            }),
-        }
-    }
-
-    fn find_removal(&self, address: &Address) -> Option<Action> {
-        let action = self.plan.rows.change(*self.rows.get(address)?).action;
-        (action.removes_object() || action == Action::Forget).then_some(action)
-    }
-
-    /// Whether the provider of a resource has another region or account than its object.
-    fn is_displaced(&self, address: &Address) -> bool {
-        let row = self.rows.get(address);
-        row.is_some_and(|row| self.plan.rows[*row].extras.doubt == Some(Doubt::OtherPlacement))
-    }
-
-    fn list_resources(&self) -> BTreeMap<Address, ResourceId> {
-        let mut resources = BTreeMap::new();
-        let Some(Digester { evaluation, .. }) = &self.digester else {
-            return resources;
-        };
-        for (node, called) in evaluation.tree.nodes().iter_enumerated() {
-            let modules = evaluation.module_instances(node);
-            for (position, block) in called.module.resources().iter().enumerate() {
-                if !matches!(block.base().resource(), Some((Mode::Managed, ..))) {
-                    continue;
-                }
-                for Instance::Known(address) | Instance::Any(address, _) in
-                    evaluation.list_instances(node, &modules, block)
-                {
-                    resources.insert(address, ResourceId::new(node, position));
-                }
-            }
-        }
-        resources
-    }
-
-    fn digest_resource(&self, address: &Address, id: ResourceId) -> ArgumentDigests {
-        let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
-            return ArgumentDigests::new();
-        };
-        let resource = evaluation.instance_at(address, evaluation.stack.resource(id));
-        let resource = resource.unwrap_or_else(|| evaluation.any_resource_instance(id));
-        let mut digests = digester.digest_block(&resource, 0);
-        if address.key.is_none() {
-            // Its instances are unknown, so no address shows an edit of them.
-            digests.extend(digest_arguments(
-                digester,
-                &resource,
-                &["count", "for_each"],
-            ));
-        }
-        digests
-    }
-
-    /// Lists the calls whose module was not read. Only those that the edit reaches get digests.
-    fn list_unread_calls(
-        &self,
-        is_reached: impl Fn(NodeId, &str) -> bool,
-    ) -> BTreeMap<String, (GapReason, ArgumentDigests)> {
-        let mut calls = BTreeMap::new();
-        let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
-            return calls;
-        };
-        for (id, node) in evaluation.tree.current_nodes() {
-            for (name, block) in node.module.calls.iter() {
-                if let Some(doubt) = Doubt::for_call(evaluation.stack, id, name) {
-                    let call = BlockInstance {
-                        block,
-                        module_instance: evaluation.any_instance(id),
-                        repetition: Repetition::Unknown,
-                    };
-                    let address = module_address(evaluation.stack, id, Some(name)).to_string();
-                    let mut digests = ArgumentDigests::new();
-                    if is_reached(id, &address) {
-                        digests = digester.digest_block(&call, 0);
-                        digests.extend(digest_arguments(
-                            digester,
-                            &call,
-                            &["count", "for_each", "source", "version"],
-                        ));
-                    }
-                    calls.insert(address, (doubt.gap(), digests));
-                }
-            }
-        }
-        calls
-    }
-
-    fn digest_outputs(&self) -> BTreeMap<ArcStr, Option<u64>> {
-        let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
-            return BTreeMap::new();
-        };
-        let digests = evaluation.tree.root_module().outputs.names().map(|name| {
-            let block = output_block(evaluation.stack, name);
-            (
-                name.into(),
-                block.and_then(|it| digester.digest_argument(&it, "value", 0)),
-            )
-        });
-        digests.collect()
-    }
-}
-
-fn output_block<'a>(stack: &'a StackContext, name: &str) -> Option<BlockInstance<'a>> {
-    Some(BlockInstance {
-        block: stack.module()?.outputs.get(name)?,
-        module_instance: InstanceId::ROOT,
-        repetition: Repetition::Single,
-    })
-}
-
-fn digest_arguments<'a>(
-    digester: &Digester<'a>,
-    block: &BlockInstance<'a>,
-    names: &[&str],
-) -> ArgumentDigests {
-    names
-        .iter()
-        .filter(|name| block.block.attribute(name).is_some())
-        .filter_map(|name| Some(((*name).into(), digester.digest_argument(block, name, 0)?)))
         .collect()
 }

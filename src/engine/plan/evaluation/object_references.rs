@@ -96,7 +96,7 @@ impl<'a> Evaluation<'a> {
 
     /// The address of a resource instance. `None` if the key of the resource or of a module call is
     /// unknown.
-    pub(super) fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
+    pub(crate) fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
         let (mode, resource_type, name) = resource.block.base().resource()?;
         if matches!(resource.repetition, Repetition::Unknown) {
             return None;

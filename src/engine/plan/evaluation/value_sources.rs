@@ -49,8 +49,6 @@ pub(crate) struct ValueSources {
     pub has_other_source: bool,
     /// Whether a template or a function may build new texts from these parts.
     pub is_transformed: bool,
-    /// A hash of the code that does so, without its spaces.
-    pub transforming_code: u64,
 }
 
 /// The value of an expression. Each instance of a block can lead to one large map, so they share

@@ -73,6 +73,16 @@ impl WrittenName {
             })
     }
 
+    /// Whether both are the same object unless a scope that is unknown tells them apart.
+    pub fn differs_only_by_scope(&self, other: &Self) -> bool {
+        let mut qualifiers = self.qualifiers.iter().chain(&other.qualifiers);
+        self.may_repeat(other)
+            && [self, other]
+                .iter()
+                .any(|it| it.needs_scope && it.missing_scope.is_some())
+            && qualifiers.all(|(_, it)| matches!(it, Qualifier::Known(_) | Qualifier::Unset))
+    }
+
     /// Compares this name and its place with those that a data source of its type asks for. The
     /// result is also `Apart` if more than the name would decide.
     pub fn compare_with_lookup(&self, wanted: &LookupName) -> PlaceMatch {

@@ -334,6 +334,15 @@ impl Stack {
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }
 
+    /// Whether a resource type manages anything outside of its state, unlike `null_resource`.
+    pub fn has_objects(&self, resource_type: &str, registry: &IdentityRegistry) -> bool {
+        let source = self.provider_source(None, resource_type);
+        !matches!(
+            registry.support(resource_type, &source),
+            Support::NothingToCompare
+        )
+    }
+
     fn count_without_row(&self, instances: &UnidentifiedInstances) -> usize {
         let rows = self.rows_of_resource(instances.block);
         let counted = rows

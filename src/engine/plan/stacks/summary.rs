@@ -122,6 +122,13 @@ impl LazyStack {
         self.evaluate_once::<Vec<_>>(guess_output_reads)
     }
 
+    /// Whether the configuration has a resource or a data source of a type. This needs no evaluation.
+    pub fn declares_type(&self, wanted: &str) -> bool {
+        let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
+        let mut blocks = modules.flat_map(|module| module.resources());
+        blocks.any(|it| it.base().block().label() == Some(wanted))
+    }
+
     /// Runs a query that needs the configuration but no plan, and keeps its result.
     fn evaluate_once<T: Default + Send + Sync + 'static>(
         &self,

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use gantrycd_base::files::{Overlay, canonical_path, links_to, normalize};
 use gantrycd_inputs::project::{
-    WORKSPACE_FILE, is_module_file, local_directories, may_set_variables,
+    WORKSPACE_FILE, is_loaded_automatically, is_module_file, local_directories, may_set_variables,
 };
 
 use crate::evaluation::find_read_files;
@@ -53,6 +53,13 @@ impl LazyStack {
             .filter(|it| is_used(it))
             .chain(targets)
             .collect()
+    }
+
+    /// Whether the stack is known to get variables or backend arguments from a file.
+    pub fn takes_values_from(&self, path: &Path) -> bool {
+        self.is_passed(path)
+            || is_loaded_automatically(path) && path.parent() == Some(&self.directory)
+            || self.unit.as_ref().is_some_and(|unit| unit.depends_on(path))
     }
 
     /// Whether an expression may have another value with the files of an overlay.

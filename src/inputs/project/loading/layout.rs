@@ -97,7 +97,7 @@ impl WorkspaceLayout {
     }
 
     /// Whether the files of a directory are not read.
-    pub(crate) fn is_excluded(&self, root: &Path, directory: &Path) -> bool {
+    pub fn is_excluded(&self, root: &Path, directory: &Path) -> bool {
         self.repositories.leaves_out(root, directory)
             || self
                 .with_roots(root)

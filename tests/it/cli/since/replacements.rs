@@ -1,6 +1,6 @@
 //! Replacements by other arguments than the name, with stored states.
 
-use super::{NOTHING, Repository, json};
+use super::{NOTHING, Repository, Value, json};
 
 const SUBNET: &str = r#"variable "range" { default = "10.0.0.0/16" }
 resource "aws_subnet" "jobs" {
@@ -77,4 +77,89 @@ fn a_baseline_accepts_the_replacement_whatever_the_new_value_is() {
     repository.run("check --write-baseline=baseline.json");
     repository.edit("network/main.tf", "10.0.2", "10.0.3");
     assert_eq!(repository.findings("--baseline=baseline.json"), NOTHING);
+}
+
+/// Edits an applied object that another stack has a grant on, and returns the report.
+fn review_granted_object(
+    resource_type: &str,
+    body: &str,
+    state: Value,
+    [old, new]: [&str; 2],
+) -> String {
+    let id = &state["id"];
+    let (grant, argument) = match resource_type.split_once('_') {
+        Some(("azurerm", _)) => ("azurerm_role_assignment", "scope"),
+        _ => ("google_cloud_scheduler_job", "target"),
+    };
+    let repository = Repository::new(&[
+        (
+            "a",
+            &format!("resource \"{resource_type}\" \"x\" {{\n{body}\n}}\n"),
+        ),
+        (
+            "b",
+            &format!("resource \"{grant}\" \"g\" {{\n  {argument} = {id}\n}}\n"),
+        ),
+    ]);
+    repository.import_state("b", &[(&format!("{grant}.g"), json!({ argument: id }))]);
+    repository.import_state("a", &[(&format!("{resource_type}.x"), state)]);
+    repository.edit("a/main.tf", old, new);
+    let checked = repository.run("check --since=HEAD");
+    assert_eq!(checked.code, Some(0), "{checked:?}");
+    checked.out
+}
+
+#[test]
+fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
+    let group = "/subscriptions/aaaaaaaa-2222-3333-4444-555555555555/resourceGroups/rg-shop";
+    let in_group = |path| format!("{group}/providers/Microsoft.{path}/shop");
+    for (resource_type, body, state, edit) in [
+        (
+            "azurerm_resource_group",
+            "name = \"rg-shop\"",
+            json!({ "id": group, "name": "rg-shop" }),
+            ["rg-shop", "RG-Shop"],
+        ),
+        (
+            "google_bigquery_dataset",
+            "dataset_id = \"sales\"",
+            json!({ "id": "projects/shop-prod/datasets/sales", "dataset_id": "sales" }),
+            ["sales", "Sales"],
+        ),
+        (
+            "google_secret_manager_secret",
+            "secret_id = \"db\"\nreplication {\nauto {}\n}",
+            json!({ "id": "projects/shop-prod/secrets/db", "secret_id": "db" }),
+            ["auto", "user_managed"],
+        ),
+        (
+            "azurerm_cognitive_account",
+            "kind = \"OpenAI\"\nname = \"shop\"\nresource_group_name = \"rg-shop\"",
+            json!({ "id": in_group("CognitiveServices/accounts"), "kind": "OpenAI" }),
+            ["OpenAI", "AIServices"],
+        ),
+        (
+            "azurerm_kubernetes_cluster",
+            "network_profile { network_plugin = \"kubenet\" }\nname = \"shop\"\nresource_group_name = \"rg-shop\"",
+            json!({ "id": in_group("ContainerService/managedClusters"), "network_profile": [{ "network_plugin": "kubenet" }] }),
+            ["kubenet", "azure"],
+        ),
+    ] {
+        let report = review_granted_object(resource_type, body, state.clone(), edit);
+        assert!(
+            report.contains(&format!("a may replace {resource_type}.x")),
+            "{report}"
+        );
+        assert!(report.contains("1 edit not checked"), "{report}");
+        let report = review_granted_object(
+            resource_type,
+            body,
+            state,
+            ["\"x\" {", "\"x\" {\ndescription = \"new\""],
+        );
+        assert!(
+            report.contains(&format!("a updates {resource_type}.x")),
+            "{report}"
+        );
+    }
 }

@@ -44,7 +44,11 @@ fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
     repository.commit();
     repository.remove("a/terraform.tfvars");
     assert_eq!(repository.touched(), NOTHING);
-    assert!(repository.report("").contains("known values: var.name"));
+    assert!(
+        repository
+            .report("")
+            .contains("(unknown value): `var.name`")
+    );
 
     repository.edit("a/main.tf", "old", "new");
     assert_eq!(

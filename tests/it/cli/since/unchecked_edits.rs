@@ -9,8 +9,8 @@ fn list_unchecked(repository: &Repository) -> Vec<String> {
     report
         .lines()
         .take_while(|line| !line.contains(". Compared "))
-        .filter_map(|line| line.strip_prefix("Not compared "))
-        .map(String::from)
+        .filter_map(|line| line.strip_prefix("Not checked "))
+        .map(|line| line.split_once(". ").expect("a remedy").0.to_owned())
         .collect()
 }
 
@@ -32,21 +32,26 @@ fn only_an_edit_with_a_gap_is_named() {
             "a/main.tf",
             "= \"sales\"",
             "= var.open",
-            "for lack of known values: aws_sns_topic.sales in a",
+            "(unknown value): `aws_sns_topic.sales` in stack `a`",
         ),
         (
             "a/main.tf",
             TOPIC,
             "",
-            "with the unread modules of b: aws_sns_topic.sales in a",
+            "(module not downloaded in stack `b`, which may use the object): `aws_sns_topic.sales` in stack `a`",
         ),
         (
             "b/main.tf",
             "one",
             "two",
-            "for lack of modules: module.m in b",
+            "(module not downloaded): `module.m` in stack `b`",
         ),
-        ("b/main.tf", CALL, "", "for lack of modules: module.m in b"),
+        (
+            "b/main.tf",
+            CALL,
+            "",
+            "(module not downloaded): `module.m` in stack `b`",
+        ),
     ] {
         repository.edit(file, old, new);
         assert_eq!(list_unchecked(&repository).concat(), expected, "{new}");
@@ -68,7 +73,7 @@ fn unknown_instances_are_named() {
     repository.edit("a/main.tf", "shop-logs", "shop-audit");
     assert_eq!(
         list_unchecked(&repository),
-        ["for lack of known values: aws_s3_bucket.logs in a"]
+        ["(unknown value): `aws_s3_bucket.logs` in stack `a`"]
     );
 }
 
@@ -91,7 +96,7 @@ fn a_reader_with_an_unknown_owner_is_named() {
         repository.edit("a/main.tf", "arn", "id");
         assert_eq!(
             list_unchecked(&repository),
-            ["with an unknown dependency of b: output.arn in a"]
+            ["(a state can't be matched with its stack): `output.arn` in stack `a`"]
         );
     }
 }
@@ -112,7 +117,11 @@ fn another_region_of_the_provider_is_named_only_by_its_own_change() {
     let report = repository.run("check --since=HEAD").out;
     let touched = "a may replace aws_sns_topic.sales, which b uses (edited: provider)";
     assert!(report.contains(touched), "{report}");
-    assert_eq!(list_unchecked(&repository).len(), 1);
+    assert!(
+        list_unchecked(&repository)
+            .concat()
+            .contains("`provider.aws` in stack `a`")
+    );
     repository.commit();
     repository.write("a/more.tf", "locals { x = 1 }\n");
     assert_eq!(list_unchecked(&repository), NOTHING);
@@ -127,4 +136,204 @@ fn a_removed_block_may_destroy_its_object_if_the_tool_is_unknown() {
         report.contains("a may destroy aws_sns_topic.sales"),
         "{report}"
     );
+}
+
+/// Tries each edit alone, and expects the report to list the given block or nothing.
+fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Option<&str>)]) {
+    for (old, new, expected) in edits {
+        repository.edit(file, old, new);
+        let lines = list_unchecked(repository);
+        match expected {
+            Some(subject) => assert!(
+                lines.concat().contains(&format!("`{subject}`")),
+                "{new}: {lines:?}"
+            ),
+            None => assert_eq!(lines, NOTHING, "{new}"),
+        }
+        repository.git("checkout .");
+    }
+}
+
+#[test]
+fn each_edit_behind_an_unknown_name_is_listed_but_none_beside_it() {
+    let code = r#"variable "env" {}
+variable "other" {}
+locals {
+  sites = { prod = { name = "shop", days = 30 } }
+  loop  = local.loop.next
+}
+resource "aws_s3_bucket" "b" {
+  count         = contains(["dev", "prod"], var.env) ? 1 : 0
+  bucket        = "${local.sites[var.env].name}-${upper(var.other)}${local.loop}"
+  force_destroy = local.sites[var.env].days > 7
+}
+module "m" {
+  source   = "./m"
+  for_each = toset([for it in var.other : it if it != "test"])
+}
+"#;
+    let repository = Repository::new(&[("a", code)]);
+    repository.write("a/m/main.tf", TOPIC);
+    repository.commit();
+    let bucket = Some("aws_s3_bucket.b");
+    let moved = "moved {\n  from = aws_s3_bucket.b\n  to = aws_s3_bucket.c\n}\nresource \"aws_s3_bucket\" \"c\"";
+    let edits = [
+        ("\"dev\", \"prod\"", "\"dev\"", bucket),
+        ("\"shop\"", "\"store\"", bucket),
+        ("[var.env].name", "[var.other].name", bucket),
+        ("upper(", "lower(", bucket),
+        ("upper(var.other)", "upper(var.env)", bucket),
+        ("\"b\"", "\"c\"", bucket),
+        (
+            "!= \"test\"",
+            "== \"test\"",
+            Some("module.m.aws_sns_topic.sales"),
+        ),
+        ("days = 30", "days = 1", None),
+        (
+            "\"dev\", \"prod\"",
+            "\n\"dev\", # a comment\n\"prod\",\n",
+            None,
+        ),
+        ("resource \"aws_s3_bucket\" \"b\"", moved, None),
+    ];
+    assert_listed(&repository, "a/main.tf", &edits);
+}
+
+#[test]
+fn a_new_resource_is_listed_only_if_it_can_collide() {
+    let repository = Repository::new(&[(
+        "a",
+        "data \"aws_route53_zone\" \"z\" { name = \"shop.example\" }\n# new\n",
+    )]);
+    repository.use_profile("a", "shop");
+    repository.commit();
+    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = data.aws_route53_zone.z.zone_id\n  name = \"api\"\n  type = \"A\"\n}";
+    let network = "resource \"aws_vpc\" \"v\" {}\nresource \"aws_security_group\" \"g\" {\n  name = \"web\"\n  vpc_id = aws_vpc.v.id\n}";
+    let import = "variable \"id\" {}\nresource \"aws_vpc\" \"v\" {}\nimport {\n  to = aws_vpc.v\n  id = var.id\n}";
+    let edits = [
+        ("# new", record, Some("aws_route53_record.r")),
+        (
+            "# new",
+            "resource \"aws_novelty\" \"n\" {}",
+            Some("aws_novelty.n"),
+        ),
+        ("# new", import, Some("aws_vpc.v")),
+        ("# new", network, None),
+        ("# new", "resource \"null_resource\" \"n\" {}", None),
+    ];
+    assert_listed(&repository, "a/main.tf", &edits);
+    let edits = [
+        ("\"shop\"", "\"other\"", Some("provider.aws")),
+        ("\"shop\"", "\"shop\"\n  max_retries = 3", None),
+    ];
+    assert_listed(&repository, "a/setup.tf", &edits);
+}
+
+#[test]
+fn an_incomplete_backend_hides_neither_its_edit_nor_that_of_an_output() {
+    let reader = r#"data "terraform_remote_state" "net" {
+  backend = "s3"
+  config  = { bucket = "states", key = "network", region = "eu-west-1" }
+}
+output "copy" { value = data.terraform_remote_state.net.outputs.vpc }
+"#;
+    let outputs = "output \"vpc\" { value = 1 }\noutput \"spare\" { value = 2 }\n";
+    let repository = Repository::new(&[("net", outputs), ("app", reader)]);
+    repository.edit("net/setup.tf", "key    = \"net\"", "");
+    repository.write("backends/prod.tfbackend", "key = \"network\"\n");
+    repository.commit();
+    assert_listed(
+        &repository,
+        "net/main.tf",
+        &[("vpc", "id", Some("output.vpc")), ("spare", "id", None)],
+    );
+    assert_listed(
+        &repository,
+        "net/setup.tf",
+        &[("states", "others", Some("backend"))],
+    );
+    assert_listed(
+        &repository,
+        "app/main.tf",
+        &[(".vpc", ".subnet", Some("outputs.subnet"))],
+    );
+    let file = "backends/prod.tfbackend";
+    assert_listed(
+        &repository,
+        file,
+        &[
+            ("network", "other", Some(file)),
+            ("key = ", "# a comment\nkey=", None),
+        ],
+    );
+}
+
+#[test]
+fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
+    let code = "variable \"name\" {}\nvariable \"title\" {}\nresource \"aws_sns_topic\" \"t\" {\n  name = var.name\n  display_name = var.title\n}\n";
+    let repository = Repository::new(&[("a", code)]);
+    let unit = "locals { prefix = run_cmd(\"whoami\") }\ninputs = {\n  name = local.prefix\n  title = \"Sales\"\n}\n";
+    repository.write("a/terragrunt.hcl", unit);
+    repository.commit();
+    let edits = [
+        ("whoami", "hostname", Some("aws_sns_topic.t")),
+        ("Sales", "Orders", None),
+    ];
+    assert_listed(&repository, "a/terragrunt.hcl", &edits);
+}
+
+#[test]
+fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
+    const FILE: &str = "a/envs/prod.tfvars";
+    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let repository = Repository::new(&[("a", &topic), ("b", READER)]);
+    repository.write(FILE, "name = \"sales\"\n");
+    repository.commit();
+    assert_listed(&repository, FILE, &[("name ", "# a comment\nname", None)]);
+
+    repository.edit(FILE, "sales", "orders");
+    let checked = repository.run("check --since=HEAD --fail-on=information");
+    assert_eq!(checked.code, Some(0));
+    assert!(
+        checked
+            .out
+            .contains("`a/envs/prod.tfvars`. Run `gantrycd-ls init`"),
+        "{checked:?}"
+    );
+    assert!(
+        checked.out.contains(" 1 edit not checked.\n"),
+        "{checked:?}"
+    );
+    let markdown = repository.run("check --since=HEAD --format=markdown").out;
+    assert!(
+        markdown.contains("not everything was compared"),
+        "{markdown}"
+    );
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    assert!(
+        report["summary"]["since"]["unchecked"][0]
+            .to_string()
+            .contains(FILE)
+    );
+    let problems = || TestEditor::start(repository.root()).problems(FILE);
+    assert_eq!(problems(), ["1 information unused-var-file"]);
+
+    repository.run("init");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+    assert_eq!(list_unchecked(&repository), NOTHING);
+    assert_eq!(problems(), ["1 warning breaks-reader"]);
+}
+
+#[test]
+fn init_guesses_neither_among_environments_nor_from_a_sample() {
+    for files in [&["dev", "prod"][..], &["prod.example"]] {
+        let repository = Repository::new(&[("a", "variable \"name\" {}\n")]);
+        for name in files {
+            repository.write(&format!("a/{name}.tfvars"), "name = \"sales\"\n");
+        }
+        repository.run("init");
+        let settings = fs::read_to_string(repository.path("gantrycd.hcl")).unwrap_or_default();
+        assert!(!settings.contains("var_files ="), "{settings}");
+    }
 }

@@ -17,7 +17,7 @@ use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{ALL, Check, Finding};
 use gantrycd_support::fixture::{Fixture, check_without_data_loss};
 use gantrycd_support::paths;
-use gantrycd_support::review::review_branch;
+use gantrycd_support::review::{review_branch, review_for_editor};
 
 /// The folders of the checks, and their titles in the manual.
 const GROUPS: [(&str, &str); 4] = [
@@ -90,6 +90,11 @@ impl CheckDoc {
         match check.code {
             "branch-behind" => review_branch(example, &Default::default(), &other.collect()),
             "unchecked-module" => review_branch(example, &other.collect(), &Default::default()),
+            "unused-var-file" => {
+                let older = [(example.path("store/prod.tfvars"), FileVersion::Missing)].into();
+                let editor = review_for_editor(example.workspace(), &older, &Default::default());
+                gantrycd_checks::run(&editor.snapshot, &Default::default())
+            }
             _ => gantrycd_checks::run(&example.snapshot(), &Default::default()),
         }
     }

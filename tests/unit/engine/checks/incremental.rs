@@ -395,7 +395,10 @@ fn incremental_findings_equal_a_full_run() {
         .iter()
         .map(|it| it.code)
         // Only a review reports these.
-        .filter(|it| !seen.contains(it) && !["branch-behind", "unchecked-module"].contains(it))
+        .filter(|it| {
+            !seen.contains(it)
+                && !["branch-behind", "unchecked-module", "unused-var-file"].contains(it)
+        })
         .collect();
     // The short form has too few edits to reach each check.
     assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");

@@ -68,10 +68,13 @@ impl Typing {
         self.findings.update_cross_stack(&snapshot);
         std::fs::write(&path, text).unwrap();
         let fresh = CheckRunner::new(&self.fixture.snapshot(), &Default::default()).into_vec();
-        assert_eq!(
-            Vec::from_iter(self.findings.by_file().all().cloned()),
-            fresh
-        );
+        // A fresh analysis doesn't know which files were edited.
+        let updated = self
+            .findings
+            .by_file()
+            .all()
+            .filter(|it| it.code != "unused-var-file");
+        assert_eq!(Vec::from_iter(updated.cloned()), fresh);
         (underlined, fresh.len())
     }
 }

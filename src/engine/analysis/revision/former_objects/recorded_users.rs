@@ -21,7 +21,6 @@ use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{Action, LazyStack, PlaceMatch};
 
 use super::{StackEdit, VictimsByAddress, weaken};
-use crate::harm::uses::has_blocks_of_type;
 
 impl StackEdit<'_> {
     /// Adds the recorded data sources that ask for a name which the change ends. `ownerless` has
@@ -159,6 +158,6 @@ impl StackEdit<'_> {
 }
 
 fn may_have_name(stack: &LazyStack, name: &WrittenName) -> bool {
-    has_blocks_of_type(stack, &name.address.resource_type)
+    stack.declares_type(&name.address.resource_type)
         && stack.written_names().iter().any(|it| it.may_repeat(name))
 }

@@ -10,6 +10,7 @@ pub(crate) mod unchecked_module;
 pub(crate) mod unreadable_file;
 pub(crate) mod unreadable_state;
 mod unused_blocks;
+pub(crate) mod unused_var_file;
 pub(crate) mod workspace_file;
 
 use gantrycd_base::text::Span;

@@ -11,15 +11,12 @@
 //! The first local has both ids unchanged, the second has only one of several, and the third has a
 //! new text. The search records these differences with the sources.
 
-use std::hash::Hasher;
-
 use gantrycd_identity::InstanceKey;
 use gantrycd_identity::mention::is_ignored_start;
 use gantrycd_language::eval::Scope;
 use gantrycd_language::syntax::{
     Body, Expression, ExpressionKind, ForExpression, KeyExpression, TemplatePart,
 };
-use rustc_hash::FxHasher;
 
 use super::{SourceContext, SourceSearch, split_name, to_key};
 
@@ -197,7 +194,7 @@ impl SourceSearch<'_> {
             ExpressionKind::Object(_) if split_name(path).is_some() => None,
             _ => {
                 self.take_step()?;
-                self.note_transformation(context, expression, path);
+                self.note_transformation(expression, path);
                 let count = self.found.attributes.len();
                 self.add_operands(context, expression, path)?;
                 // If all its parts are known, the expression itself is the source, as in
@@ -207,24 +204,12 @@ impl SourceSearch<'_> {
         }
     }
 
-    fn note_transformation(
-        &mut self,
-        context: SourceContext,
-        expression: &Expression,
-        path: &[InstanceKey],
-    ) {
+    fn note_transformation(&mut self, expression: &Expression, path: &[InstanceKey]) {
         let is_copy = match &expression.kind {
             ExpressionKind::Object(_) | ExpressionKind::Tuple(_) => true,
             ExpressionKind::Template(template) => keeps_ids(&template.parts),
             _ => calls(expression, COPYING_FUNCTIONS),
         };
-        if !is_copy {
-            let mut hasher = FxHasher::with_seed(self.found.transforming_code as usize);
-            let code = context.scope.file.source().slice(expression.span);
-            code.split_ascii_whitespace()
-                .for_each(|word| hasher.write(word.as_bytes()));
-            self.found.transforming_code = hasher.finish();
-        }
         // The keys now select from a result, and no longer from a source.
         self.found.is_transformed |= !is_copy || split_name(path).is_some();
     }

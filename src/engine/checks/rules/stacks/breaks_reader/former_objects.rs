@@ -23,7 +23,7 @@ use gantrycd_plan::causes::Likelihood;
 use super::CHECK;
 use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_known_site;
-use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Learn};
+use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Learn, name_stacks};
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 
@@ -95,6 +95,13 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             }
             .into(),
         ),
+        _ if conflict.victims.iter().all(may_be_duplicate) => (
+            format!(
+                "This change destroys {object} that {} may also manage",
+                name_stacks(&stacks)
+            ),
+            Learn::WhichStateOwns.into(),
+        ),
         _ if conflict.victims.iter().all(may_ask_elsewhere) => (
             format!("After this change, {names} may not find {object}"),
             Learn::Plan(stacks).into(),
@@ -148,6 +155,7 @@ fn describe_use(victim: &Victim) -> String {
         (Some(HarmDoubt::Weak(WeakUse::OnlyInState)), Some(block)) => {
             format!("the state of {stack} has {block}")
         }
+        _ if may_be_duplicate(victim) => format!("{} uses the same name", stack.quoted()),
         _ => format!("{stack} refers to it"),
     }
 }
@@ -160,6 +168,10 @@ fn may_ask_elsewhere(victim: &Victim) -> bool {
             == Some(HarmDoubt::Weak(WeakUse::Possible(
                 Uncertainty::UnknownScope,
             )))
+}
+
+fn may_be_duplicate(victim: &Victim) -> bool {
+    victim.doubt == Some(HarmDoubt::Weak(WeakUse::PossibleDuplicate))
 }
 
 fn needs_apply(victim: &Victim) -> bool {

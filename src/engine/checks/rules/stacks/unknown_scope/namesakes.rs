@@ -99,7 +99,9 @@ fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake
         .iter_lazy()
         .collect::<Vec<_>>()
         .into_par_iter()
-        .filter(|stack| stack.completeness.predicts_identities() && has_type(stack, resource_type))
+        .filter(|stack| {
+            stack.completeness.predicts_identities() && stack.declares_type(resource_type)
+        })
         .flat_map_iter(|stack| Namesake::list(stack))
         .filter(|it| it.name.address.resource_type == resource_type)
         .collect()
@@ -194,16 +196,4 @@ impl<'a> Namesake<'a> {
             addresses: vec![&self.name.address],
         })
     }
-}
-
-/// Whether a stack has a block of this type. This test spares the evaluation of most stacks.
-fn has_type(stack: &LazyStack, wanted: &str) -> bool {
-    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-    let mut blocks = modules.flat_map(|module| module.resources());
-    blocks.any(|block| {
-        block
-            .base()
-            .resource()
-            .is_some_and(|(_, resource_type, _)| resource_type == wanted)
-    })
 }

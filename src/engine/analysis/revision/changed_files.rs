@@ -1,0 +1,208 @@
+//! Finds out what the changed files outside of modules mean for each stack.
+//!
+//! ```hcl
+//! # terragrunt.hcl: this was `outputs.name`.
+//! inputs = { bucket = dependency.storage.outputs.id }
+//! ```
+//!
+//! Without state, `var.bucket` is unknown in both revisions, so only the diff shows that it changed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use gantrycd_base::text::{Source, Span};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{is_module_file, may_set_variables};
+use gantrycd_language::syntax::{Body, Expression};
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::causes::InputEdits;
+
+use super::Revision;
+use crate::Snapshot;
+
+pub(super) struct ChangedFiles {
+    /// The changed files, except for loaded ones that only differ in comments or formatting.
+    pub(super) paths: BTreeSet<PathBuf>,
+    /// The names with an edited definition in each loaded file that isn't part of a module.
+    edited_names: BTreeMap<Arc<Path>, BTreeSet<Box<str>>>,
+}
+
+impl ChangedFiles {
+    pub(super) fn new(snapshot: &Snapshot) -> Self {
+        let mut paths = BTreeSet::new();
+        let mut edited_names = BTreeMap::new();
+        for (path, files) in snapshot
+            .revision
+            .iter()
+            .flat_map(|it| it.edited_files.versions())
+        {
+            let is_loaded = files.old.is_some() || files.new.is_some();
+            if is_loaded && has_same_code(files.old, files.new) {
+                continue;
+            }
+            paths.insert(path.to_path_buf());
+            if is_loaded && !is_module_file(path) {
+                let [old, new] =
+                    [files.old, files.new].map(|it| it.map(list_definitions).unwrap_or_default());
+                let names = old.keys().chain(new.keys());
+                let edited = names.filter(|name| old.get(*name) != new.get(*name));
+                edited_names.insert(path.clone(), edited.cloned().collect());
+            }
+        }
+        Self {
+            paths,
+            edited_names,
+        }
+    }
+
+    pub(super) fn has_values_of(&self, stack: &LazyStack) -> bool {
+        self.edited_names
+            .keys()
+            .any(|it| stack.takes_values_from(it))
+    }
+
+    pub(super) fn find_input_edits(
+        &self,
+        snapshot: &Snapshot,
+        old: &LazyStack,
+        new: &LazyStack,
+    ) -> InputEdits {
+        let files = self
+            .edited_names
+            .iter()
+            .filter(|(path, _)| new.takes_values_from(path));
+        let mut variables: BTreeSet<_> = files.flat_map(|(_, names)| names.clone()).collect();
+        if let Some(unit) = new.unit.as_ref().filter(|_| !variables.is_empty()) {
+            let files = unit.read_files().filter_map(|path| snapshot.file(path));
+            add_dependents(
+                &mut variables,
+                files.flat_map(|it| list_definitions(it)).collect(),
+            );
+        }
+        // Comparing the values reveals these edits.
+        let old_values = &old.input_variables.values;
+        variables.retain(|name| !old_values.get(name).is_some_and(|it| it.is_wholly_known()));
+        InputEdits {
+            variables,
+            has_data_files: new.reads_from(&old.overlay),
+        }
+    }
+
+    /// The changed files that are neither part of a module nor known to be read by a stack.
+    pub(super) fn list_unassigned(&self, snapshot: &Snapshot) -> Vec<PathBuf> {
+        let revision = snapshot.revision.iter();
+        let older = revision.flat_map(|it| it.edited.values().chain(it.deleted.values()));
+        let stacks: Vec<_> = older.chain(snapshot.stacks.iter_lazy()).collect();
+        let unassigned = self.paths.iter().filter(|path| {
+            let is_excluded = |directory| {
+                snapshot
+                    .sources
+                    .layout
+                    .is_excluded(&snapshot.root, directory)
+            };
+            path.starts_with(&snapshot.root)
+                && !path.parent().is_some_and(is_excluded)
+                && !is_module_file(path)
+                && !stacks.iter().any(|it| it.takes_values_from(path))
+        });
+        // A real plan has the values of the files that were passed to it.
+        let is_planned = |path: &Path| {
+            let mut candidates = stacks
+                .iter()
+                .filter(|it| may_set_variables(it, path))
+                .peekable();
+            candidates.peek().is_some() && candidates.all(|it| it.plan.is_some())
+        };
+        unassigned.filter(|it| !is_planned(it)).cloned().collect()
+    }
+}
+
+impl Revision {
+    /// Whether a changed HCL file differs in more than comments and formatting, or can't be read.
+    pub fn edits_code_in(&self, path: &Path) -> bool {
+        let [old, new] = [self.overlay.read(path), gantrycd_base::files::read(path)].map(|bytes| {
+            let source = Source::from_bytes(&bytes.ok()?).ok()?;
+            Some(ConfigFile::parse(path.into(), source))
+        });
+        old.is_none() && new.is_none() || !has_same_code(old.as_ref(), new.as_ref())
+    }
+}
+
+fn has_same_code(old: Option<&ConfigFile>, new: Option<&ConfigFile>) -> bool {
+    let [old, new] =
+        [old, new].map(|file| file.map_or_else(String::new, |it| without_spaces(&it.code())));
+    old == new
+}
+
+/// Removes the white space that formatting can change, which excludes that in quoted strings.
+fn without_spaces(code: &str) -> String {
+    let mut kept = String::new();
+    for (position, part) in code
+        .lines()
+        .flat_map(|line| line.split_inclusive('"').enumerate())
+    {
+        if position % 2 == 0 {
+            kept.extend(part.split_whitespace());
+        } else {
+            kept += part;
+        }
+    }
+    kept
+}
+
+/// Adds each name whose definition refers to one of `names`, as `local.NAME` does, transitively.
+fn add_dependents(names: &mut BTreeSet<Box<str>>, mut definitions: Vec<(Box<str>, String)>) {
+    let mut pending: Vec<_> = names.iter().cloned().collect();
+    while let Some(edited) = pending.pop() {
+        let reference = format!(".{edited}");
+        for (name, _) in definitions.extract_if(.., |(_, code)| code.contains(&reference)) {
+            if names.insert(name.clone()) {
+                pending.push(name);
+            }
+        }
+    }
+}
+
+/// The code of each argument, object entry and labeled block in a file, by its name.
+fn list_definitions(file: &ConfigFile) -> BTreeMap<Box<str>, String> {
+    let code = file.code();
+    let mut definitions = BTreeMap::<_, String>::new();
+    visit_body(&file.whole_body(), &mut |name, span| {
+        let text = without_spaces(code.get(span.range()).unwrap_or_default());
+        definitions.entry(name.into()).or_default().push_str(&text);
+    });
+    definitions
+}
+
+fn visit_body(body: &Body, visit: &mut dyn FnMut(&str, Span)) {
+    for attribute in &body.attributes {
+        visit(&attribute.name.text, attribute.value.span);
+        visit_entries(&attribute.value, visit);
+    }
+    for block in &body.blocks {
+        match block.labels.first() {
+            // Mock outputs only stand in for a missing state.
+            Some(label) => {
+                let arguments = block
+                    .body
+                    .attributes
+                    .iter()
+                    .filter(|it| !it.name.text.starts_with("mock_"));
+                arguments.for_each(|it| visit(&label.text, it.value.span));
+            }
+            None => visit_body(&block.body, visit),
+        }
+    }
+}
+
+fn visit_entries(expression: &Expression, visit: &mut dyn FnMut(&str, Span)) {
+    for entry in expression.entries() {
+        if let Some((key, _)) = entry.key.literal() {
+            visit(key, entry.value.span);
+        }
+    }
+    for child in expression.children() {
+        visit_entries(child, visit);
+    }
+}

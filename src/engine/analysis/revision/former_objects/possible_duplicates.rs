@@ -1,0 +1,74 @@
+//! Finds the stacks that may manage an object whose resource the change removes.
+//!
+//! ```hcl
+//! # Stacks `a` and `b` both had this block, and their accounts are unknown. The change deletes it in `a`.
+//! resource "aws_sns_topic" "alerts" { name = "alerts" }
+//! ```
+//!
+//! Deleting one copy looks like the way to resolve a duplicate, but it destroys the shared topic.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::WeakUse;
+use gantrycd_identity::ProviderRules;
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::predict::WrittenName;
+
+use super::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::Snapshot;
+
+impl StackEdit<'_> {
+    pub(super) fn add_possible_duplicates(
+        &self,
+        reviewed: &Snapshot,
+        found: &mut VictimsByAddress,
+    ) {
+        let rows = self
+            .older
+            .list_harmful_rows(reviewed, self.new.id)
+            .into_iter();
+        let removed = rows.filter(|row| reviewed.row(*row).change.action.removes_object());
+        let removed: BTreeSet<_> = removed.map(|row| reviewed.address(row)).collect();
+        if removed.is_empty() {
+            return;
+        }
+        for name in self
+            .old
+            .written_names()
+            .iter()
+            .filter(|it| removed.contains(&it.address))
+        {
+            for other in self.current.stacks.iter_lazy() {
+                // If only the change gives the other stack its resource, this is a move.
+                if let Some(copy) = self.find_copy(other, name)
+                    && let Some(versions) = self.older.find_versions(other.id)
+                    && self.find_copy(versions.old, name).is_some()
+                {
+                    let header = other.resource(copy.block).base().header_location();
+                    let victim = to_victim(
+                        other.id,
+                        copy.address.to_string(),
+                        Some(self.current.written_location(header)),
+                    );
+                    let victims = found.entry(name.address.to_string().into()).or_default();
+                    victims.push(weaken(victim, WeakUse::PossibleDuplicate));
+                }
+            }
+        }
+    }
+
+    /// Finds a resource that only an unknown scope keeps from being a duplicate of `name`.
+    fn find_copy<'s>(&self, other: &'s LazyStack, name: &WrittenName) -> Option<&'s WrittenName> {
+        let resource_type = &name.address.resource_type;
+        let is_candidate = other.directory != self.old.directory
+            && (other.state.is_none() || self.old.state.is_none())
+            && other.completeness.is_deployed()
+            && other.declares_type(resource_type)
+            && !other.logs_in_apart(
+                self.old,
+                ProviderRules::for_type(resource_type).scope_name(),
+            );
+        let names = is_candidate.then(|| other.written_names())?;
+        names.iter().find(|it| name.differs_only_by_scope(it))
+    }
+}

@@ -1,0 +1,140 @@
+//! Finds the stacks that may depend on an edited object or output without any check noticing.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
+
+use gantrycd_identity::ProviderRules;
+use gantrycd_identity::search::SearchType;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
+
+use super::EditObstacle;
+use crate::Snapshot;
+use crate::revision::former_outputs::may_name_output;
+
+type StacksByType = BTreeMap<&'static str, BTreeSet<StackId>>;
+
+pub(crate) struct OtherStacks<'a> {
+    snapshot: &'a Snapshot,
+    /// The deployed stacks whose uses only their configuration shows.
+    without_state: Vec<&'a LazyStack>,
+    /// The stacks with a data source that searches for each type by tags or filters.
+    searching: OnceLock<StacksByType>,
+}
+
+impl<'a> OtherStacks<'a> {
+    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
+        let stacks = snapshot.stacks.iter_lazy().map(|it| &**it);
+        let without_state =
+            stacks.filter(|it| it.real_state().is_none() && it.completeness.is_deployed());
+        Self {
+            snapshot,
+            without_state: without_state.collect(),
+            searching: OnceLock::new(),
+        }
+    }
+
+    fn list_without_state(&self, is_wanted: impl Fn(&LazyStack) -> bool) -> Option<Vec<StackId>> {
+        let stacks: Vec<_> = self
+            .without_state
+            .iter()
+            .filter(|it| is_wanted(it))
+            .map(|it| it.id)
+            .collect();
+        (!stacks.is_empty()).then_some(stacks)
+    }
+
+    /// Explains why the consumers of an object that an edit may remove aren't all known.
+    pub(super) fn find_unknown_consumers(&self, owner: &Stack) -> Option<EditObstacle> {
+        let gap = GapReason::ModuleNotInstalled;
+        if let Some(stacks) = self.list_without_state(|it| {
+            it.id != owner.id && it.outline.coverage.gaps.contains_key(&gap)
+        }) {
+            return Some(EditObstacle::GapElsewhere(gap, stacks));
+        }
+        let has_others = self.snapshot.stacks.len() > 1;
+        self.list_without_state(|_| has_others)
+            .map(EditObstacle::UsesInState)
+    }
+
+    /// Finds the stacks that may put a new object's name into the same cluster or server.
+    pub(super) fn find_unknown_endpoints(
+        &self,
+        owner: &Stack,
+        resource_type: &str,
+    ) -> Option<EditObstacle> {
+        let reason = GapReason::UnknownEndpoint;
+        let provider = ProviderRules::for_type(resource_type).scope_name();
+        let stacks = self.list_without_state(|it| {
+            let mut keys = it
+                .outline
+                .coverage
+                .gaps
+                .get(&reason)
+                .into_iter()
+                .flat_map(|gap| &gap.causes);
+            it.id != owner.id && keys.any(|key| key.split('.').next() == Some(provider))
+        });
+        Some(EditObstacle::GapElsewhere(reason, stacks?))
+    }
+
+    /// Finds the stacks that search for objects of a type, if no state shows what they have found.
+    pub(super) fn find_unresolved_lookups(
+        &self,
+        owner: &Stack,
+        resource_type: &str,
+    ) -> Option<EditObstacle> {
+        let wanted = SearchType::find(resource_type)?.finds;
+        let searching = self
+            .searching
+            .get_or_init(|| list_searching_stacks(self.snapshot));
+        let others = searching.get(wanted)?.iter().filter(|id| **id != owner.id);
+        let mut stacks: BTreeSet<_> = others.flat_map(|id| [*id, owner.id]).collect();
+        stacks.retain(|id| self.snapshot.stacks.lazy(*id).real_state().is_none());
+        (!stacks.is_empty()).then(|| EditObstacle::UsesInState(stacks.into_iter().collect()))
+    }
+
+    /// Whether another stack may read an output through a state that isn't matched with its owner.
+    pub(super) fn may_read_unnoticed(&self, owner: &LazyStack, output: &str) -> bool {
+        let may_be_owner = |target: &ReadTarget| match target {
+            ReadTarget::Known { state, .. } => {
+                (owner.find_state_address().is_none()
+                    || owner.may_have_partial_backend()
+                    || owner.backend.is_none())
+                    && self.snapshot.claims.states.owners(state).is_empty()
+            }
+            _ => true,
+        };
+        let mut others = self
+            .snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| it.id != owner.id);
+        others.any(|reader| {
+            let units = owner.unit.as_ref().and(reader.unit.as_ref());
+            if units.is_some_and(|it| !it.unknown_dependencies.is_empty()) {
+                return true;
+            }
+            may_name_output(reader, &BTreeSet::from([output])) && {
+                let reader = reader.force();
+                let mut targets = reader
+                    .state_readers()
+                    .flat_map(|it| read_targets(reader, it));
+                targets.any(|(_, target)| may_be_owner(&target))
+            }
+        })
+    }
+}
+
+fn list_searching_stacks(snapshot: &Snapshot) -> StacksByType {
+    let mut stacks = StacksByType::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+        for (_, block) in modules.flat_map(|it| it.data_sources()) {
+            if let Some(search) = block.base().block().label().and_then(SearchType::find) {
+                stacks.entry(search.finds).or_default().insert(stack.id);
+            }
+        }
+    }
+    stacks
+}

@@ -1,0 +1,167 @@
+//! Decides whether the edit of a resource was checked.
+
+use gantrycd_claims::RowRef;
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{ResourceType, TagScheme};
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_plan::causes::{CollisionRisk, ResourceEdit};
+use gantrycd_plan::predict::is_plain_name;
+use gantrycd_plan::{Action, GapReason, Stack};
+
+use super::{EditAudit, EditObstacle};
+use crate::Snapshot;
+use crate::harm::uses::row_coverage;
+
+impl EditAudit<'_> {
+    /// Returns `None` if the edit was checked, or can't concern another stack.
+    #[deny(clippy::wildcard_enum_match_arm)]
+    pub(super) fn audit_resource(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
+        let resource_type = &edit.address.resource_type;
+        if !self
+            .stack
+            .has_objects(resource_type, &self.snapshot.registry)
+        {
+            return None;
+        }
+        let gap = self
+            .find_older_gap(edit)
+            .or_else(|| find_gap(self.snapshot, self.stack, edit));
+        match edit.action {
+            Action::Keep | Action::Forget => None,
+            Action::Create | Action::Import => gap
+                .map(EditObstacle::Gap)
+                .or_else(|| {
+                    self.others
+                        .find_unknown_endpoints(self.stack, resource_type)
+                })
+                .or_else(|| {
+                    self.others
+                        .find_unresolved_lookups(self.stack, resource_type)
+                }),
+            Action::Update => self.audit_update(edit, gap),
+            Action::Unknown | Action::Replace | Action::Rename | Action::Destroy => {
+                let known = ResourceType::find(resource_type);
+                let is_needed = known.holds_data
+                    || known.loses.is_some()
+                    || self.has_consumers(&edit.address.to_string());
+                let doubt =
+                    (edit.action == Action::Unknown && is_needed).then_some(GapReason::MayReplace);
+                match gap.or(doubt) {
+                    Some(gap) => Some(gap.into()),
+                    None => self.others.find_unknown_consumers(self.stack),
+                }
+            }
+        }
+    }
+
+    /// An update in place only matters if it changes something by which stacks find or share objects.
+    fn audit_update(&self, edit: &ResourceEdit, gap: Option<GapReason>) -> Option<EditObstacle> {
+        let resource_type = &edit.address.resource_type;
+        let edits =
+            |test: fn(&str, &str) -> bool| edit.arguments.iter().any(|it| test(resource_type, it));
+        // Without rules or a plan, nothing shows that the update happens in place.
+        let may_replace = gap == Some(GapReason::UnsupportedProvider) && self.stack.plan.is_none();
+        let gap = gap.or(self
+            .stack
+            .real_state()
+            .is_none()
+            .then_some(GapReason::NoState));
+        if gap.is_some() && (may_replace || edits(identifies)) {
+            return gap.map(EditObstacle::Gap);
+        }
+        let is_read = |name: &str| {
+            (is_searchable(resource_type, name)
+                || ResourceType::find(resource_type)
+                    .passed_values
+                    .contains(&name))
+                && self.has_consumers(&edit.address.to_string())
+        };
+        if edit
+            .unknown_arguments
+            .iter()
+            .any(|it| identifies(resource_type, it) || is_read(it))
+        {
+            return Some(GapReason::UnknownValue.into());
+        }
+        edits(is_searchable).then(|| {
+            self.others
+                .find_unresolved_lookups(self.stack, resource_type)
+        })?
+    }
+
+    /// Why the object that a resource had in the base is unknown. An assumed state hides that
+    /// behind made-up IDs and accounts.
+    fn find_older_gap(&self, edit: &ResourceEdit) -> Option<GapReason> {
+        let (old, block) = self.old.zip(edit.old_block)?;
+        if old.state.is_some() || old.is_never_applied() {
+            return None;
+        }
+        find_block_gap(self.snapshot, old.force(), block)
+    }
+}
+
+/// Whether an argument is part of a name, an ID or a key that another stack could use too.
+fn identifies(resource_type: &str, argument: &str) -> bool {
+    let rules = OverlapType::find(resource_type)
+        .into_iter()
+        .flat_map(|it| &it.rules);
+    let rules = rules
+        .map(|id| id.rule())
+        .filter(|it| it.role != OverlapRole::Content);
+    let mut keys = rules.flat_map(|rule| rule.naming_arguments().chain(rule.list));
+    let mut further_ids = ResourceType::find(resource_type).further_ids.values();
+    is_plain_name(resource_type, argument)
+        || keys.any(|path| split_path(path).0 == argument)
+        || further_ids.any(|id| id.changes_with.contains(&argument))
+}
+
+/// Whether a data source can filter objects by an argument.
+fn is_searchable(resource_type: &str, argument: &str) -> bool {
+    SearchType::find(resource_type).is_some_and(|search| {
+        argument == TagScheme::for_type(resource_type).own
+            || search.attributes().any(|it| it == argument)
+    })
+}
+
+fn find_block_gap(snapshot: &Snapshot, stack: &Stack, block: ResourceId) -> Option<GapReason> {
+    let mut rows = stack.rows_of_resource(block);
+    let of_new_instances = stack.block_coverage(block, &snapshot.registry).gap();
+    of_new_instances
+        .or_else(|| rows.find_map(|row| stack.row_coverage(row, &snapshot.registry).gap()))
+}
+
+/// The reason why an edited resource is not compared.
+pub(crate) fn find_gap(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    edit: &ResourceEdit,
+) -> Option<GapReason> {
+    let gap = match (edit.row, edit.block) {
+        // A tentative identity reveals duplicates, but neither overlaps nor consumers.
+        (Some(row), _) if stack.rows[row].extras.is_tentative => Some(GapReason::NoState),
+        (Some(row), _) => match row_coverage(
+            snapshot,
+            RowRef {
+                stack: stack.id,
+                row,
+            },
+        )
+        .gap()
+        {
+            // An assumed row lacks its generated ID.
+            Some(GapReason::NoRule) if stack.assumed.is_some() => Some(GapReason::NoState),
+            gap => gap,
+        },
+        // Its instances may be unknown, so that no address fits its rows.
+        (None, Some(block)) => find_block_gap(snapshot, stack, block),
+        (None, None) => stack.real_state().is_none().then_some(GapReason::NoState),
+    }?;
+    match (edit.action, edit.collision_risk, gap) {
+        (_, _, GapReason::UnsupportedProvider | GapReason::UnconfirmedImport) => Some(gap),
+        (Action::Create, CollisionRisk::None, _) => None,
+        (Action::Create, CollisionRisk::NoRule, _) => Some(GapReason::NoRule),
+        _ => Some(gap),
+    }
+}

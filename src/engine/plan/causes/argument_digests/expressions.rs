@@ -1,0 +1,213 @@
+//! Digests one expression: by its value where that is known, and otherwise by its structure.
+
+use gantrycd_identity::InstanceKey;
+use gantrycd_language::eval::{Scope, Value, ValueData};
+use gantrycd_language::syntax::{
+    Call, EntryExpression, Expression, ExpressionKind, KeyExpression, TemplatePart,
+};
+
+use super::{Context, Digester, Selector, combine, digest_value, hash, select};
+
+/// Bounds the recursion. Code that is nested more deeply is assumed to be edited.
+const MAX_DEPTH: usize = 200;
+
+impl Context<'_> {
+    fn evaluate(&self, expression: &Expression) -> Value {
+        self.scope.evaluation.evaluate_in(&self.scope, expression)
+    }
+}
+
+impl Digester<'_> {
+    /// Digests the part of an expression that `path` selects.
+    pub(super) fn digest_expression(
+        &self,
+        context: Context,
+        expression: &Expression,
+        path: &[Selector],
+    ) -> u64 {
+        // Each instance of a block selects one entry of a map, and must not evaluate all of them.
+        let is_passed_through =
+            !path.is_empty() && matches!(expression.kind, ExpressionKind::Object(_));
+        if !is_passed_through
+            && let Some(digest) = digest_if_known(&context.evaluate(expression), path)
+        {
+            return digest;
+        }
+        if self.depth.get() == MAX_DEPTH {
+            return self.input_edits.is_some().into();
+        }
+        self.depth.update(|depth| depth + 1);
+        let digest = self.digest_structure(context, expression, path);
+        self.depth.update(|depth| depth - 1);
+        digest
+    }
+
+    #[deny(clippy::wildcard_enum_match_arm)]
+    fn digest_structure(
+        &self,
+        context: Context,
+        expression: &Expression,
+        path: &[Selector],
+    ) -> u64 {
+        let digest = |part| self.digest_expression(context, part, path);
+        // Everything about the expression other than its operands.
+        let shape = match &expression.kind {
+            ExpressionKind::Variable(root) => return self.digest_reference(context, root, path),
+            ExpressionKind::Parenthesis(inner) => return digest(inner),
+            ExpressionKind::Attribute(source, name) => {
+                let key = InstanceKey::Name(name.text.as_str().into());
+                return self.digest_expression(context, source, &[&[Some(key)], path].concat());
+            }
+            ExpressionKind::Index(source, key) => {
+                return self.digest_index(context, source, key, path);
+            }
+            ExpressionKind::Object(entries) => return self.digest_entries(context, entries, path),
+            ExpressionKind::Call(call) => return self.digest_call(context, call, path),
+            ExpressionKind::Conditional(parts) => {
+                let [condition, then, otherwise] = &**parts;
+                return match context.evaluate(condition).as_bool() {
+                    Some(is_true) => digest(if is_true { then } else { otherwise }),
+                    None => hash((
+                        self.digest_expression(context, condition, &[]),
+                        digest(then),
+                        digest(otherwise),
+                    )),
+                };
+            }
+            ExpressionKind::Template(template) => match &template.parts[..] {
+                [TemplatePart::Interpolation(inner)] => return digest(inner),
+                parts => hash_literals(parts),
+            },
+            ExpressionKind::Unary(operator, _) => *operator as u64,
+            ExpressionKind::Binary(operator, ..) => *operator as u64,
+            ExpressionKind::For(parts) => hash((&parts.value.text, parts.is_grouped)),
+            ExpressionKind::Tuple(_) | ExpressionKind::Splat(_) | ExpressionKind::Element => 0,
+            ExpressionKind::Null
+            | ExpressionKind::Bool(_)
+            | ExpressionKind::Number(_)
+            | ExpressionKind::Unreadable => {
+                hash(context.scope.file.source().slice(expression.span))
+            }
+        };
+        let operands = expression
+            .children()
+            .into_iter()
+            .map(|it| self.digest_expression(context, it, &[]));
+        hash((
+            std::mem::discriminant(&expression.kind),
+            shape,
+            combine(operands),
+            path,
+        ))
+    }
+
+    fn digest_index(
+        &self,
+        context: Context,
+        source: &Expression,
+        key: &Expression,
+        path: &[Selector],
+    ) -> u64 {
+        let selector = match &context.evaluate(key).data {
+            ValueData::Text(name) => Some(InstanceKey::Name((&**name).into())),
+            ValueData::Number(index) => index.as_integer().map(InstanceKey::Index),
+            _ => None,
+        };
+        let unknown_key = selector
+            .is_none()
+            .then(|| self.digest_expression(context, key, &[]));
+        let element = self.digest_expression(context, source, &[&[selector], path].concat());
+        unknown_key.map_or(element, |key| hash((key, element)))
+    }
+
+    /// Digests the entries of an object that the first key of `path` may select.
+    fn digest_entries(
+        &self,
+        context: Context,
+        entries: &[EntryExpression],
+        path: &[Selector],
+    ) -> u64 {
+        let rest = path.get(1..).unwrap_or_default();
+        let mut digests = Vec::new();
+        for entry in entries {
+            let value = || self.digest_expression(context, &entry.value, rest);
+            digests.extend(match (entry.key.literal(), path, &entry.key) {
+                (Some((key, _)), [Some(InstanceKey::Name(wanted)), ..], _) => {
+                    (key == wanted.as_str()).then(value)
+                }
+                (None, _, KeyExpression::Expression(key)) => Some(hash((
+                    self.digest_expression(context, key, &[]),
+                    path,
+                    value(),
+                ))),
+                (key, ..) => Some(hash((key.map(|(text, _)| text), value()))),
+            });
+        }
+        digests.sort_unstable();
+        combine(digests.into_iter()).unwrap_or_default()
+    }
+
+    fn digest_call(&self, context: Context, call: &Call, path: &[Selector]) -> u64 {
+        let name = call.name.text.as_str();
+        let digest_all = |arguments: &[Expression], path| {
+            combine(
+                arguments
+                    .iter()
+                    .map(|it| self.digest_expression(context, it, path)),
+            )
+        };
+        match (name, &call.arguments[..]) {
+            ("lookup", [map, key, default @ ..]) => hash((
+                self.digest_index(context, map, key, path),
+                digest_all(default, path),
+            )),
+            ("merge" | "try", arguments) if !call.expands_last => {
+                hash((name, digest_all(arguments, path)))
+            }
+            (_, arguments) => {
+                let reads_file = name.starts_with("file") || name == "templatefile";
+                let file = arguments
+                    .first()
+                    .filter(|_| reads_file)
+                    .map(|it| self.digest_file(context, it));
+                hash((
+                    name,
+                    call.expands_last,
+                    digest_all(arguments, &[]),
+                    file,
+                    path,
+                ))
+            }
+        }
+    }
+
+    /// Digests the file that a function reads. If its path is unknown, it may be any edited file.
+    fn digest_file(&self, context: Context, path: &Expression) -> u64 {
+        let path = context.evaluate(path);
+        match path.as_text().and_then(|it| context.scope.file(it)) {
+            Some(content) => hash(content),
+            None => self.input_edits.is_some_and(|it| it.has_data_files).into(),
+        }
+    }
+}
+
+fn digest_if_known(value: &Value, path: &[Selector]) -> Option<u64> {
+    match path {
+        _ if value.is_wholly_known() => Some(digest_value(value, path)),
+        [Some(key), rest @ ..] => digest_if_known(select(value, key)?, rest),
+        _ => None,
+    }
+}
+
+/// Hashes a template without its expressions.
+fn hash_literals(parts: &[TemplatePart]) -> u64 {
+    let hashes = parts.iter().map(|part| match part {
+        TemplatePart::Literal(text, _) => hash(text),
+        TemplatePart::Interpolation(_) => 1,
+        TemplatePart::If(_, then, otherwise) => {
+            hash((hash_literals(then), hash_literals(otherwise)))
+        }
+        TemplatePart::For(repeated) => hash((&repeated.value.text, hash_literals(&repeated.body))),
+    });
+    hash(combine(hashes))
+}

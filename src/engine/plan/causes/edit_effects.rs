@@ -1,0 +1,119 @@
+//! Decides whether an edit of a resource can concern another stack at all.
+//!
+//! ```hcl
+//! resource "aws_vpc" "main" {}
+//! resource "aws_security_group" "web" {
+//!   name   = "web"
+//!   vpc_id = aws_vpc.main.id
+//! }
+//! ```
+//!
+//! If both blocks are new, neither can collide with anything: the VPC's ID is generated, and the
+//! group's name only has to be unique within that VPC.
+
+use std::collections::BTreeSet;
+
+use gantrycd_base::versions::Versions;
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_identity::replacement::Trait;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, ResourceType};
+
+use super::stack_edits::ResourceEdit;
+use super::stack_version::StackVersion;
+use crate::evaluation::{BlockInstance, Evaluation};
+use crate::predict::is_plain_name;
+
+/// How a new resource could collide with an object of another stack.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum CollisionRisk {
+    /// Its ID is generated, or it belongs to an object that the same change creates.
+    None,
+    /// It has a name or a setting that can exist only once.
+    UniqueKey,
+    /// No rule describes its type.
+    NoRule,
+}
+
+impl CollisionRisk {
+    pub(super) fn find(
+        evaluation: &Evaluation,
+        resource_type: &str,
+        resource: &BlockInstance,
+        created: &BTreeSet<Address>,
+    ) -> Self {
+        let known = ResourceType::find(resource_type);
+        let is_set = |name: &str| !evaluation.argument_or_blocks(resource, name).is_null();
+        let rules = OverlapType::find(resource_type)
+            .into_iter()
+            .flat_map(|it| &it.rules);
+        let mut keys: Vec<Vec<&str>> = rules
+            .map(|id| id.rule())
+            .filter(|rule| {
+                matches!(
+                    rule.role,
+                    OverlapRole::Slot | OverlapRole::List | OverlapRole::Child
+                )
+            })
+            .filter(|rule| rule.may_have_key(is_set) && !rule.has_own_id())
+            .map(|rule| rule.naming_arguments().collect())
+            .collect();
+        let names: Vec<_> = known
+            .used_arguments()
+            .filter(|it| is_plain_name(resource_type, it))
+            .collect();
+        let has_generated_name = !names.is_empty() && !names.into_iter().any(is_set);
+        if known.has_predictable_id() && !has_generated_name {
+            keys.push(known.used_arguments().collect());
+        }
+        if keys.is_empty() && !known.has_generated_id() && !has_generated_name {
+            return Self::NoRule;
+        }
+        let is_from_new_object = |path: &&str| {
+            let sources = evaluation.find_sources(resource, path);
+            sources
+                .attributes
+                .iter()
+                .any(|it| created.contains(&it.address))
+        };
+        if keys.iter().all(|key| key.iter().any(is_from_new_object)) {
+            Self::None
+        } else {
+            Self::UniqueKey
+        }
+    }
+}
+
+/// Whether an edit may force replacement, although the plan doesn't predict one.
+pub(super) fn may_replace(
+    edit: &ResourceEdit,
+    versions: Versions<(&StackVersion, &BlockInstance)>,
+) -> bool {
+    let stack = versions.new.0.plan;
+    let is_edited = |name: &str| edit.arguments.iter().any(|it| **it == *name);
+    let known = ResourceType::find(&edit.address.resource_type);
+    if is_edited("replace_triggered_by") || known.may_replace.iter().any(|it| is_edited(it)) {
+        return true;
+    }
+    let agrees_with_state = edit.row.is_some_and(|row| {
+        let extras = &stack.rows[row].extras;
+        stack.record(row).is_some() && extras.doubt.is_none() && extras.replacement_doubt.is_none()
+    });
+    if !agrees_with_state && ["count", "for_each", "provider"].into_iter().any(is_edited) {
+        return true;
+    }
+    stack
+        .list_compared_arguments(&edit.address)
+        .filter(|it| !it.has(Trait::Updates) && is_edited(split_path(it.path).0))
+        .any(|argument| {
+            let Versions { old, new } = versions
+                .map(|(version, block)| version.digester.digest_argument(block, argument.path));
+            // The comparison with state tolerates other spellings, such as another letter case,
+            // but the provider may not.
+            let is_respelled = old.is_some()
+                && new.is_some()
+                && !argument.has(Trait::List)
+                && !argument.path.contains('.');
+            old != new && (is_respelled || !agrees_with_state)
+        })
+}

@@ -1,0 +1,239 @@
+//! One revision of a stack, reduced to the digests that reveal its edits.
+
+use std::collections::BTreeMap;
+use std::iter::successors;
+
+use arcstr::ArcStr;
+use gantrycd_identity::{Address, Mode, ProviderRules};
+use gantrycd_inputs::config::{MergedBlock, provider_name};
+use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
+
+use super::argument_digests::{ArgumentDigests, Digester, InputEdits, combine, hash};
+use crate::evaluation::{
+    BlockInstance, Evaluation, Instance, InstanceId, Repetition, ServingBlock,
+};
+use crate::model::doubt::module_address;
+use crate::model::{Action, Doubt, GapReason, ScopeKey, Stack, StackContext};
+
+/// The provider arguments that choose an account, a region or a server in any provider. Each
+/// provider's rules add the arguments that choose its credentials.
+const TARGET_ARGUMENTS: [&str; 4] = ["allowed_account_ids", "endpoints", "for_each", "region"];
+
+pub(super) struct StackVersion<'a> {
+    pub(super) plan: &'a Stack,
+    pub(super) rows: BTreeMap<&'a Address, RowId>,
+    pub(super) digester: Digester<'a>,
+}
+
+/// A resource instance that the configuration declares.
+#[derive(Clone, Copy)]
+pub(super) struct Declared {
+    pub(super) block: ResourceId,
+    /// Whether it stands for all instances of its block, because they are unknown.
+    pub(super) is_placeholder: bool,
+}
+
+impl<'a> StackVersion<'a> {
+    /// Returns `None` for a stack without configuration.
+    pub(super) fn new(
+        stack: &'a StackContext,
+        inputs: &'a InputVariables,
+        plan: &'a Stack,
+        input_edits: Option<&'a InputEdits>,
+    ) -> Option<Self> {
+        let evaluation = Evaluation::new(stack.tree.as_ref()?, inputs, stack);
+        Some(Self {
+            plan,
+            rows: index_rows(plan),
+            digester: Digester::new(evaluation, input_edits),
+        })
+    }
+
+    pub(super) fn evaluation(&self) -> &Evaluation<'a> {
+        &self.digester.evaluation
+    }
+
+    pub(super) fn find_removal(&self, address: &Address) -> Option<Action> {
+        let action = self.plan.rows.change(*self.rows.get(address)?).action;
+        (action.removes_object() || action == Action::Forget).then_some(action)
+    }
+
+    /// Whether the provider of a resource has another region or account than its object.
+    pub(super) fn is_displaced(&self, address: &Address) -> bool {
+        let row = self.rows.get(address);
+        row.is_some_and(|row| self.plan.rows[*row].extras.doubt == Some(Doubt::OtherPlacement))
+    }
+
+    pub(super) fn list_resources(&self) -> BTreeMap<Address, Declared> {
+        let mut resources = BTreeMap::new();
+        let evaluation = self.evaluation();
+        for (node, called) in evaluation.tree.nodes().iter_enumerated() {
+            let modules = evaluation.module_instances(node);
+            for (position, block) in called.module.resources().iter().enumerate() {
+                if !matches!(block.base().resource(), Some((Mode::Managed, ..))) {
+                    continue;
+                }
+                for instance in evaluation.list_instances(node, &modules, block) {
+                    let declared = Declared {
+                        block: ResourceId::new(node, position),
+                        is_placeholder: matches!(instance, Instance::Any(..)),
+                    };
+                    let (Instance::Known(address) | Instance::Any(address, _)) = instance;
+                    resources.insert(address, declared);
+                }
+            }
+        }
+        resources
+    }
+
+    pub(super) fn instance(&self, address: &Address, id: ResourceId) -> BlockInstance<'a> {
+        let evaluation = self.evaluation();
+        let instance = evaluation.instance_at(address, evaluation.stack.resource(id));
+        instance.unwrap_or_else(|| evaluation.any_resource_instance(id))
+    }
+
+    pub(super) fn digest_resource(&self, address: &Address, declared: Declared) -> ArgumentDigests {
+        let evaluation = self.evaluation();
+        let resource = self.instance(address, declared.block);
+        let mut digests = self.digester.digest_block(&resource);
+        if declared.is_placeholder {
+            let name = resource
+                .block
+                .attribute("for_each")
+                .map_or("count", |_| "for_each");
+            digests.extend(self.digest_instances(&resource).map(|it| (name.into(), it)));
+        }
+        let triggers = self.digester.digest_triggers(&resource);
+        digests.extend(triggers.map(|it| ("replace_triggered_by".into(), it)));
+        let wanted = evaluation.provider_of(&resource);
+        if let ServingBlock::Known(provider) =
+            evaluation.serving_block(resource.module_instance, wanted.as_ref())
+        {
+            let alias = self.digester.digest_argument(&provider, "alias");
+            digests.extend(alias.map(|it| ("provider".into(), it)));
+        }
+        digests
+    }
+
+    /// Digests the `count` or `for_each` of a block and of the module calls that lead to it.
+    fn digest_instances(&self, block: &BlockInstance<'a>) -> Option<u64> {
+        let blocks = successors(Some(block.clone()), |it| {
+            self.evaluation().calling_block(it.module_instance)
+        });
+        combine(blocks.filter_map(|it| self.digester.digest_repetition(&it)))
+    }
+
+    /// Stands for all instances of a block in a module.
+    fn any_instance(&self, node: NodeId, block: &'a MergedBlock) -> BlockInstance<'a> {
+        BlockInstance {
+            block,
+            module_instance: self.evaluation().any_instance(node),
+            repetition: Repetition::Unknown,
+        }
+    }
+
+    /// Lists the calls whose module was not read. Only those that the edit reaches get a digest.
+    pub(super) fn list_unread_calls(
+        &self,
+        is_reached: impl Fn(NodeId, &str) -> bool,
+    ) -> BTreeMap<String, (GapReason, Option<u64>)> {
+        let mut calls = BTreeMap::new();
+        let evaluation = self.evaluation();
+        for (id, node) in evaluation.tree.current_nodes() {
+            for (name, block) in node.module.calls.iter() {
+                if let Some(doubt) = Doubt::for_call(evaluation.stack, id, name) {
+                    let call = self.any_instance(id, block);
+                    let address = module_address(evaluation.stack, id, Some(name)).to_string();
+                    let digest = is_reached(id, &address).then(|| {
+                        hash((
+                            self.digester.digest_block(&call),
+                            self.digest_instances(&call),
+                        ))
+                    });
+                    calls.insert(address, (doubt.gap(), digest));
+                }
+            }
+        }
+        calls
+    }
+
+    /// Digests the arguments that decide where each provider configuration deploys.
+    pub(super) fn digest_providers(&self) -> BTreeMap<(Vec<Box<str>>, ScopeKey), u64> {
+        let mut digests = BTreeMap::new();
+        let evaluation = self.evaluation();
+        for (id, node) in evaluation.tree.current_nodes() {
+            for block in node.module.providers() {
+                let provider = self.any_instance(id, block);
+                let alias = evaluation.argument(&provider, "alias");
+                let key = ScopeKey::new(provider_name(block), alias.as_text());
+                digests.insert(
+                    (evaluation.tree.call_path(id), key),
+                    self.digest_target(&provider),
+                );
+            }
+        }
+        digests
+    }
+
+    fn digest_target(&self, provider: &BlockInstance) -> u64 {
+        let behavior = ProviderRules::for_type(provider_name(provider.block)).behavior;
+        if behavior.login_arguments().is_empty() {
+            // Any argument may choose the server, such as the context of a kubeconfig file.
+            let mut digests = self.digester.digest_block(provider);
+            digests.remove("version");
+            return hash(digests);
+        }
+        let placement = behavior.placement_settings().iter().map(|(_, name)| name);
+        let paths = placement
+            .chain(behavior.login_arguments())
+            .chain(&TARGET_ARGUMENTS);
+        hash(
+            paths
+                .map(|path| self.digester.digest_argument(provider, path))
+                .collect::<Vec<_>>(),
+        )
+    }
+
+    pub(super) fn output(&self, name: &str) -> Option<BlockInstance<'a>> {
+        Some(BlockInstance {
+            block: self.evaluation().tree.root_module().outputs.get(name)?,
+            module_instance: InstanceId::ROOT,
+            repetition: Repetition::Single,
+        })
+    }
+
+    pub(super) fn digest_outputs(&self) -> BTreeMap<ArcStr, Option<u64>> {
+        let names = self.evaluation().tree.root_module().outputs.names();
+        let digest = |name| self.digester.digest_argument(&self.output(name)?, "value");
+        names.map(|name| (name.into(), digest(name))).collect()
+    }
+
+    /// Digests each `import` block, by the text of its target.
+    pub(super) fn digest_imports(&self) -> BTreeMap<String, u64> {
+        let blocks = self.evaluation().tree.root_module().refactorings.iter();
+        let imports = blocks.filter(|it| it.block().keyword == "import");
+        let digests = imports.filter_map(|block| {
+            let target = block
+                .file
+                .source()
+                .slice(block.body().attribute("to")?.span);
+            let import = BlockInstance {
+                block: &MergedBlock::new(block.clone()),
+                module_instance: InstanceId::ROOT,
+                repetition: Repetition::Unknown,
+            };
+            let digests =
+                ["id", "identity", "for_each"].map(|it| self.digester.digest_argument(&import, it));
+            Some((target.to_owned(), hash(digests)))
+        });
+        digests.collect()
+    }
+}
+
+pub(super) fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
+    let rows = stack.rows.unpack_all().iter_enumerated();
+    // A current object comes before its deposed ones, and must win.
+    rows.rev()
+        .map(|(id, row)| (row.planned_address(), id))
+        .collect()
+}

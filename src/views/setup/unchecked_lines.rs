@@ -1,0 +1,231 @@
+//! Describes the edits of a change that weren't checked, with one line for each cause.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_analysis::{ChangeReach, EditObstacle, Gap, Snapshot};
+use gantrycd_base::text::{capitalize, join_briefly, join_first};
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::GapReason;
+
+use super::remedy::GapRemedy;
+use super::{Advisor, OutsideFile};
+
+/// A line names at most this many edits, unless details are requested.
+const MAX_SUBJECTS: usize = 3;
+
+const UNUSED_FILE: &str = "no stack is known to use the file";
+
+#[derive(Default)]
+pub struct UncheckedLines {
+    pub lines: Vec<String>,
+    /// The number of unchecked blocks and files. A block that several stacks share counts once.
+    pub edit_count: usize,
+}
+
+/// The edits that have the same cause.
+#[derive(Default)]
+struct Group {
+    /// The stacks of each edited block. A file has none.
+    subjects: BTreeMap<String, BTreeSet<StackId>>,
+    /// The stacks to which the remedy applies.
+    stacks: BTreeSet<StackId>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    File(OutsideFile),
+    Gap(GapReason),
+    GapElsewhere(GapReason),
+    UsesInState,
+    UnknownStateAddress,
+    ProviderTarget,
+    NoCaller,
+}
+
+impl UncheckedLines {
+    pub fn new(
+        advisor: &Advisor,
+        review: &Snapshot,
+        change: &ChangeReach,
+        names_all: bool,
+    ) -> Self {
+        let groups = group_by_cause(review, change);
+        let subjects: BTreeSet<_> = groups.values().flat_map(|it| it.subjects.keys()).collect();
+        let edit_count = subjects.len();
+        let lines = groups.iter().map(|(cause, group)| {
+            let (reason, remedy) = cause.explain(advisor, group);
+            format!(
+                "Not checked ({reason}): {}. {}.",
+                group.name_edits(names_all),
+                capitalize(&remedy)
+            )
+        });
+        Self {
+            lines: lines.collect(),
+            edit_count,
+        }
+    }
+}
+
+fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Group> {
+    let mut groups = BTreeMap::<_, Group>::new();
+    for edit in &change.unchecked {
+        let own = edit.stack.as_slice();
+        let (cause, stacks) = match &edit.obstacle {
+            EditObstacle::Gap(gap) => (Cause::Gap(*gap), own),
+            EditObstacle::GapElsewhere(gap, others) => (Cause::GapElsewhere(*gap), &others[..]),
+            EditObstacle::UsesInState(stacks) => (Cause::UsesInState, &stacks[..]),
+            EditObstacle::UnknownStateAddress => (Cause::UnknownStateAddress, own),
+            EditObstacle::ProviderTarget => (Cause::ProviderTarget, own),
+            EditObstacle::NoCaller => (Cause::NoCaller, own),
+        };
+        let group = groups.entry(cause).or_default();
+        group
+            .subjects
+            .entry(name_block(&edit.subject))
+            .or_default()
+            .extend(own);
+        group.stacks.extend(stacks);
+    }
+    for path in &change.unassigned_files {
+        if let Some(kind) = OutsideFile::recognise(review, path)
+            && review
+                .revision
+                .as_ref()
+                .is_some_and(|it| it.edits_code_in(path))
+        {
+            let group = groups.entry(Cause::File(kind)).or_default();
+            group
+                .subjects
+                .insert(review.relative(path).into(), BTreeSet::new());
+        }
+    }
+    groups
+}
+
+/// Drops the instance key from a resource address, so that its block is named only once.
+fn name_block(subject: &str) -> String {
+    match Address::parse(subject) {
+        Some(address) if address.key.is_some() => Address {
+            key: None,
+            ..address
+        }
+        .to_string(),
+        _ => subject.to_owned(),
+    }
+}
+
+impl Group {
+    fn advise(&self, advisor: &Advisor, reason: GapReason) -> String {
+        let snapshot = advisor.snapshot;
+        let stacks = self
+            .stacks
+            .iter()
+            .copied()
+            .filter(|it| snapshot.stacks.get_lazy(*it).is_some());
+        match advisor.advise(&Gap::in_stacks(snapshot, reason, stacks.collect())) {
+            Some(advice) => advice.largest().to_string(),
+            // Only the base had a resource that needs the scope, and the state shows that too.
+            None if reason == GapReason::UnknownScope => self.advise(advisor, GapReason::NoState),
+            None => "review the plan yourself".to_owned(),
+        }
+    }
+
+    /// Such as "`module.cdn` and `module.dns` in stack `web`".
+    fn name_edits(&self, names_all: bool) -> String {
+        let count = self.subjects.len();
+        let shown = if names_all { count } else { MAX_SUBJECTS };
+        let places: BTreeSet<_> = self.subjects.values().collect();
+        if places.len() > 1 && count <= shown {
+            let names = self
+                .subjects
+                .iter()
+                .map(|(name, stacks)| format!("`{name}`{}", locate(stacks)));
+            return names.collect::<Vec<_>>().join("; ");
+        }
+        let names = join_first(
+            shown,
+            count,
+            self.subjects.keys().map(|name| format!("`{name}`")),
+        );
+        names + &locate(&places.into_iter().flatten().copied().collect())
+    }
+}
+
+fn locate(stacks: &BTreeSet<StackId>) -> String {
+    match (stacks.first(), stacks.len()) {
+        (None, _) => String::new(),
+        (Some(only), 1) => format!(" in {}", only.quoted()),
+        (_, count) => format!(
+            " in stacks {}",
+            join_briefly(count, stacks.iter().map(|it| format!("`{it}`")))
+        ),
+    }
+}
+
+impl Cause {
+    /// Returns the reason and the remedy.
+    fn explain(self, advisor: &Advisor, group: &Group) -> (String, String) {
+        let advise = |reason| group.advise(advisor, reason);
+        let (reason, remedy) = match self {
+            Self::File(OutsideFile::Variables) if advisor.finds_variable_files() => {
+                (UNUSED_FILE, GapRemedy::AddVariableFiles.to_string())
+            }
+            Self::File(kind) => (UNUSED_FILE, kind.advice()),
+            Self::Gap(gap) => (name_gap(gap), advise(gap)),
+            Self::GapElsewhere(gap) => {
+                let reason = format!("{}{}, which may use the object", name_gap(gap), locate(&group.stacks));
+                return (reason, advise(gap));
+            }
+            Self::UsesInState => ("for dependencies that only state would show", advise(GapReason::NoState)),
+            Self::UnknownStateAddress => (
+                "a state can't be matched with its stack",
+                "run `gantrycd-ls status` to see which backend arguments or variables are missing".to_owned(),
+            ),
+            Self::ProviderTarget => ("the account, region or server may change", GapRemedy::Plan.to_string()),
+            Self::NoCaller => (
+                "no stack calls this module",
+                "check the stacks that use it, or add a `stack` block to gantrycd.hcl if you apply it".to_owned(),
+            ),
+        };
+        (reason.to_owned(), remedy)
+    }
+}
+
+fn name_gap(reason: GapReason) -> &'static str {
+    match reason {
+        GapReason::NoState | GapReason::DeletedStack => "no state",
+        GapReason::OldState
+        | GapReason::UnknownUses
+        | GapReason::UnknownReplacements
+        | GapReason::LegacyProvider => "outdated state",
+        GapReason::ModuleNotInstalled | GapReason::ModuleInDownload => "module not downloaded",
+        GapReason::ModuleNotFound => "module not found",
+        GapReason::UnitFiles(_) | GapReason::UnreadUnits => "Terragrunt unit not fully read",
+        GapReason::NoConfiguration | GapReason::EmptySubmodule | GapReason::SparseCheckout => {
+            "missing configuration"
+        }
+        GapReason::UnreadableFile
+        | GapReason::UnreadableValues
+        | GapReason::EncryptedFile
+        | GapReason::UnreadFormat => "unreadable file",
+        GapReason::UnnamedStack | GapReason::StackOrModule => "not a known stack",
+        GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
+            "unknown account, project or subscription"
+        }
+        GapReason::UnknownRegion => "unknown region",
+        GapReason::UnknownZone => "unknown zone",
+        GapReason::UnknownEndpoint => "unknown cluster or server",
+        GapReason::UnknownValue
+        | GapReason::UnknownRead
+        | GapReason::UnknownId
+        | GapReason::HiddenParent => "unknown value",
+        GapReason::UnconfirmedDefault => "a default may be overridden",
+        GapReason::InvalidTag => "invalid gantrycd tag",
+        GapReason::UnsupportedProvider => "unsupported provider",
+        GapReason::NoRule => "no rule for the resource type",
+        GapReason::Limit => "analysis limit reached",
+        GapReason::MayReplace | GapReason::UnconfirmedImport => "may force replacement",
+    }
+}

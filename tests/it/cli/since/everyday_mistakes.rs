@@ -1,0 +1,103 @@
+//! Common slips that must not pass in silence, each next to a harmless edit that looks similar.
+
+use super::*;
+
+#[test]
+fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
+    const ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+    let table = "resource \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
+    let document = json!({ "Statement": [{ "Effect": "Allow", "Action": "dynamodb:GetItem", "Resource": ARN }] });
+    let policy = format!(
+        "resource \"aws_iam_policy\" \"p\" {{\n  name = \"p\"\n  policy = jsonencode({document})\n}}\n"
+    );
+    for has_state in [false, true] {
+        let repository = Repository::new(&[("db", table), ("app", &policy)]);
+        if has_state {
+            repository.import_state(
+                "db",
+                &[(
+                    "aws_dynamodb_table.orders",
+                    json!({ "arn": ARN, "name": "orders" }),
+                )],
+            );
+            let policy = json!({ "arn": "arn:aws:iam::111122223333:policy/p", "name": "p", "policy": document.to_string() });
+            repository.import_state("app", &[("aws_iam_policy.p", policy)]);
+        }
+        repository.edit("db/main.tf", "\"orders\" {", "\"main\" {");
+        assert_eq!(
+            repository.new_findings(),
+            ["warning breaks-reader db"],
+            "{has_state}"
+        );
+        repository.write(
+            "db/moved.tf",
+            "moved {\n  from = aws_dynamodb_table.orders\n  to = aws_dynamodb_table.main\n}\n",
+        );
+        assert_eq!(repository.new_findings(), NOTHING);
+    }
+}
+
+#[test]
+fn a_copied_backend_file_warns_while_it_keeps_its_key() {
+    for settings in ["", "stack \"a\" { var_files = [\"*.tfvars\"] }\n"] {
+        let topic = TOPIC.replace("= \"sales\"", "= var.env") + "variable \"env\" {}\n";
+        let repository = Repository::new(&[("a", &topic)]);
+        repository.edit("a/setup.tf", "key    = \"a\"", "");
+        repository.write("gantrycd.hcl", settings);
+        repository.write("a/prod.tfbackend", "key = \"prod\"\n");
+        repository.write("a/prod.tfvars", "env = \"prod\"\n");
+        repository.commit();
+        let is_shared = || {
+            repository
+                .new_findings()
+                .concat()
+                .contains("warning shared-state")
+        };
+        // Without values of its own, the file may just be another way to reach the same deployment.
+        repository.write("a/test.tfbackend", "key = \"prod\"\n");
+        assert!(!is_shared(), "{settings}");
+        repository.write("a/test.tfvars", "env = \"test\"\n");
+        assert!(is_shared(), "{settings}");
+        for advice in repository.advice() {
+            assert!(
+                advice.contains("give a@test its own `key`") && !advice.contains("delete"),
+                "{advice}"
+            );
+        }
+        repository.edit("a/test.tfbackend", "prod", "test");
+        assert_eq!(repository.new_findings(), NOTHING);
+    }
+}
+
+#[test]
+fn deleting_a_possible_duplicate_names_the_other_stack() {
+    for (profile, is_named) in [("shop", true), ("other", false)] {
+        let repository = Repository::new(&[("a", TOPIC), ("billing", TOPIC)]);
+        repository.use_profile("a", "shop");
+        repository.use_profile("billing", profile);
+        repository.commit();
+        repository.write("a/main.tf", "\n");
+        assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+        for advice in repository.advice() {
+            assert_eq!(advice.contains("billing"), is_named, "{advice}");
+        }
+    }
+}
+
+#[test]
+fn a_pasted_name_is_marked_however_it_is_formatted() {
+    let policy = |name| {
+        format!(
+            "variable \"env\" {{}}\nresource \"aws_iam_policy\" \"p\" {{\n  name = {name}\n}}\n"
+        )
+    };
+    let repository = Repository::new(&[("a", &policy("\"${var.env}-read\"")), ("b", "")]);
+    for (name, count) in [
+        ("format(\"%s-read\", var.env)", 1),
+        ("format(\"%s-write\", var.env)", 0),
+    ] {
+        repository.write("b/main.tf", policy(name));
+        let problems = TestEditor::start(repository.root()).problems("b/main.tf");
+        assert_eq!(problems, vec!["2 information unknown-scope"; count]);
+    }
+}
