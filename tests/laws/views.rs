@@ -11,6 +11,7 @@ use regex::{Captures, Regex};
 
 use crate::case::{Case, append, list_files};
 use crate::edit::{Edit, ReviewedEdit, declare_without_scope, is_state};
+use crate::unknown_values::{with_unassigned_var_file, with_unknown_condition};
 use crate::verdict::Verdict;
 
 /// The directory with the stacks of another account.
@@ -45,6 +46,10 @@ pub enum View {
     AppliedButNotFetched,
     /// A deployed stack in another account also calls each edited directory, with two instances.
     SecondCaller,
+    /// The edited values come from a `-var-file` that no setting mentions.
+    UnassignedVarFile,
+    /// The edit only changes a condition on a variable whose value is unknown.
+    UnknownCondition,
 }
 
 impl View {
@@ -64,6 +69,9 @@ impl View {
     /// The views in which more is deployed than the case says. Their findings can't be compared
     /// with those of the whole case, but their advice must still be safe.
     pub const WITH_MORE_DEPLOYED: [Self; 2] = [Self::AppliedButNotFetched, Self::SecondCaller];
+
+    /// The views that rewrite the edit itself, so that their fixes don't fit the whole case.
+    pub const WITH_UNKNOWN_VALUES: [Self; 2] = [Self::UnassignedVarFile, Self::UnknownCondition];
 
     /// `None` if the case does not have the part that the view changes.
     pub fn write(self, case: &Case, whole: &ReviewedEdit) -> Option<Edit> {
@@ -85,6 +93,8 @@ impl View {
             Self::UnreadableFile => with_unreadable_file(Edit::new(case)?),
             Self::MissingModule => with_missing_modules(Edit::new(case)?),
             Self::AppliedButNotFetched => Edit::new(case),
+            Self::UnassignedVarFile => with_unassigned_var_file(Edit::new(case)?, &whole.snapshot),
+            Self::UnknownCondition => with_unknown_condition(Edit::new(case)?, &whole.snapshot),
             Self::SecondCaller => with_second_caller(Edit::new(case)?),
         }
     }
