@@ -277,13 +277,14 @@ fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss
     let given = list_given_outputs(snapshot, stack.id, depth, &mut limits);
     let later = plan_later(snapshot, stack, &given);
     limits.extend(later.limits.clone());
+    let mut blamed = blame(snapshot, stack, &later.removed, &given);
     let mut losses = Vec::new();
     for &(row, action) in &later.removed {
         let row = RowRef {
             stack: stack.id,
             row,
         };
-        losses.extend(blame(snapshot, row, &given).map(|output| OutputLoss {
+        losses.extend(blamed.remove(&row.row).map(|output| OutputLoss {
             output,
             row,
             is_small: false,
@@ -296,28 +297,37 @@ fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss
     }
 }
 
-/// The first output that removes the object alone, or else the first of all.
-fn blame(snapshot: &Snapshot, row: RowRef, given: &[GivenOutputs]) -> Option<OutputRef> {
+/// Blames each removal on the first output that causes it alone, or else on the first of all. The
+/// stack is planned at most once for each output.
+fn blame(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    removed: &[(RowId, Action)],
+    given: &[GivenOutputs],
+) -> BTreeMap<RowId, OutputRef> {
     let causes: Vec<_> = given
         .iter()
         .flat_map(|outputs| outputs.causes.iter().map(move |it| (outputs, it)))
         .collect();
-    let removes_alone = |(outputs, (name, _)): &&(&GivenOutputs, &(ArcStr, OutputRef))| {
-        let value = outputs.hide_other_causes(name);
+    let mut unexplained: Vec<_> = removed.iter().map(|(row, _)| *row).collect();
+    let mut blamed = BTreeMap::new();
+    for &(outputs, (name, origin)) in &causes {
+        if unexplained.is_empty() || causes.len() == 1 {
+            break;
+        }
         let alone = GivenOutputs {
-            value,
-            ..(*outputs).clone()
+            value: outputs.hide_other_causes(name),
+            ..outputs.clone()
         };
-        plan_with(snapshot, snapshot.stacks.lazy(row.stack), &[alone]).rows[row.row]
-            .change
-            .action
-            .removes_object()
-    };
-    let cause = match &causes[..] {
-        [only] => Some(only),
-        several => several.iter().find(removes_alone).or(several.first()),
-    };
-    cause.map(|(_, (_, origin))| origin.clone())
+        let plan = plan_with(snapshot, stack, &[alone]);
+        let explained =
+            unexplained.extract_if(.., |row| plan.rows.change(*row).action.removes_object());
+        blamed.extend(explained.map(|row| (row, origin.clone())));
+    }
+    if let Some((_, (_, first))) = causes.first() {
+        blamed.extend(unexplained.into_iter().map(|row| (row, first.clone())));
+    }
+    blamed
 }
 
 /// Lists the next outputs of each state from which a reader may get another value. It follows them

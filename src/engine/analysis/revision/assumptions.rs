@@ -290,7 +290,7 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
             .iter()
             .filter(|it| !it.is_new())
         {
-            users.extend(snapshot.claims.rows_with_key(used.key).map(|row| row.stack));
+            users.extend(snapshot.claims.rows_affected_by(used).map(|row| row.stack));
         }
     }
     users.remove(&owner.stack);

@@ -4,9 +4,9 @@
 //! a deleted block. A row is one resource instance.
 
 use gantrycd_identity::Address;
-use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::{NewRead, ScopeKey, UniqueName};
+use gantrycd_plan::{NewRead, OverlapUse, ScopeKey, UniqueName};
 
 use crate::{ClaimIndex, ObjectKey, RowRef, StackFacts};
 
@@ -57,6 +57,17 @@ impl ClaimIndex {
     pub fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
         self.key_users(key)
             .chain(self.ignored_key_users(key))
+            .map(|user| user.row())
+    }
+
+    /// The rows that removing one use of a key can affect. Two records of a zone, or two entries
+    /// of a list, don't depend on each other.
+    pub fn rows_affected_by(&self, removed: &OverlapUse) -> impl Iterator<Item = RowRef> {
+        let role = removed.role();
+        let has_siblings = matches!(role, OverlapRole::Content | OverlapRole::Child);
+        self.key_users(removed.key)
+            .chain(self.ignored_key_users(removed.key))
+            .filter(move |user| !has_siblings || user.used.role() != role)
             .map(|user| user.row())
     }
 

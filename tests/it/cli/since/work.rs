@@ -88,3 +88,52 @@ fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
         assert_says(&editor.all_problems().concat(), "breaks-reader", "syntax");
     }
 }
+
+#[test]
+fn deleting_a_record_plans_no_other_stack_of_its_zone_again() {
+    let further_plans = |stacks: u64| {
+        let repository = Repository::new(&[]);
+        for stack in 0..stacks {
+            let arguments = format!(
+                "zone_id = \"Z0123456789\"\nname = \"s{stack}.shop.example\"\ntype = \"A\""
+            );
+            let record = format!("resource \"aws_route53_record\" \"r\" {{\n{arguments}\n}}\n");
+            repository.add_stack(&format!("s{stack}"), &record);
+        }
+        repository.commit();
+        repository.write("s0/main.tf", "");
+        count(&repository, "plans") - stacks
+    };
+    assert_eq!(further_plans(10), further_plans(2));
+}
+
+#[test]
+fn a_consumer_is_planned_for_each_changed_output_but_not_for_each_loss() {
+    let owner = r#"locals { prefix = "old" }
+output "domain" { value = "${local.prefix}.example.com" }
+output "prefix" { value = local.prefix }
+"#;
+    let consumer = r#"data "terraform_remote_state" "a" {
+  backend = "s3"
+  config  = { bucket = "states", key = "a", region = "eu-west-1" }
+}
+resource "aws_dynamodb_table" "t" {
+  count = TABLES
+  name  = "${data.terraform_remote_state.a.outputs.prefix}-${count.index}"
+  tags  = { Domain = data.terraform_remote_state.a.outputs.domain }
+}
+"#;
+    let plans = |tables: &str| {
+        let repository =
+            Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
+        repository.edit("a/main.tf", "old", "new");
+        let plans = count(&repository, "plans");
+        let report = repository.run("check --since=HEAD").out;
+        assert!(
+            report.contains("warning[breaks-reader]") && report.contains("output prefix"),
+            "{report}"
+        );
+        plans
+    };
+    assert_eq!(plans("10"), plans("2"));
+}
