@@ -298,6 +298,7 @@ impl ResourceType {
     pub fn has_generated_id(&self) -> bool {
         self.second_resource.is_some()
             || self.generated_id.is_some()
+            || self.short_id.is_some()
             || self.has_id_form() && !self.has_predictable_id()
     }
 

@@ -28,6 +28,8 @@ pub(crate) struct CheckReport<'a> {
     pub(super) gap_lines: Vec<String>,
     /// Whether one of these gaps can hide a problem.
     pub(super) has_gaps: bool,
+    /// Whether a gap such as an unreadable file or a limit can hide edits of the change.
+    pub(super) hides_edits: bool,
     /// Whether `gap_lines` are those of a change.
     is_review: bool,
     /// Whether nothing is summed up.
@@ -50,23 +52,25 @@ impl<'a> CheckReport<'a> {
             drop_reported_edits(change, findings);
         }
         let coverage = CoverageReport::for_review(&advisor, snapshot, None);
+        let mut hides_edits = false;
         let mut unchecked = UncheckedLines::default();
         let (mut gap_lines, mut has_gaps) = match &change {
             Some(change) if workspace.review.is_some() => {
                 let concerning = CoverageReport::for_review(&advisor, snapshot, Some(change));
                 unchecked = UncheckedLines::new(&advisor, snapshot, change, has_details);
-                let lines = if has_details {
-                    concerning.messages().map(str::to_owned).collect()
-                } else {
-                    concerning.lines_for_change(change)
-                };
+                let mut lines = concerning.lines_for_change(change);
+                hides_edits = !lines.is_empty();
+                if has_details {
+                    lines = concerning.messages().map(str::to_owned).collect();
+                }
                 (lines, !concerning.gaps.is_empty())
             }
             _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
         };
         if let Some(review) = &workspace.review {
             gap_lines.splice(..0, review.summary.gaps.iter().cloned());
-            has_gaps |= !review.summary.gaps.is_empty() || unchecked.edit_count > 0;
+            hides_edits |= !review.summary.gaps.is_empty();
+            has_gaps |= hides_edits || unchecked.edit_count > 0;
         }
         let mut summary = CheckSummary::new(
             workspace,
@@ -87,6 +91,7 @@ impl<'a> CheckReport<'a> {
             unchecked,
             gap_lines,
             has_gaps,
+            hides_edits,
             has_details,
             is_review: change.is_some() && workspace.review.is_some(),
             touched: change.map_or_else(Vec::new, |change| change.touched),

@@ -61,6 +61,7 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
 /// Keeps the summary line from reading as an all-clear if part of a change wasn't checked.
 fn describe_unchecked(report: &CheckReport) -> String {
     match report.unchecked.edit_count {
+        0 if report.hides_edits => " Part of the change was not checked.".to_owned(),
         0 => String::new(),
         count => format!(" {} not checked.", count_noun(count, "edit")),
     }

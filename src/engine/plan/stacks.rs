@@ -21,6 +21,7 @@ mod possible_states;
 mod redaction;
 mod stack_list;
 mod summary;
+mod uncompared_blocks;
 mod used_paths;
 
 pub use coverage::{GapExtent, ResourceCoverage};

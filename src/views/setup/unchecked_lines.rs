@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ChangeReach, EditObstacle, Gap, Snapshot};
-use gantrycd_base::text::{capitalize, join_briefly, join_first};
+use gantrycd_base::text::{capitalize, join_first, shell_word};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
-use super::remedy::GapRemedy;
+use super::remedy::{Advice, GapRemedy};
 use super::{Advisor, OutsideFile};
 
-/// A line names at most this many edits, unless details are requested.
-const MAX_SUBJECTS: usize = 3;
+/// A line names at most this many edits or stacks, unless details are requested.
+const MAX_NAMES: usize = 3;
 
 const UNUSED_FILE: &str = "no stack is known to use the file";
 
@@ -54,7 +54,7 @@ impl UncheckedLines {
         let subjects: BTreeSet<_> = groups.values().flat_map(|it| it.subjects.keys()).collect();
         let edit_count = subjects.len();
         let lines = groups.iter().map(|(cause, group)| {
-            let (reason, remedy) = cause.explain(advisor, group);
+            let (reason, remedy) = cause.explain(advisor, review, group);
             format!(
                 "Not checked ({reason}): {}. {}.",
                 group.name_edits(names_all),
@@ -124,8 +124,21 @@ impl Group {
             .iter()
             .copied()
             .filter(|it| snapshot.stacks.get_lazy(*it).is_some());
-        match advisor.advise(&Gap::in_stacks(snapshot, reason, stacks.collect())) {
-            Some(advice) => advice.largest().to_string(),
+        let gap = Gap::in_stacks(snapshot, reason, stacks.collect());
+        let variables: Vec<_> = gap
+            .main_causes
+            .iter()
+            .filter(|it| it.starts_with("var."))
+            .collect();
+        match advisor.advise(&gap).as_ref().map(Advice::largest) {
+            Some(remedy @ GapRemedy::SetVariables) if !variables.is_empty() => {
+                let names = variables.iter().map(|it| format!("`{it}`"));
+                format!(
+                    "to provide {}, {remedy}",
+                    join_first(MAX_NAMES, variables.len(), names)
+                )
+            }
+            Some(remedy) => remedy.to_string(),
             // Only the base had a resource that needs the scope, and the state shows that too.
             None if reason == GapReason::UnknownScope => self.advise(advisor, GapReason::NoState),
             None => "review the plan yourself".to_owned(),
@@ -135,13 +148,13 @@ impl Group {
     /// Such as "`module.cdn` and `module.dns` in stack `web`".
     fn name_edits(&self, names_all: bool) -> String {
         let count = self.subjects.len();
-        let shown = if names_all { count } else { MAX_SUBJECTS };
+        let shown = if names_all { usize::MAX } else { MAX_NAMES };
         let places: BTreeSet<_> = self.subjects.values().collect();
         if places.len() > 1 && count <= shown {
             let names = self
                 .subjects
                 .iter()
-                .map(|(name, stacks)| format!("`{name}`{}", locate(stacks)));
+                .map(|(name, stacks)| format!("`{name}`{}", locate(stacks, shown)));
             return names.collect::<Vec<_>>().join("; ");
         }
         let names = join_first(
@@ -149,38 +162,44 @@ impl Group {
             count,
             self.subjects.keys().map(|name| format!("`{name}`")),
         );
-        names + &locate(&places.into_iter().flatten().copied().collect())
+        names + &locate(&places.into_iter().flatten().copied().collect(), shown)
     }
 }
 
-fn locate(stacks: &BTreeSet<StackId>) -> String {
+fn locate(stacks: &BTreeSet<StackId>, shown: usize) -> String {
     match (stacks.first(), stacks.len()) {
         (None, _) => String::new(),
         (Some(only), 1) => format!(" in {}", only.quoted()),
         (_, count) => format!(
             " in stacks {}",
-            join_briefly(count, stacks.iter().map(|it| format!("`{it}`")))
+            join_first(shown, count, stacks.iter().map(|it| format!("`{it}`")))
         ),
     }
 }
 
 impl Cause {
     /// Returns the reason and the remedy.
-    fn explain(self, advisor: &Advisor, group: &Group) -> (String, String) {
+    fn explain(self, advisor: &Advisor, review: &Snapshot, group: &Group) -> (String, String) {
         let advise = |reason| group.advise(advisor, reason);
         let (reason, remedy) = match self {
             Self::File(OutsideFile::Variables) if advisor.finds_variable_files() => {
                 (UNUSED_FILE, GapRemedy::AddVariableFiles.to_string())
             }
             Self::File(kind) => (UNUSED_FILE, kind.advice()),
+            // The base may call another version of the module.
+            Self::Gap(gap @ GapReason::ModuleNotInstalled) => {
+                let base = group.stacks.first().and_then(|it| review.base_of(*it));
+                let since = shell_word(base.unwrap_or("HEAD"));
+                (name_gap(gap), format!("run `gantrycd-ls refresh --modules --since {since}`"))
+            }
             Self::Gap(gap) => (name_gap(gap), advise(gap)),
             Self::GapElsewhere(gap) => {
-                let reason = format!("{}{}, which may use the object", name_gap(gap), locate(&group.stacks));
+                let reason = format!("{}{}, which may use the same object", name_gap(gap), locate(&group.stacks, MAX_NAMES));
                 return (reason, advise(gap));
             }
             Self::UsesInState => ("for dependencies that only state would show", advise(GapReason::NoState)),
             Self::UnknownStateAddress => (
-                "a state can't be matched with its stack",
+                "unresolved backend or remote state",
                 "run `gantrycd-ls status` to see which backend arguments or variables are missing".to_owned(),
             ),
             Self::ProviderTarget => ("the account, region or server may change", GapRemedy::Plan.to_string()),

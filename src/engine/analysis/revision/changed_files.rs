@@ -22,7 +22,7 @@ use super::Revision;
 use crate::Snapshot;
 
 pub(super) struct ChangedFiles {
-    /// The changed files, except for loaded ones that only differ in comments or formatting.
+    /// The changed files, except for lock files and loaded files with the same code.
     pub(super) paths: BTreeSet<PathBuf>,
     /// The names with an edited definition in each loaded file that isn't part of a module.
     edited_names: BTreeMap<Arc<Path>, BTreeSet<Box<str>>>,
@@ -38,7 +38,9 @@ impl ChangedFiles {
             .flat_map(|it| it.edited_files.versions())
         {
             let is_loaded = files.old.is_some() || files.new.is_some();
-            if is_loaded && has_same_code(files.old, files.new) {
+            if is_loaded && has_same_code(files.old, files.new)
+                || path.ends_with(".terraform.lock.hcl")
+            {
                 continue;
             }
             paths.insert(path.to_path_buf());
@@ -80,9 +82,15 @@ impl ChangedFiles {
                 files.flat_map(|it| list_definitions(it)).collect(),
             );
         }
-        // Comparing the values reveals these edits.
-        let old_values = &old.input_variables.values;
-        variables.retain(|name| !old_values.get(name).is_some_and(|it| it.is_wholly_known()));
+        // A value that only becomes unknown is listed by itself.
+        let is_known = |stack: &LazyStack, name: &str| {
+            stack
+                .input_variables
+                .values
+                .get(name)
+                .is_some_and(|it| it.is_wholly_known())
+        };
+        variables.retain(|name| !is_known(old, name) || is_known(new, name));
         InputEdits {
             variables,
             has_data_files: new.reads_from(&old.overlay),
@@ -102,7 +110,9 @@ impl ChangedFiles {
                     .is_excluded(&snapshot.root, directory)
             };
             path.starts_with(&snapshot.root)
-                && !path.parent().is_some_and(is_excluded)
+                && !path
+                    .parent()
+                    .is_some_and(|it| is_excluded(it) || !it.exists())
                 && !is_module_file(path)
                 && !stacks.iter().any(|it| it.takes_values_from(path))
         });

@@ -153,9 +153,16 @@ impl EditAudit<'_> {
         if rows.peek().is_none() {
             return Some(GapReason::UnknownValue.into());
         }
-        let gap =
-            rows.find_map(|(id, _)| self.stack.row_coverage(id, &self.snapshot.registry).gap());
-        gap.map(EditObstacle::Gap)
+        rows.find_map(|(id, row)| {
+            if self.stack.real_state().is_none() && row.planned_claim().is_none() {
+                return Some(GapReason::NoState.into());
+            }
+            let gap = self.stack.row_coverage(id, &self.snapshot.registry).gap();
+            gap.map(EditObstacle::Gap).or_else(|| {
+                self.others
+                    .find_possible_owner(self.stack, row.planned_address())
+            })
+        })
     }
 
     /// Why the blocks of a Terragrunt unit may be missing, so that no edit of its files is checked.

@@ -19,6 +19,7 @@ mod references;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hash};
+use std::rc::Rc;
 
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, InstanceKey};
@@ -27,7 +28,7 @@ use gantrycd_language::eval::Value;
 use gantrycd_language::syntax::{Body, NestedBlock};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope};
+use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue};
 use references::Referent;
 
 /// The digests of a block, by the name of the argument or of the nested blocks. A null argument has
@@ -54,6 +55,8 @@ pub(super) struct Digester<'a> {
     /// `None` for the older revision.
     input_edits: Option<&'a InputEdits>,
     followed: RefCell<FxHashMap<(Referent, Vec<Selector>), u64>>,
+    /// The digests of whole expressions. Keeping each value alive keeps its address unique.
+    shared: RefCell<FxHashMap<*const SourceValue, (Rc<SourceValue>, u64)>>,
     depth: Cell<usize>,
 }
 
@@ -72,6 +75,7 @@ impl<'a> Digester<'a> {
             old_addresses: BTreeMap::new(),
             input_edits,
             followed: RefCell::default(),
+            shared: RefCell::default(),
             depth: Cell::default(),
         }
     }

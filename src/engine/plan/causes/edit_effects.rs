@@ -56,7 +56,13 @@ impl CollisionRisk {
                 )
             })
             .filter(|rule| rule.may_have_key(is_set) && !rule.has_own_id())
-            .map(|rule| rule.naming_arguments().collect())
+            .map(|rule| {
+                rule.key
+                    .iter()
+                    .flat_map(|it| it.attributes())
+                    .map(|(path, _)| path)
+                    .collect()
+            })
             .collect();
         let names: Vec<_> = known
             .used_arguments()
@@ -74,7 +80,7 @@ impl CollisionRisk {
             sources
                 .attributes
                 .iter()
-                .any(|it| created.contains(&it.address))
+                .any(|it| it.names_object() && created.contains(&it.address))
         };
         if keys.iter().all(|key| key.iter().any(is_from_new_object)) {
             Self::None

@@ -169,7 +169,7 @@ impl StackEdits {
         new: &Stack,
         is_wanted: impl Fn(&ResourceEdit) -> bool,
     ) -> Self {
-        let [old_inputs, new_inputs] = hide_lost_values(old.context, new);
+        let [old_inputs, new_inputs] = select_inputs(old.context, new);
         let before = StackVersion::new(old.context, &old_inputs, old.plan, None);
         let after = StackVersion::new(new, &new_inputs, new, Some(old.input_edits));
         let (Some(before), Some(mut after)) = (before, after) else {
@@ -396,11 +396,13 @@ impl Comparison<'_> {
 
 /// The variables of both versions. One that only becomes unknown, as after a new workflow, is
 /// unknown in both, because that is no edit. The coverage reports it.
-fn hide_lost_values<'a>(
-    old: &'a StackContext,
-    new: &'a StackContext,
-) -> [Cow<'a, InputVariables>; 2] {
-    let mut both = [old, new].map(|stack| Cow::<InputVariables>::Borrowed(&stack.input_variables));
+fn select_inputs<'a>(old: &'a StackContext, new: &'a StackContext) -> [Cow<'a, InputVariables>; 2] {
+    let hides_defaults = old.has_open_defaults() && new.has_open_defaults();
+    let mut both = [old, new].map(|stack| match stack.module() {
+        // A block that a default turns off may still be deployed.
+        Some(root) if hides_defaults => Cow::Owned(stack.input_variables.without_defaults(root)),
+        _ => Cow::Borrowed(&*stack.input_variables),
+    });
     if old.unit != new.unit {
         // An edit may have replaced a value by the output of a dependency.
         return both;

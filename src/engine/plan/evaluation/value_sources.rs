@@ -220,22 +220,26 @@ impl<'a> SourceContext<'a> {
     fn evaluate(&self, expression: &Expression) -> Value {
         self.scope.evaluation.evaluate_in(&self.scope, expression)
     }
+}
 
-    fn evaluate_source(&self, expression: &Expression) -> Rc<SourceValue> {
-        let evaluation = self.scope.evaluation;
-        let file = self.scope.file;
+impl EvaluationScope<'_> {
+    /// Evaluates an expression only once for all instances of a block, unless it needs their keys.
+    pub(crate) fn evaluate_source(&self, expression: &Expression) -> Rc<SourceValue> {
+        let evaluation = self.evaluation;
+        let file = self.file;
         let span = expression.span;
         let code = match expression.kind {
             ExpressionKind::Attribute(..) => SourceCode::Text(file.source().slice(span).into()),
             _ => SourceCode::Location(std::ptr::from_ref(file) as usize, span),
         };
-        let key = (self.scope.instance, code);
+        let key = (self.instance, code);
         if let Some(known) = evaluation.source_values.borrow().get(&key)
             && evaluation.budget().spend_stack_steps(1)
         {
             return known.clone();
         }
-        let (value, is_common) = evaluation.for_any_key(|| self.evaluate(expression));
+        let (value, is_common) =
+            evaluation.for_any_key(|| evaluation.evaluate_in(self, expression));
         let source = Rc::new(SourceValue {
             value,
             answers: Answers::default(),
@@ -249,7 +253,7 @@ impl<'a> SourceContext<'a> {
         source
     }
 
-    fn evaluate_key(&self, key: &Expression) -> Option<InstanceKey> {
+    pub(crate) fn evaluate_key(&self, key: &Expression) -> Option<InstanceKey> {
         match &self.evaluate_source(key).value.data {
             ValueData::Text(name) => Some(to_key(name)),
             ValueData::Number(index) => index.as_integer().map(InstanceKey::Index),

@@ -37,6 +37,8 @@ use crate::model::{
 pub struct StackCoverage {
     pub compared: usize,
     pub gaps: BTreeMap<GapReason, GapExtent>,
+    /// The types of the resources in these gaps.
+    pub uncompared_types: BTreeSet<ArcStr>,
     /// The compared rows that the next apply may replace. Those that other stacks need are a gap.
     pub doubtful_rows: Vec<(RowId, Address)>,
     /// The contents whose state hides the name of their parent. They are a gap while another stack
@@ -168,6 +170,9 @@ impl StackCoverage {
     fn add_resources(&mut self, reason: GapReason, resource_type: &str, count: usize) {
         if count == 0 {
             return;
+        }
+        if !self.uncompared_types.contains(resource_type) {
+            self.uncompared_types.insert(resource_type.into());
         }
         let gap = self.gap(reason);
         gap.resources += count;
@@ -332,6 +337,17 @@ impl Stack {
             Support::Rules => Some(GapReason::UnreadableFile),
         };
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
+    }
+
+    /// Why some instance of a block isn't compared.
+    pub fn find_block_gap(
+        &self,
+        block: ResourceId,
+        registry: &IdentityRegistry,
+    ) -> Option<GapReason> {
+        let mut rows = self.rows_of_resource(block);
+        let of_new_instances = self.block_coverage(block, registry).gap();
+        of_new_instances.or_else(|| rows.find_map(|row| self.row_coverage(row, registry).gap()))
     }
 
     /// Whether a resource type manages anything outside of its state, unlike `null_resource`.

@@ -172,6 +172,11 @@ impl StackInput {
         }
     }
 
+    /// Whether the pipeline may override variable defaults, and no state shows if it does.
+    pub fn has_open_defaults(&self) -> bool {
+        self.completeness.inputs.is_partial() && self.real_state().is_none()
+    }
+
     /// Its state without any assumption.
     pub fn real_state(&self) -> Option<&Arc<State>> {
         match &self.assumed {

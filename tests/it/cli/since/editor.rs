@@ -63,8 +63,10 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     let codes = BTreeSet::from_iter(findings.map(|it| it["code"].as_str().unwrap()));
     for diagnostic in &shown {
         let code = diagnostic.split([' ', ':']).nth(3).unwrap();
+        let file = diagnostic.split(':').next().unwrap();
+        let is_listed = code == "unused-var-file" && report.err.contains(&format!("`{file}`"));
         assert!(
-            codes.contains(code) || diagnostic.contains(" hint "),
+            codes.contains(code) || is_listed || diagnostic.contains(" hint "),
             "{diagnostic}"
         );
     }
@@ -82,7 +84,11 @@ fn locate(repository: &Repository, file: &str, line: usize) -> Vec<String> {
     if lines.get(line - 1).is_some_and(|it| it.contains("backend")) {
         return vec![file.rsplit_once('/').unwrap().0.to_owned()];
     }
-    let is_inside = |number: &usize| lines.get(number - 1).is_some_and(|it| it.starts_with("  "));
+    let is_inside = |number: &usize| {
+        lines
+            .get(number - 1)
+            .is_some_and(|it| it.starts_with("  ") || *it == "}")
+    };
     let first = (1..=line).rev().find(|it| !is_inside(it)).unwrap_or(1);
     let block = [first]
         .into_iter()

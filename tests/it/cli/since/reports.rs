@@ -220,7 +220,8 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     assert_eq!(
         gap_lines(),
         "Not checked (unknown value): `aws_sns_topic.sales` in stack `data`. \
-         Set `var_files` or `variables` in gantrycd.hcl, or check a plan with `--plan`."
+         To provide `var.name`, set `var_files` or `variables` in gantrycd.hcl, \
+         or check a plan with `--plan`."
     );
     assert_eq!(repository.report("").lines().count(), 2);
     let details = repository.report("--details");

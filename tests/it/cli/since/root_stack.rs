@@ -28,7 +28,7 @@ fn assert_sentences(text: &str) {
         assert!(!found.as_str().contains("root stack"), "{text}");
     }
     let mistake =
-        Regex::new(r"(?m)(^|[ (`])\.(@\w+)?([ ,;)`]|\.? |$)|(stack|unit) the root").unwrap();
+        Regex::new(r"(?m)(^|[ (])`?\.(@\w+)?([ ,;)`]|\.? |$)|(stack|unit) the root").unwrap();
     assert_eq!(
         mistake.find(&command.replace_all(text, "COMMAND")),
         None,

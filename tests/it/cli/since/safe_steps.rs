@@ -271,7 +271,7 @@ fn a_suggested_command_quotes_the_stack() {
             "key    = \"",
             "key    = \"new/",
         );
-        let report = repository.run("check --since=HEAD").out;
+        let report = repository.run("check --since HEAD").out;
         assert!(
             report.contains(&format!("`gantrycd-ls refresh {quoted}`")),
             "{report}"

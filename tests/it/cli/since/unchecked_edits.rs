@@ -38,7 +38,7 @@ fn only_an_edit_with_a_gap_is_named() {
             "a/main.tf",
             TOPIC,
             "",
-            "(module not downloaded in stack `b`, which may use the object): `aws_sns_topic.sales` in stack `a`",
+            "(module not downloaded in stack `b`, which may use the same object): `aws_sns_topic.sales` in stack `a`",
         ),
         (
             "b/main.tf",
@@ -96,7 +96,7 @@ fn a_reader_with_an_unknown_owner_is_named() {
         repository.edit("a/main.tf", "arn", "id");
         assert_eq!(
             list_unchecked(&repository),
-            ["(a state can't be matched with its stack): `output.arn` in stack `a`"]
+            ["(unresolved backend or remote state): `output.arn` in stack `a`"]
         );
     }
 }
@@ -336,4 +336,40 @@ fn init_guesses_neither_among_environments_nor_from_a_sample() {
         let settings = fs::read_to_string(repository.path("gantrycd.hcl")).unwrap_or_default();
         assert!(!settings.contains("var_files ="), "{settings}");
     }
+}
+
+#[test]
+fn a_new_name_is_listed_if_an_unknown_one_in_another_stack_could_match() {
+    let other = TOPIC.replace("= \"sales\"", "= \"s${var.rest}\"") + "variable \"rest\" {}\n";
+    let repository = Repository::new(&[("a", "# new\n"), ("b", &other)]);
+    let orders = TOPIC.replace("sales", "orders");
+    assert_listed(
+        &repository,
+        "a/main.tf",
+        &[
+            ("# new", TOPIC, Some("aws_sns_topic.sales")),
+            ("# new", &orders, None),
+        ],
+    );
+}
+
+#[test]
+fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
+    let topic = TOPIC.replace("  name", "  count = var.is_on ? 1 : 0\n  name");
+    let code = format!("variable \"is_on\" {{ default = false }}\n{topic}");
+    let repository = Repository::new(&[("a", &code), ("b", READER)]);
+    let edits = |listed| {
+        [
+            (&*topic, "", listed),
+            ("= \"sales\"", "= \"orders\"", listed),
+        ]
+    };
+    assert_listed(&repository, "a/main.tf", &edits(None));
+    repository.write("environments/prod.tfvars", "is_on = true\n");
+    repository.commit();
+    assert_listed(
+        &repository,
+        "a/main.tf",
+        &edits(Some("aws_sns_topic.sales")),
+    );
 }

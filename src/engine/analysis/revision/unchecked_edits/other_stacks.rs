@@ -1,10 +1,11 @@
 //! Finds the stacks that may depend on an edited object or output without any check noticing.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
-use gantrycd_identity::ProviderRules;
 use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 
@@ -55,6 +56,34 @@ impl<'a> OtherStacks<'a> {
         let has_others = self.snapshot.stacks.len() > 1;
         self.list_without_state(|_| has_others)
             .map(EditObstacle::UsesInState)
+    }
+
+    /// Finds a stack with an uncompared resource that may already manage a new or imported object.
+    pub(super) fn find_possible_owner(
+        &self,
+        stack: &Stack,
+        address: &Address,
+    ) -> Option<EditObstacle> {
+        let resource_type = &address.resource_type;
+        let provider = ProviderRules::for_type(resource_type).scope_name();
+        let (_, own) = stack.tree.as_ref()?.find_resource(address)?;
+        let name = LazyCell::new(|| stack.find_object_name(address));
+        let mut candidates = self.without_state.iter().filter(|it| {
+            it.directory != stack.directory
+                && it.outline.coverage.uncompared_types.contains(resource_type)
+                && !it.logs_in_apart(self.snapshot.stacks.lazy(stack.id), provider)
+        });
+        candidates.find_map(|other| {
+            let mut blocks = other.uncompared_blocks(&self.snapshot.registry).iter();
+            let found = blocks.find(|it| {
+                let block = other.resource(it.block).base();
+                // Environments share their blocks on purpose.
+                block.block().label() == Some(resource_type)
+                    && block.header_location() != own.base().header_location()
+                    && it.may_have_name(name.as_deref())
+            })?;
+            Some(EditObstacle::GapElsewhere(found.gap, vec![other.id]))
+        })
     }
 
     /// Finds the stacks that may put a new object's name into the same cluster or server.

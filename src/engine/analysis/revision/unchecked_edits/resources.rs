@@ -5,7 +5,6 @@ use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{ResourceType, TagScheme};
-use gantrycd_inputs::project::ResourceId;
 use gantrycd_plan::causes::{CollisionRisk, ResourceEdit};
 use gantrycd_plan::predict::is_plain_name;
 use gantrycd_plan::{Action, GapReason, Stack};
@@ -32,14 +31,7 @@ impl EditAudit<'_> {
             Action::Keep | Action::Forget => None,
             Action::Create | Action::Import => gap
                 .map(EditObstacle::Gap)
-                .or_else(|| {
-                    self.others
-                        .find_unknown_endpoints(self.stack, resource_type)
-                })
-                .or_else(|| {
-                    self.others
-                        .find_unresolved_lookups(self.stack, resource_type)
-                }),
+                .or_else(|| self.audit_against_others(edit)),
             Action::Update => self.audit_update(edit, gap),
             Action::Unknown | Action::Replace | Action::Rename | Action::Destroy => {
                 let known = ResourceType::find(resource_type);
@@ -54,6 +46,21 @@ impl EditAudit<'_> {
                 }
             }
         }
+    }
+
+    /// A new resource with a known identity can still concern what is unknown in other stacks.
+    fn audit_against_others(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
+        let Self { stack, others, .. } = self;
+        let resource_type = &edit.address.resource_type;
+        if edit.collision_risk == CollisionRisk::UniqueKey && !stack.is_ignored(edit.block) {
+            let owner = others.find_unknown_endpoints(stack, resource_type);
+            if let Some(obstacle) =
+                owner.or_else(|| others.find_possible_owner(stack, &edit.address))
+            {
+                return Some(obstacle);
+            }
+        }
+        others.find_unresolved_lookups(stack, resource_type)
     }
 
     /// An update in place only matters if it changes something by which stacks find or share objects.
@@ -98,7 +105,7 @@ impl EditAudit<'_> {
         if old.state.is_some() || old.is_never_applied() {
             return None;
         }
-        find_block_gap(self.snapshot, old.force(), block)
+        old.force().find_block_gap(block, &self.snapshot.registry)
     }
 }
 
@@ -125,13 +132,6 @@ fn is_searchable(resource_type: &str, argument: &str) -> bool {
     })
 }
 
-fn find_block_gap(snapshot: &Snapshot, stack: &Stack, block: ResourceId) -> Option<GapReason> {
-    let mut rows = stack.rows_of_resource(block);
-    let of_new_instances = stack.block_coverage(block, &snapshot.registry).gap();
-    of_new_instances
-        .or_else(|| rows.find_map(|row| stack.row_coverage(row, &snapshot.registry).gap()))
-}
-
 /// The reason why an edited resource is not compared.
 pub(crate) fn find_gap(
     snapshot: &Snapshot,
@@ -155,7 +155,10 @@ pub(crate) fn find_gap(
             gap => gap,
         },
         // Its instances may be unknown, so that no address fits its rows.
-        (None, Some(block)) => find_block_gap(snapshot, stack, block),
+        (None, Some(block)) => stack.find_block_gap(block, &snapshot.registry).or_else(|| {
+            let may_be_enabled = stack.has_open_defaults() && !stack.is_ignored(Some(block));
+            may_be_enabled.then_some(GapReason::UnconfirmedDefault)
+        }),
         (None, None) => stack.real_state().is_none().then_some(GapReason::NoState),
     }?;
     match (edit.action, edit.collision_risk, gap) {

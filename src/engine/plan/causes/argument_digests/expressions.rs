@@ -1,21 +1,18 @@
 //! Digests one expression: by its value where that is known, and otherwise by its structure.
 
+use std::rc::Rc;
+
 use gantrycd_identity::InstanceKey;
-use gantrycd_language::eval::{Scope, Value, ValueData};
+use gantrycd_language::eval::{Scope, Value};
 use gantrycd_language::syntax::{
     Call, EntryExpression, Expression, ExpressionKind, KeyExpression, TemplatePart,
 };
 
 use super::{Context, Digester, Selector, combine, digest_value, hash, select};
+use crate::evaluation::Repetition;
 
 /// Bounds the recursion. Code that is nested more deeply is assumed to be edited.
 const MAX_DEPTH: usize = 200;
-
-impl Context<'_> {
-    fn evaluate(&self, expression: &Expression) -> Value {
-        self.scope.evaluation.evaluate_in(&self.scope, expression)
-    }
-}
 
 impl Digester<'_> {
     /// Digests the part of an expression that `path` selects.
@@ -25,14 +22,37 @@ impl Digester<'_> {
         expression: &Expression,
         path: &[Selector],
     ) -> u64 {
-        // Each instance of a block selects one entry of a map, and must not evaluate all of them.
-        let is_passed_through =
-            !path.is_empty() && matches!(expression.kind, ExpressionKind::Object(_));
-        if !is_passed_through
-            && let Some(digest) = digest_if_known(&context.evaluate(expression), path)
+        // Each module instance may select one entry of a large input, and must not evaluate all of it.
+        if let [Some(_), ..] = path
+            && let Some((instance, symbol)) = self
+                .evaluation
+                .find_symbol(context.scope.instance, expression)
+            && self.evaluation.find_definition(instance, &symbol).is_some()
         {
-            return digest;
+            return self.digest_unknown(context, expression, path);
         }
+        let source = context.scope.evaluate_source(expression);
+        let digest = || {
+            digest_if_known(&source.value, path)
+                .unwrap_or_else(|| self.digest_unknown(context, expression, path))
+        };
+        // Each instance of a block can refer to the same large map.
+        let is_shared = source.value.is_wholly_known()
+            || matches!(context.scope.repetition, Repetition::Single);
+        if !path.is_empty() || !is_shared {
+            return digest();
+        }
+        if let Some(known) = self.shared.borrow().get(&Rc::as_ptr(&source)) {
+            return known.1;
+        }
+        let digest = digest();
+        self.shared
+            .borrow_mut()
+            .insert(Rc::as_ptr(&source), (source, digest));
+        digest
+    }
+
+    fn digest_unknown(&self, context: Context, expression: &Expression, path: &[Selector]) -> u64 {
         if self.depth.get() == MAX_DEPTH {
             return self.input_edits.is_some().into();
         }
@@ -65,7 +85,7 @@ impl Digester<'_> {
             ExpressionKind::Call(call) => return self.digest_call(context, call, path),
             ExpressionKind::Conditional(parts) => {
                 let [condition, then, otherwise] = &**parts;
-                return match context.evaluate(condition).as_bool() {
+                return match context.scope.evaluate_source(condition).value.as_bool() {
                     Some(is_true) => digest(if is_true { then } else { otherwise }),
                     None => hash((
                         self.digest_expression(context, condition, &[]),
@@ -108,11 +128,7 @@ impl Digester<'_> {
         key: &Expression,
         path: &[Selector],
     ) -> u64 {
-        let selector = match &context.evaluate(key).data {
-            ValueData::Text(name) => Some(InstanceKey::Name((&**name).into())),
-            ValueData::Number(index) => index.as_integer().map(InstanceKey::Index),
-            _ => None,
-        };
+        let selector = context.scope.evaluate_key(key);
         let unknown_key = selector
             .is_none()
             .then(|| self.digest_expression(context, key, &[]));
@@ -183,7 +199,7 @@ impl Digester<'_> {
 
     /// Digests the file that a function reads. If its path is unknown, it may be any edited file.
     fn digest_file(&self, context: Context, path: &Expression) -> u64 {
-        let path = context.evaluate(path);
+        let path = &context.scope.evaluate_source(path).value;
         match path.as_text().and_then(|it| context.scope.file(it)) {
             Some(content) => hash(content),
             None => self.input_edits.is_some_and(|it| it.has_data_files).into(),

@@ -81,7 +81,7 @@ impl SourceSearch<'_> {
                         self.evaluation.find_definition(instance, &symbol).is_some()
                     });
         if !is_passed_through {
-            let source = context.evaluate_source(expression);
+            let source = context.scope.evaluate_source(expression);
             if source.value.is_wholly_known() {
                 self.found.known.push(source);
                 return Some(());
@@ -155,7 +155,7 @@ impl SourceSearch<'_> {
             ExpressionKind::Attribute(source, name) => {
                 self.follow(context, source, &below(to_key(&name.text)))
             }
-            ExpressionKind::Index(source, key) => match context.evaluate_key(key) {
+            ExpressionKind::Index(source, key) => match context.scope.evaluate_key(key) {
                 Some(key) => self.follow(context, source, &below(key)),
                 // An unknown key may select any element.
                 None => self
@@ -177,7 +177,7 @@ impl SourceSearch<'_> {
             },
             ExpressionKind::Conditional(parts) => {
                 let [condition, then, otherwise] = &**parts;
-                match context.evaluate_source(condition).value.as_bool() {
+                match context.scope.evaluate_source(condition).value.as_bool() {
                     Some(is_true) => {
                         self.add(context, if is_true { then } else { otherwise }, path)
                     }
@@ -260,7 +260,7 @@ impl SourceSearch<'_> {
             _ => flow.reshaped(),
         };
         if let (true, [map, key, ..]) = (calls(expression, &["lookup"]), &operands[..])
-            && let Some(key) = context.evaluate_key(key)
+            && let Some(key) = context.scope.evaluate_key(key)
         {
             let result = self.add(context, map, &[&[key][..], path].concat());
             return self
@@ -297,7 +297,9 @@ impl SourceSearch<'_> {
             result = self.add(context.with(&flow), &entry.value, &[]).and(result);
         }
         if self.is_cut() {
-            self.found.known.push(context.evaluate_source(collection));
+            self.found
+                .known
+                .push(context.scope.evaluate_source(collection));
             return None;
         }
         result
