@@ -154,7 +154,9 @@ impl EditAudit<'_> {
             return Some(GapReason::UnknownValue.into());
         }
         rows.find_map(|(id, row)| {
-            if self.stack.real_state().is_none() && row.planned_claim().is_none() {
+            // An assumed state may already contain the resource, which hides its import.
+            let is_unknown = row.planned_claim().is_none() || self.stack.record(id).is_some();
+            if is_unknown && self.stack.real_state().is_none() {
                 return Some(GapReason::NoState.into());
             }
             let gap = self.stack.row_coverage(id, &self.snapshot.registry).gap();

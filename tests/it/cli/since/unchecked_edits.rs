@@ -373,3 +373,27 @@ fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
         &edits(Some("aws_sns_topic.sales")),
     );
 }
+
+#[test]
+fn a_deletion_hides_no_other_edit_of_its_stack() {
+    let code = r#"resource "aws_ecs_cluster" "c" { name = "c" }
+resource "aws_sqs_queue" "q" {
+  for_each = toset(["one", "two"])
+  name     = each.key
+  lifecycle { prevent_destroy = true }
+}
+"#;
+    let repository = Repository::new(&[("a", &format!("{code}{TOPIC}"))]);
+    repository.use_profile("a", "shop");
+    repository.commit();
+    let import = "import {\n  to = aws_ecs_cluster.c\n  id = \"c\"\n}\n";
+    repository.write("a/main.tf", code.replace(", \"two\"", "") + import);
+    let lines = list_unchecked(&repository).concat();
+    for block in [
+        "aws_ecs_cluster.c",
+        "aws_sqs_queue.q",
+        "aws_sns_topic.sales",
+    ] {
+        assert!(lines.contains(block), "{lines}");
+    }
+}

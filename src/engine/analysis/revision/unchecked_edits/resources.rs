@@ -28,12 +28,14 @@ impl EditAudit<'_> {
             .find_older_gap(edit)
             .or_else(|| find_gap(self.snapshot, self.stack, edit));
         match edit.action {
-            Action::Keep | Action::Forget => None,
+            Action::Forget => None,
+            Action::Keep if edit.block.is_some() || self.stack.real_state().is_some() => None,
             Action::Create | Action::Import => gap
                 .map(EditObstacle::Gap)
                 .or_else(|| self.audit_against_others(edit)),
             Action::Update => self.audit_update(edit, gap),
-            Action::Unknown | Action::Replace | Action::Rename | Action::Destroy => {
+            // `prevent_destroy` keeps an instance that is no longer declared.
+            Action::Keep | Action::Unknown | Action::Replace | Action::Rename | Action::Destroy => {
                 let known = ResourceType::find(resource_type);
                 let is_needed = known.holds_data
                     || known.loses.is_some()
