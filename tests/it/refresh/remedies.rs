@@ -215,6 +215,11 @@ fn get_states(user: &mut User) {
     user.follow("Atmos", |user, _| user.import("a@prod", &logs_state()));
 
     let network = "resource \"aws_vpc\" \"v\" {}\n";
+    user.open(&format!("#- a/main.tf\n{REGION}{network}"));
+    user.follow("already deployed", |user, _| {
+        user.import("a", &logs_state())
+    });
+
     user.open(&format!("#- a/main.tf\n{REGION}{QUEUE}{network}"));
     user.paste("stack \"a\"");
     user.follow("): import each state", |user, _| {
