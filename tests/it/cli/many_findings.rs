@@ -44,7 +44,7 @@ fn text_has_one_report_for_an_object() {
 1 | resource "aws_s3_bucket" "b" {}
   | ---------------------------- aws_s3_bucket.b of logs01 manages the same object
   = note: the shared id is arn:aws:s3:::logs (aws_s3_bucket, no realm)
-  = note: each apply in one stack overwrites the changes of the other
+  = note: their applies overwrite each other
   = help: copy missing settings to stack `logs01`, then swap the resource in stack `logs00` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`"#
     );
     assert!(

@@ -75,7 +75,7 @@ pub(crate) const CHECK: Check = Check {
 
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
-    consequence: "each apply in one stack overwrites the changes of the other",
+    consequence: "their applies overwrite each other",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {

@@ -119,7 +119,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 ))
         }
         _ => finding
-            .with_essentials(["each apply in one stack overwrites the changes of the other"])
+            .with_essentials(["their applies overwrite each other"])
             .with_step(advise_release(snapshot, cause, conflict.victim_rows())),
     })
 }

@@ -352,8 +352,7 @@ impl DuplicateWording<'_> {
     fn titled(&self, title: String) -> Finding {
         let has_other_cause = self.conflict.harm.is_some_and(Harm::is_loss)
             || self.conflict.harm == Some(Harm::Overwrites) && self.realm_advice.is_some();
-        let id = (!has_other_cause)
-            .then(|| format!("the shared id is {}", readable_id(&self.group.key.id)));
+        let id = (!has_other_cause).then(|| format!("ID: {}", readable_id(&self.group.key.id)));
         self.check
             .finding(self.location.clone(), title)
             .with_summary(&self.facts)

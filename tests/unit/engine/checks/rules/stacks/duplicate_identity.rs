@@ -39,7 +39,7 @@ fn the_same_bucket_in_two_stacks() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: copy missing settings to stack `b`, then swap the resource in stack `a` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: their applies overwrite each other. Help: copy missing settings to stack `b`, then swap the resource in stack `a` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
@@ -422,8 +422,8 @@ fn disabled_resource_has_only_a_recorded_claim() {
     for (enabled, what) in [
         ("false", "a destroys"),
         ("!local.on", "a destroys"),
-        ("true", "no realm). Note: each apply in one stack"),
-        ("var.on", "no realm). Note: each apply in one stack"),
+        ("true", "no realm). Note: their applies overwrite"),
+        ("var.on", "no realm). Note: their applies overwrite"),
     ] {
         let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
         let other = format!(
@@ -582,7 +582,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
         check(&installed(
             "~> 2.0",
             module,
-            "no realm). Note: each apply in one stack",
+            "no realm). Note: their applies overwrite",
         ));
     }
 }
