@@ -205,7 +205,7 @@ fn to_other_account(text: &str) -> String {
             (r#"\bprofile\s*=\s*"[^"]*""#, ""),
             (
                 r#"provider "aws" \{([^\n}]*)"#,
-                "provider \"aws\" {\n  profile = \"other\"\n$1\n",
+                "provider \"aws\" {\n  profile = \"other-account\"\n$1\n",
             ),
             (r#"\bbucket\s*=\s*"|:s3:::|s3://"#, "${0}other-"),
             (r"\b\d{4}(\d{8})\b", "9090$1"),

@@ -241,7 +241,7 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
         assert!(job.log.contains(part), "{}", job.log);
     }
     let summary = job.summary();
-    assert!(summary.contains("for lack of modules"), "{summary}");
+    assert!(summary.contains("module not downloaded"), "{summary}");
 
     for (heading, job) in [
         (FIRST_WORKFLOW, "check"),

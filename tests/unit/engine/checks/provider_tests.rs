@@ -368,7 +368,7 @@ fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "b" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
 resource "aws_s3_bucket_policy" "p" {{}}
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
 #- a/terraform.tfstate

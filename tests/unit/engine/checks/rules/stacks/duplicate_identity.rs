@@ -202,14 +202,14 @@ variable "tags" {{
 variable "realm" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: their applies overwrite
   tags = {tags}
 }}
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -273,7 +273,7 @@ fn ignored_changes_resolve_nothing() {
 #- a/main.tf
 {provider}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
   tags = {{ "gantrycd:resource-identity-realm" = "mine" }}
            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
   {lifecycle}
@@ -282,7 +282,7 @@ resource "aws_s3_bucket" "x" {{
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -336,7 +336,7 @@ module "m" {{
 }}
 #- a/m/main.tf
 resource "aws_s3_bucket" "new" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
 #- a/terraform.tfstate
 aws_s3_bucket.old arn=arn:aws:s3:::logs
 {LOGS}"#
@@ -347,7 +347,7 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
 fn removed_row_has_only_a_recorded_claim() {
     for removed in [
         "removed {\n^^^^^^^ duplicate-identity: the next apply resolves this\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
-        "removed {\n^^^^^^^ duplicate-identity: each apply\n  from = aws_s3_bucket.x\n}",
+        "removed {\n^^^^^^^ duplicate-identity: their applies overwrite\n  from = aws_s3_bucket.x\n}",
     ] {
         check(&format!(
             "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{LOGS}"
