@@ -64,14 +64,10 @@ fn describe(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     )
 }
 
-/// The views that differ from the whole case only in their states.
+/// The views that differ from the whole case only in their states and accounts.
 fn list_state_views(case: &CaseRun) -> impl Iterator<Item = &(View, ReviewedEdit)> {
-    case.parts().iter().filter(|(view, _)| {
-        matches!(
-            view,
-            View::WithoutOwner | View::WithoutVictim | View::WithoutStates
-        )
-    })
+    let views = View::WITH_FEWER_STATES.as_flattened();
+    case.parts().iter().filter(|(view, _)| views.contains(view))
 }
 
 pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
@@ -108,9 +104,14 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
     // Otherwise the edit is harmless, and the law `stateless` decides.
     list_failures(&whole.findings).next()?;
     let mut violations = Vec::new();
-    let stateless = list_victims(&case.part(View::WithoutStates)?.findings, |_| true);
-    for (view, part) in list_state_views(case) {
-        violations.extend(describe(view, list_unwarned(&part.findings, &stateless)));
+    for views in View::WITH_FEWER_STATES {
+        let Some(stateless) = case.part(views[0]) else {
+            continue;
+        };
+        let pairs = list_victims(&stateless.findings, |_| true);
+        for (view, part) in case.parts().iter().filter(|(view, _)| views.contains(view)) {
+            violations.extend(describe(view, list_unwarned(&part.findings, &pairs)));
+        }
     }
     for part in list_state_views(case)
         .map(|(_, part)| part)
@@ -246,16 +247,26 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     }
     // After the apply, only the base shows the object.
     pairs = &pairs - &list_unnamed(&without_states.findings, &pairs);
-    let edit = Edit::new(case)?;
-    let snapshot = edit.fixture.snapshot();
-    let mut owners: BTreeSet<_> = pairs.iter().map(|(owner, _)| *owner).collect();
-    owners.retain(|owner| {
-        let stack = snapshot.stacks.plan(*owner);
-        let has_destroyed = apply_destructions(stack);
-        apply_takeovers(stack, with_states) || has_destroyed
-    });
-    pairs.retain(|(owner, _)| owners.contains(owner));
-    (!pairs.is_empty()).then(|| describe("applied", list_unnamed(&edit.review(), &pairs)))
+    let unnamed_after_apply = |edit: Edit| {
+        let snapshot = edit.fixture.snapshot();
+        let mut owners: BTreeSet<_> = pairs.iter().map(|(owner, _)| *owner).collect();
+        owners.retain(|owner| {
+            let stack = snapshot.stacks.plan(*owner);
+            let has_destroyed = apply_destructions(stack);
+            apply_takeovers(stack, with_states) || has_destroyed
+        });
+        let mut applied = pairs.clone();
+        applied.retain(|(owner, _)| owners.contains(owner));
+        (!applied.is_empty()).then(|| list_unnamed(&edit.review(), &applied))
+    };
+    let mut violations = describe("applied", unnamed_after_apply(Edit::new(case)?)?);
+    // Without its state, the account of the affected stack is unknown.
+    let [known, unknown] = [View::WithoutVictim, View::Profiles]
+        .map(|view| unnamed_after_apply(view.write(case, with_states)?));
+    if let Some((known, unknown)) = known.zip(unknown) {
+        violations.extend(describe("applied with profiles", &unknown - &known));
+    }
+    Some(violations)
 }
 
 /// Whether the real shape has each part that the assumed one knows.

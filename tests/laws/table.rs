@@ -12,7 +12,7 @@ use super::{
 #[rustfmt::skip]
 pub const LAWS: &[Law] = &[
     Law::new(View, "stateless", 100, view_laws::an_edit_that_passes_also_passes_in_each_view),
-    Law::new(View, "other-account", 100, view_laws::no_warning_blames_an_edit_for_another_account),
+    Law::new(View, "other-account", 100, view_laws::no_finding_blames_an_edit_for_another_account),
     Law::new(View, "remedy", 100, remedy_law::the_advice_of_a_view_is_safe_in_the_whole_case),
     Law::new(View, "deployed", 100, deployed_advice::advice_is_safe_if_more_is_deployed),
     Law::new(View, "listed", 100, listed_law::each_view_has_a_finding_or_lists_the_edit),

@@ -27,7 +27,7 @@ pub fn an_edit_that_passes_also_passes_in_each_view(case: &CaseRun) -> Violation
     Some(failures)
 }
 
-pub fn no_warning_blames_an_edit_for_another_account(case: &CaseRun) -> Violations {
+pub fn no_finding_blames_an_edit_for_another_account(case: &CaseRun) -> Violations {
     let mut trials = Vec::new();
     for (view, part) in case
         .parts()
@@ -40,12 +40,11 @@ pub fn no_warning_blames_an_edit_for_another_account(case: &CaseRun) -> Violatio
                 continue;
             };
             let is_copy = |stack: &str| stack.starts_with(COPY);
-            if problem.severity >= Severity::Warning
-                && !is_copy(conflict.causes[0].stack.name())
+            if !is_copy(conflict.causes[0].stack.name())
                 && conflict
                     .victim_stacks()
                     .iter()
-                    .all(|stack| is_copy(stack.name()))
+                    .any(|stack| is_copy(stack.name()))
             {
                 violations.insert(format!("{view:?}: {}", problem.text.message()));
             }

@@ -31,6 +31,9 @@ pub enum View {
     WithoutSettings,
     /// With a `profile` in place of each account, and only the states of the edited stacks.
     Profiles,
+    /// With profiles, and only the states of the other stacks.
+    ProfilesWithoutOwner,
+    ProfilesWithoutStates,
     /// Beside an unedited copy of all stacks, which has another profile and no states.
     BesideCopy,
     /// The same if the edited stacks have only a profile too.
@@ -53,17 +56,30 @@ pub enum View {
 }
 
 impl View {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::WithoutOwner,
         Self::WithoutVictim,
         Self::WithoutStates,
         Self::WithoutSettings,
         Self::Profiles,
+        Self::ProfilesWithoutOwner,
+        Self::ProfilesWithoutStates,
         Self::BesideCopy,
         Self::BesideCopyWithoutStates,
         Self::AppliedByColleague,
         Self::UnreadableFile,
         Self::MissingModule,
+    ];
+
+    /// The views that lack some states, with known accounts and then with unknown ones. The first
+    /// view of each group has no state at all.
+    pub const WITH_FEWER_STATES: [[Self; 3]; 2] = [
+        [Self::WithoutStates, Self::WithoutOwner, Self::WithoutVictim],
+        [
+            Self::ProfilesWithoutStates,
+            Self::ProfilesWithoutOwner,
+            Self::Profiles,
+        ],
     ];
 
     /// The views in which more is deployed than the case says. Their findings can't be compared
@@ -81,6 +97,10 @@ impl View {
             Self::WithoutStates => Some(Edit::new(case)?.without_states()),
             Self::WithoutSettings => Edit::without_setup(case),
             Self::Profiles => without_states_of(with_profiles(case)?, whole, Side::Unedited),
+            Self::ProfilesWithoutOwner => {
+                without_states_of(with_profiles(case)?, whole, Side::Edited)
+            }
+            Self::ProfilesWithoutStates => Some(with_profiles(case)?.without_states()),
             Self::BesideCopy => beside_copy(with_profiles(case)?, &whole.snapshot),
             Self::BesideCopyWithoutStates => {
                 beside_copy(with_profiles(case)?.without_states(), &whole.snapshot)
