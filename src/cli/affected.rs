@@ -108,9 +108,10 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let reviewed = LazyCell::new(|| {
         // The order must rest on the same assumptions as the findings of `check --since`.
         let assumed = before.map(|older| {
+            let scoped = loaded.analyzer.assume_scopes(&mut loaded.workspace, &older);
             loaded
                 .analyzer
-                .assume_applied(&mut loaded.workspace, &older)
+                .assume_applied(&mut loaded.workspace, &scoped.unwrap_or(older))
                 .0
         });
         // The tip may have deleted a listed stack.

@@ -12,6 +12,7 @@ mod harm;
 mod interrupt;
 mod merge;
 mod revision;
+mod scopes;
 mod snapshot;
 
 pub use harm::abandoned_states::{
@@ -46,6 +47,7 @@ pub use revision::former_objects::{Fate, FormerObject};
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks};
+pub use scopes::{has_same_login, may_share_scope};
 pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};

@@ -33,7 +33,7 @@ pub(crate) mod missing_modules;
 mod origins;
 mod orphans;
 mod pasted_blocks;
-mod readers;
+mod possible_consumers;
 pub(crate) mod retirements;
 mod searches;
 mod shared_objects;
@@ -57,11 +57,13 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::{
     Assumptions, StackId, StackInput, StateAddress, Workspace, locating_arguments,
 };
+use gantrycd_plan::assumed::ChangeEffect;
 use gantrycd_plan::moves::MoveSign;
 use gantrycd_plan::{Action, LazyStack, PendingImport};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
+use possible_consumers::find_assumed_scopes;
 use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
 
@@ -73,6 +75,7 @@ use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 pub use absorbed_stacks::{AbsorbedStack, find_absorbed_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
+#[derive(Clone)]
 pub struct Revision {
     pub bases: BaseRevisions,
     /// Today's id of each older stack that may differ. `None` if it was deleted.
@@ -103,6 +106,7 @@ pub struct Revision {
 }
 
 /// The workspace with the files of an older revision.
+#[derive(Clone)]
 pub struct OlderSnapshot {
     pub snapshot: Snapshot,
     pub diff: SnapshotDiff,
@@ -111,11 +115,15 @@ pub struct OlderSnapshot {
     current: Snapshot,
     /// See [`confirm_older_defaults`].
     confirmed: BTreeMap<StackId, Assumptions>,
+    /// What assumed scopes have changed in both snapshots.
+    rescoped: SnapshotDiff,
+    /// The inputs of `snapshot`, for planning its stacks again with assumed scopes.
+    workspace: Workspace,
+    analyzer: Analyzer,
 }
 
 impl Analyzer {
-    /// Analyses the workspace with the older versions of some files. The workspace keeps these
-    /// until [`Self::assume_applied`].
+    /// Analyses the workspace with the older versions of some files.
     pub fn analyse_revision(
         &mut self,
         workspace: &mut Workspace,
@@ -124,16 +132,16 @@ impl Analyzer {
     ) -> OlderSnapshot {
         let (current, _) = self.update(workspace);
         self.start_review();
-        current.outdate_readers(workspace, &overlay);
+        let mut workspace = workspace.clone();
+        current.outdate_readers(&mut workspace, &overlay);
         workspace.use_overlay(&overlay);
         let mut analyzer = self.clone();
-        let (mut snapshot, mut diff) = analyzer.update(workspace);
+        let (mut snapshot, mut diff) = analyzer.update(&mut workspace);
         let mut revision = Revision::new(bases, &snapshot, &current, &diff, &overlay);
         let confirmed = confirm_older_defaults(&revision, &current);
         if !confirmed.is_empty() {
             workspace.set_assumptions(confirmed.clone());
-            let (planned, further) = analyzer.update(workspace);
-            workspace.set_assumptions(BTreeMap::new());
+            let (planned, further) = analyzer.update(&mut workspace);
             snapshot = planned;
             diff.shared.extend(further.shared);
             revision = Revision::new(bases, &snapshot, &current, &diff, &overlay);
@@ -147,22 +155,65 @@ impl Analyzer {
 
             current,
             confirmed,
+            rescoped: SnapshotDiff::default(),
+            workspace,
+            analyzer,
         }
     }
 
-    /// Returns to today's files, and assumes that the older revision was applied.
+    /// Plans the owners of the changed objects and their possible consumers again, in both
+    /// revisions, with the scopes that they are assumed to share. Returns `None` if there are none.
+    pub fn assume_scopes(
+        &mut self,
+        workspace: &mut Workspace,
+        older: &OlderSnapshot,
+    ) -> Option<OlderSnapshot> {
+        let scopes = Some(find_assumed_scopes(older)).filter(|it| !it.is_empty())?;
+        let mut scoped = older.clone();
+        workspace.set_assumed_scopes(scopes.clone());
+        (scoped.current, scoped.rescoped) = self.update(workspace);
+
+        scoped.workspace.set_assumed_scopes(scopes);
+        let (mut snapshot, mut diff) = scoped.analyzer.update(&mut scoped.workspace);
+        review_reads(
+            &mut snapshot,
+            older.snapshot.outputs.reviewed.clone(),
+            &mut diff,
+        );
+        scoped.rescoped.add_replanned(&diff);
+
+        let revision = Arc::make_mut(&mut scoped.revision);
+        for old in revision
+            .edited
+            .values_mut()
+            .chain(revision.deleted.values_mut())
+        {
+            *old = snapshot.stacks.get_lazy(old.id).unwrap_or(old).clone();
+        }
+        revision.added = find_added_signs(
+            &snapshot,
+            &scoped.current,
+            &older.diff.stacks,
+            &revision.successors,
+        );
+        revision.orphaned_uses = find_orphaned_uses(revision, &snapshot, &scoped.current);
+        scoped.snapshot = snapshot;
+        Some(scoped)
+    }
+
+    /// Assumes that the older revision was applied.
     pub fn assume_applied(
         &mut self,
         workspace: &mut Workspace,
         older: &OlderSnapshot,
     ) -> (Snapshot, SnapshotDiff) {
-        workspace.drop_overlay();
         let mut assumed = AssumedStacks::for_edited_stacks(older);
         workspace.set_assumptions(assumed.all.clone());
         assumed.add_users(&self.fork().update(workspace).0);
         // This reuses the plans of the edited stacks.
         workspace.set_assumptions(assumed.all);
         let (mut snapshot, mut diff) = self.update(workspace);
+        diff.add_replanned(&older.rescoped);
         snapshot.revision = Some(older.revision.clone());
         let retirements =
             find_retirements(&older.revision, &older.snapshot, &older.current, &snapshot);
@@ -267,6 +318,11 @@ impl Revision {
         self.successors.get(&older).copied().unwrap_or(Some(older))
     }
 
+    /// The older version of a stack that the change deletes.
+    pub fn find_deleted(&self, id: StackId) -> Option<&Arc<LazyStack>> {
+        self.deleted.get(&id)
+    }
+
     /// Whether the change edits the configuration or the variables of a stack, or adds it.
     pub fn edits(&self, stack: StackId) -> bool {
         self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)
@@ -336,6 +392,19 @@ impl Snapshot {
 }
 
 impl OlderSnapshot {
+    /// How the snapshot differs from today's workspace without any assumption.
+    pub fn diff_with_scopes(&self) -> SnapshotDiff {
+        let mut diff = self.diff.clone();
+        diff.add_replanned(&self.rescoped);
+        diff
+    }
+
+    fn find_effect(&self, stacks: Versions<&LazyStack>) -> ChangeEffect {
+        ChangeEffect::find(stacks, &self.snapshot.registry, |plan| {
+            self.analyzer.keep_reviewed_plan(plan)
+        })
+    }
+
     /// Whether only the change gives a recorded row its block or its object. The user has then
     /// applied it already, and the row does not belong to the older revision.
     pub fn is_applied_later(&self, row: RowRef) -> bool {

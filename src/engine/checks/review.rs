@@ -22,6 +22,7 @@ mod unversioned_files;
 use crate::remedies::confirm_advice;
 use assumptions::limit_to_read_code;
 use std::collections::{BTreeSet, HashSet};
+use std::iter::zip;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -93,10 +94,12 @@ impl Reviewer<'_> {
             .as_ref()
             .map(|files| self.find_older_findings(all, &files.older));
         let overlay = self.workspace.build_overlay(self.files.clone());
-        let older = self
+        let unscoped = self
             .analyzer
             .analyse_revision(self.workspace, self.bases, overlay);
-        let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, &older);
+        let scoped = self.analyzer.assume_scopes(self.workspace, &unscoped);
+        let older = scoped.as_ref().unwrap_or(&unscoped);
+        let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, older);
 
         let mut found = self.update_findings(all, &snapshot, &diff);
         // Only the revision shows which comments are at edited lines.
@@ -109,11 +112,17 @@ impl Reviewer<'_> {
             prepare(finding);
         }
 
-        let mut is_known = Vec::new();
-        if !found.is_empty() {
-            is_known = self
-                .find_older_findings(all, &older)
+        // Assumed scopes add findings to the base, and hide others.
+        let mut is_known = vec![false; found.len()];
+        for base in scoped
+            .iter()
+            .chain([&unscoped])
+            .filter(|_| !found.is_empty())
+        {
+            let in_base = self
+                .find_older_findings(all, base)
                 .find_known(&snapshot, &found);
+            zip(&mut is_known, in_base).for_each(|(is_known, is_in_base)| *is_known |= is_in_base);
         }
         if let Some((files, known)) = unversioned.as_ref().zip(known_to_git) {
             files.mark_new(&snapshot, &known, &mut found, &mut is_known);
@@ -122,7 +131,7 @@ impl Reviewer<'_> {
             .into_iter()
             .enumerate()
             .map(|(position, finding)| ReviewedFinding {
-                is_new: !is_old(&older, &snapshot, &finding, is_known[position]),
+                is_new: !is_old(older, &snapshot, &finding, is_known[position]),
                 is_proven: is_proven[position],
                 finding,
             });
@@ -131,7 +140,7 @@ impl Reviewer<'_> {
         self.relate_to_checkout(&snapshot, all, &mut findings);
         let marked = findings.iter_mut().map(|it| (&mut it.finding, it.is_new));
         confirm_advice(&snapshot, marked.collect());
-        for finding in all.apply_settings(&snapshot, find_unchecked_modules(&older, &snapshot)) {
+        for finding in all.apply_settings(&snapshot, find_unchecked_modules(older, &snapshot)) {
             if !is_accepted(&snapshot, &finding) {
                 findings.push(ReviewedFinding {
                     finding,
@@ -142,7 +151,7 @@ impl Reviewer<'_> {
         }
         self.analyzer.end_review();
         Review {
-            gaps: ComparisonGap::list(&older, &snapshot, self.filtered),
+            gaps: ComparisonGap::list(older, &snapshot, self.filtered),
             snapshot,
             findings,
             older_callers: older
@@ -158,7 +167,8 @@ impl Reviewer<'_> {
         current: &CheckRunner,
         older: &'a OlderSnapshot,
     ) -> OlderFindings<'a> {
-        let mut findings = self.update_findings(current, &older.snapshot, &older.diff);
+        let mut findings =
+            self.update_findings(current, &older.snapshot, &older.diff_with_scopes());
         findings.retain(|finding| self.is_from_revision(older, finding));
         OlderFindings::new(older, findings)
     }

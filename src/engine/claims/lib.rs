@@ -45,6 +45,7 @@ pub use reads::readers::Reader;
 pub use uses::configured::ConfiguredUses;
 pub use uses::links::{Link, LinkEnd};
 pub use uses::names::{Grade, NameOwner, Uncertainty};
+pub use uses::unscoped::{NamingBlock, list_blocks_declaring, list_blocks_mentioning};
 pub(crate) use uses::users::OwnedObject;
 pub use uses::users::User;
 

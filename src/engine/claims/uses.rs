@@ -23,4 +23,5 @@ pub(crate) mod links;
 pub(crate) mod mentions;
 pub(crate) mod names;
 pub(crate) mod references;
+pub(crate) mod unscoped;
 pub(crate) mod users;

@@ -87,8 +87,12 @@ fn apply(stack: &Stack, registry: &IdentityRegistry) -> AppliedConfiguration {
 
 impl ChangeEffect {
     /// Plans today's version of a stack with the assumed state of the older one, once for each such
-    /// pair.
-    pub fn find(stacks: Versions<&LazyStack>, registry: &IdentityRegistry) -> Self {
+    /// pair. `keep_plan` receives that plan if the review is going to need it.
+    pub fn find(
+        stacks: Versions<&LazyStack>,
+        registry: &IdentityRegistry,
+        keep_plan: impl FnOnce(Stack),
+    ) -> Self {
         let new = stacks.new;
         let assumptions = assume_applied(stacks, registry);
         let known = new
@@ -102,8 +106,11 @@ impl ChangeEffect {
         input.assume(&assumptions);
         let plan = plan_stack(input, registry, None);
         let mut effect = Self::new(&plan);
-        if new.state.is_some() && !effect.lost.is_empty() {
-            effect.plan = Some(Arc::new(plan));
+        if !effect.lost.is_empty() {
+            match new.state {
+                Some(_) => effect.plan = Some(Arc::new(plan)),
+                None => keep_plan(plan),
+            }
         }
         new.drop_inactive_bodies();
         *known.lock() = (assumptions.state, effect.clone());

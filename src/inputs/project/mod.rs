@@ -60,7 +60,7 @@ pub use loading::schemas::{
 pub use loading::unread::{UnreadContent, UnreadPath};
 pub use states::address_outputs::AddressOutputs;
 pub use states::assumptions::{
-    AppliedConfiguration, AssumedRead, AssumedState, Assumptions, FoundObjects,
+    AppliedConfiguration, AssumedRead, AssumedScopes, AssumedState, Assumptions,
 };
 pub use states::given_plans::GivenPlan;
 pub use states::plan_fit::PlanMisfit;
@@ -126,6 +126,7 @@ pub struct Workspace {
     /// Whether `overlay` has more than the merged files.
     shows_older_files: bool,
     assumptions: BTreeMap<StackId, Assumptions>,
+    assumed_scopes: AssumedScopes,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
@@ -236,6 +237,7 @@ impl Workspace {
             merged_files: Arc::default(),
             shows_older_files: false,
             assumptions: BTreeMap::new(),
+            assumed_scopes: AssumedScopes::new(),
             editor_variables: Arc::default(),
             progress,
             cache: None,

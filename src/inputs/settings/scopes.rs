@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_identity::ProviderRules;
+use gantrycd_identity::stand_in::stand_in;
 use serde::{Deserialize, Serialize};
 
 use super::Settings;
@@ -30,13 +31,15 @@ pub struct ScopeSetting {
     pub source: ScopeSource,
 }
 
-/// Where the user sets a scope.
+/// Where a scope comes from.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum ScopeSource {
     Workspace,
     /// The `stack` block with this label.
     Block(Box<str>),
     CommandLine,
+    /// Nobody has set it. The review of a change assumes it, which proves nothing.
+    Assumed,
 }
 
 impl Settings {
@@ -116,6 +119,25 @@ impl StackScopes {
             .any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
     }
 
+    /// The scopes that a review has assumed.
+    pub fn assumed(&self) -> impl Iterator<Item = &ScopeSetting> {
+        self.by_key.values().filter(|setting| setting.is_assumed())
+    }
+
+    pub fn has_assumption(&self) -> bool {
+        self.assumed().next().is_some()
+    }
+
+    /// Whether an ID contains a scope that is only assumed for this stack.
+    pub fn is_assumed_in(&self, id: &str) -> bool {
+        let mut values = self.assumed().flat_map(|setting| &setting.value);
+        values.any(|value| {
+            let label = stand_in(value);
+            id.split([':', '/'])
+                .any(|part| part == label || part.eq_ignore_ascii_case(value))
+        })
+    }
+
     pub fn has_label(&self, label: &str) -> bool {
         self.by_key
             .values()
@@ -142,6 +164,14 @@ fn is_label(key: &str, value: Option<&str>) -> bool {
 }
 
 impl ScopeSetting {
+    pub fn provider(&self) -> &str {
+        self.key.split('.').next().unwrap_or_default()
+    }
+
+    pub fn is_assumed(&self) -> bool {
+        self.source == ScopeSource::Assumed
+    }
+
     fn is_label(&self) -> bool {
         is_label(&self.key, self.value.as_deref())
     }
@@ -151,7 +181,7 @@ impl ScopeSetting {
         match &self.source {
             ScopeSource::Workspace => Some(format!("scopes.{}", self.key)),
             ScopeSource::Block(label) => Some(format!("stack.{label}.scopes.{}", self.key)),
-            ScopeSource::CommandLine => None,
+            ScopeSource::CommandLine | ScopeSource::Assumed => None,
         }
     }
 }

@@ -80,7 +80,7 @@ pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
                 && Environment::new(it) == environment
                 && find_extent(it).is_some()
                 && it.scopes.get(key.as_str()).is_none()
-                && own.has_same_login(&key, it, Some(&key))
+                && gantrycd_analysis::has_same_login(own, &key, it, Some(&key))
         });
         let ids = stacks.filter_map(|it| repository.stack_id(&snapshot.name_in_repository(it)));
         let stacks: Vec<_> = ids.map(|id| &**repository.stacks.lazy(id)).collect();

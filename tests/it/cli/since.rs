@@ -1,6 +1,7 @@
 //! The option `--since`, in real git repositories.
 
 mod accepted;
+mod assumed_scopes;
 mod assumed_states;
 mod bases;
 mod behind;

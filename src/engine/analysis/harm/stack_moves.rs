@@ -32,6 +32,7 @@ use matching::{Candidate, Neighbours, choose_candidates};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abandoned_states::{find_abandoned_copy, is_one_of_several_sources};
+use crate::scopes::may_share_scope;
 use crate::{CutSearches, Snapshot};
 
 pub use stack_move::StackMove;
@@ -337,7 +338,7 @@ fn has_other_login(old: &LazyStack, new: &LazyStack, object: &MovedObject) -> bo
     let provider = ProviderRules::for_type(&object.new_address.resource_type).scope_name();
     !object.is_certain()
         && object.placement != PlacementMatch::Same
-        && new.logs_in_apart(old, provider)
+        && !may_share_scope(new, old, provider)
 }
 
 /// Pairs the objects that leave `old` with the new resources of `new`. One new bucket is compared

@@ -17,7 +17,6 @@
 //! The planner takes assumed rows like real ones, so no rule exists twice. The summary of a report
 //! comes from the snapshot without them.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -25,17 +24,16 @@ use gantrycd_base::versions::Versions;
 use gantrycd_claims::{ObjectKey, RowRef, User};
 use gantrycd_identity::{Address, IdOrigin, Identity};
 use gantrycd_inputs::project::{
-    AssumedRead, AssumedState, Assumptions, FoundObjects, ReadableOutputs, StackId, StackInput,
+    AssumedRead, AssumedState, Assumptions, ReadableOutputs, StackId, StackInput,
 };
 use gantrycd_plan::assumed::{
-    ChangeEffect, ChangedValues, applied_configuration, apply_with_values, assume_applied,
+    ChangedValues, applied_configuration, apply_with_values, assume_applied,
 };
 use gantrycd_plan::{LazyStack, overlap_uses_of_row};
 use rayon::prelude::*;
 
 use super::OlderSnapshot;
 use super::defaults::{find_confirmed_defaults, find_edited_values};
-use super::readers::{OlderObject, ReaderSearch};
 use super::searches::resolve_searches;
 use crate::harm::uses::users_of;
 use crate::revision::searches::ResolvedSearch;
@@ -122,7 +120,6 @@ impl<'a> AssumedStacks<'a> {
             return;
         }
         let changed = ChangedObjects::list(older, planned);
-        let search = LazyCell::new(|| ReaderSearch::new(&older.snapshot, &older.current));
         for objects in &changed {
             for user in objects
                 .rows
@@ -132,9 +129,7 @@ impl<'a> AssumedStacks<'a> {
                 self.assume(user);
             }
             self.add_output_readers(objects);
-            if !objects.rows.is_empty() {
-                self.add_readers(&search, planned, objects);
-            }
+            self.add_readers(planned, objects);
         }
         let lost = changed
             .iter()
@@ -207,40 +202,31 @@ impl<'a> AssumedStacks<'a> {
     }
 
     /// Records in their assumed states that data sources have found the changed objects by name.
-    fn add_readers(&mut self, search: &ReaderSearch, planned: &Snapshot, changed: &ChangedObjects) {
-        let old = &self.older.revision.edited[&changed.owner];
-        let unscoped = OlderObject::list(old.force()).filter(|it| it.missing_scope.is_some());
-        let mut unscoped: BTreeMap<_, _> = unscoped.map(|it| (it.address, it)).collect();
+    fn add_readers(&mut self, planned: &Snapshot, changed: &ChangedObjects) {
         for &row in &changed.rows {
             let Some(claim) = planned.row(row).recorded_claim() else {
                 continue;
             };
             let address = planned.address(row);
-            let object = unscoped.remove(address).unwrap_or_else(|| OlderObject {
-                owner: old.id,
-                row: None,
-                address,
-                key: ObjectKey::new(address, claim),
-                missing_scope: None,
-            });
-            for found in search.find(&object, Some(row.stack)) {
+            let key = ObjectKey::new(address, claim);
+            for (reader, read) in self.older.current.claims.new_reads_of(&key) {
                 // No state has a row for an ephemeral resource.
-                if found.read.block.data_source().is_some() {
-                    let identity = Identity {
-                        origin: IdOrigin::Inventory,
-                        ..claim.clone()
-                    };
-                    let read = AssumedRead {
-                        found: FoundObjects::ByName(identity),
-                        is_scope_assumed: found.is_scope_assumed,
-                    };
-                    self.add_read(found.stack, &found.read.address, read);
-                    if let Some(value) = changed.values.parameters.get(address)
-                        && let Some(input) = self.add_value_reader(found.stack)
-                    {
-                        Arc::make_mut(input.read_values.get_or_insert_default())
-                            .insert(found.read.address.clone(), value.clone());
-                    }
+                if reader.id == row.stack
+                    || read.block.data_source().is_none()
+                    || read.address.resource_type != key.resource_type
+                {
+                    continue;
+                }
+                let identity = Identity {
+                    origin: IdOrigin::Inventory,
+                    ..claim.clone()
+                };
+                self.add_read(reader.id, &read.address, AssumedRead::ByName(identity));
+                if let Some(value) = changed.values.parameters.get(address)
+                    && let Some(input) = self.add_value_reader(reader.id)
+                {
+                    Arc::make_mut(input.read_values.get_or_insert_default())
+                        .insert(read.address.clone(), value.clone());
                 }
             }
         }
@@ -322,11 +308,7 @@ impl OlderSnapshot {
         let mut assumptions = assume_applied(stacks, &self.snapshot.registry);
         // A real state could confirm an edited default only by an object that depends on it.
         let edited = find_edited_values(old, new);
-        if !edited.is_empty()
-            && ChangeEffect::find(stacks, &self.snapshot.registry)
-                .lost
-                .is_empty()
-        {
+        if !edited.is_empty() && self.find_effect(stacks).lost.is_empty() {
             assumptions
                 .used_defaults
                 .retain(|name| !edited.contains(name));
@@ -346,12 +328,9 @@ impl OlderSnapshot {
             let applied = applied_configuration(old, registry);
             let is_unrecorded = |address: &Address| !applied.recorded.contains(address);
             return applied.rows.keys().any(is_unrecorded)
-                && ChangeEffect::find(stacks, registry)
-                    .lost
-                    .iter()
-                    .any(is_unrecorded);
+                && self.find_effect(stacks).lost.iter().any(is_unrecorded);
         }
-        let effect = ChangeEffect::find(stacks, registry);
+        let effect = self.find_effect(stacks);
         let facts = self.current.claims.facts(new.id);
         let mut outputs = self.snapshot.claims.facts(old.id).outputs.planned();
         let is_read = facts.state.addresses().any(|state| {

@@ -13,6 +13,8 @@ use gantrycd_plan::moves::Deployment;
 
 use super::equal_blocks::find_deleted_block;
 
+use crate::scopes::may_share_scope;
+
 /// A difference between an old and a new stack. With a copy of the old state, the new stack could
 /// change or destroy objects.
 #[derive(Clone, PartialEq, Eq)]
@@ -39,7 +41,7 @@ impl DeploymentDifference {
         }
         if CLOUDS
             .iter()
-            .any(|cloud| new.logs_in_apart(old, cloud.name))
+            .any(|cloud| !may_share_scope(new, old, cloud.name))
         {
             return Some(Self::Login);
         }

@@ -29,15 +29,14 @@ use gantrycd_identity::mention::NameForm;
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::assumed::{ChangeEffect, applied_configuration};
+use gantrycd_plan::assumed::applied_configuration;
 use gantrycd_plan::causes::{find_change_sources, find_leader, locate_replacing_argument};
 use gantrycd_plan::uses::{DeclaredName, IdArgument};
 use gantrycd_plan::{Action, LazyStack, overlap_uses_of_row};
 
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
-use super::orphans::find_uses;
-use super::readers::{OlderObject, ReaderSearch};
+use super::orphans::{OlderObject, find_uses};
 use super::unwritten_readers::add_unwritten_readers;
 use crate::Snapshot;
 use crate::harm::uses::configured_uses;
@@ -91,9 +90,6 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
         if new.state.is_none() && older.lacks_state(Versions { old, new }) {
             edit.add_unplanned_users(&mut leaving);
             edit.add_recorded_readers(&ownerless, &mut leaving);
-            edit.add_unlinked_parameters(reviewed, &ownerless, &mut values);
-            edit.add_searches(&mut leaving);
-            edit.add_second_matches(&mut second);
         } else if reviewed.stacks.lazy(owner).local_state().is_some() && old.has_same_state(new) {
             edit.add_users_of_names(&mut gone);
             edit.add_users_of_keys(&mut gone);
@@ -226,26 +222,20 @@ impl<'a> StackEdit<'a> {
     /// Whether the change ends the object, the name or the key of a resource. A `removed` block can
     /// take an object out of a state and keep it.
     fn is_lost(&self, address: &Address) -> bool {
-        let effect = ChangeEffect::find(
-            Versions {
-                old: self.old,
-                new: self.new,
-            },
-            &self.current.registry,
-        );
+        let effect = self.older.find_effect(Versions {
+            old: self.old,
+            new: self.new,
+        });
         effect.lost.contains(address)
     }
 
     /// Locates the texts whose edit may have removed an object, in the plan that the owner had
     /// before its apply.
     fn locate_causes(&self, address: &str) -> Vec<Location> {
-        let effect = ChangeEffect::find(
-            Versions {
-                old: self.old,
-                new: self.new,
-            },
-            &self.current.registry,
-        );
+        let effect = self.older.find_effect(Versions {
+            old: self.old,
+            new: self.new,
+        });
         let (Some(plan), Some(address)) = (effect.plan, Address::parse(address)) else {
             return Vec::new();
         };
@@ -298,13 +288,7 @@ impl<'a> StackEdit<'a> {
 
     /// Adds the blocks that still use a name or an id which the owner's apply has ended.
     fn add_users_of_names(&self, found: &mut VictimsByAddress) {
-        let ended = self.list_ended_names();
-        if ended.is_empty() {
-            return;
-        }
-
-        let search = ReaderSearch::new(&self.older.snapshot, self.current);
-        for (text, names) in ended {
+        for (text, names) in self.list_ended_names() {
             let Some(address) = Address::parse(text) else {
                 continue;
             };
@@ -328,7 +312,7 @@ impl<'a> StackEdit<'a> {
                     _ => users.push(user),
                 }
             }
-            for used in find_uses(self.current, &search, &object, users) {
+            for used in find_uses(self.current, &object, users) {
                 victims.push(Victim {
                     is_read: used.is_read,
                     doubt: self
@@ -363,7 +347,6 @@ impl<'a> StackEdit<'a> {
                 realm: claim.and_then(|it| it.realm.clone()),
                 resource_type: address.resource_type.clone(),
             },
-            missing_scope: None,
         }
     }
 

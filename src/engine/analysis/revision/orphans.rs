@@ -13,34 +13,74 @@
 
 use std::collections::BTreeMap;
 
-use arcstr::ArcStr;
-use gantrycd_claims::{HarmDoubt, RowRef, User, Victim};
-use gantrycd_identity::ResourceType;
-use gantrycd_inputs::project::StackId;
+use gantrycd_claims::{HarmDoubt, ObjectKey, RowRef, User, Victim};
+use gantrycd_identity::{Address, ResourceType};
+use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::uses::find_search;
-use gantrycd_plan::{Doubt, GapReason, NewRead};
+use gantrycd_plan::{Doubt, GapReason, NewRead, Stack};
 
 use crate::Snapshot;
-use crate::harm::uses::IdUsers;
+use crate::harm::uses::{IdUsers, configured_uses};
 
 use super::Revision;
-use super::readers::{OlderObject, ReaderSearch};
+
+/// An object that a stack of the older revision manages.
+pub(super) struct OlderObject<'a> {
+    /// The older id of the stack.
+    pub owner: StackId,
+    /// `None` if its ID is unknown.
+    pub row: Option<RowId>,
+    pub address: &'a Address,
+    pub key: ObjectKey,
+}
+
+impl<'a> OlderObject<'a> {
+    /// The objects with a known ID that a stack has after its apply.
+    fn list(stack: &'a Stack) -> impl Iterator<Item = Self> {
+        let rows = stack.rows.unpack_all().iter_enumerated();
+        rows.filter_map(|(id, row)| {
+            Some(Self {
+                owner: stack.id,
+                row: Some(id),
+                address: row.planned_address(),
+                key: ObjectKey::new(&row.address, row.planned_claim()?),
+            })
+        })
+    }
+
+    /// Lists the users of the object in today's workspace.
+    pub(super) fn find_users<'s>(
+        &self,
+        older: &'s Snapshot,
+        current: &'s Snapshot,
+    ) -> Vec<User<'s>> {
+        let Some(row) = self.row else {
+            return Vec::new();
+        };
+        let object = older.claims.object_of(RowRef {
+            stack: self.owner,
+            row,
+        });
+        let object = object.with_key(Some(self.key.clone()));
+        let object = object.with_declared_names(configured_uses(older));
+        current.claims.users_of(&object, configured_uses(current))
+    }
+}
 
 /// A block that needs an object which no stack manages any more.
+#[derive(Clone)]
 pub struct OrphanedUse {
     pub user: StackId,
     pub address: String,
     pub location: Location,
     /// The deleted stack.
     pub owner: StackId,
-    pub object_type: ArcStr,
+    pub object: ObjectKey,
     /// Whether the block asks for this one object, so that its plan fails without it.
     pub is_read: bool,
     /// The reason why the block may not need the object.
     pub doubt: Option<Doubt>,
-    /// Whether only the name shows that it reads this object.
-    pub is_scope_assumed: bool,
 }
 
 /// Lists the blocks that need an object of a deleted stack, sorted by user and address.
@@ -49,18 +89,13 @@ pub(super) fn find_orphaned_uses(
     older: &Snapshot,
     current: &Snapshot,
 ) -> Vec<OrphanedUse> {
-    let deleted: Vec<_> = revision.deleted_stacks().collect();
-    if deleted.is_empty() {
-        return Vec::new();
-    }
-    let search = ReaderSearch::new(older, current);
     let mut found = BTreeMap::new();
-    for object in deleted
-        .iter()
-        .flat_map(|id| OlderObject::list(older.stacks.plan(*id)))
+    for object in revision
+        .deleted_stacks()
+        .flat_map(|id| OlderObject::list(older.stacks.plan(id)))
     {
         let is_declared_elsewhere = revision.has_new_block(&object);
-        for used in find_uses(current, &search, &object, object.find_users(older, current)) {
+        for used in find_uses(current, &object, object.find_users(older, current)) {
             // A reader asks for a name, whereas the move of the block decides about the id.
             if used.is_read || !is_declared_elsewhere {
                 found
@@ -104,7 +139,6 @@ impl Revision {
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(super) fn find_uses(
     current: &Snapshot,
-    search: &ReaderSearch,
     object: &OlderObject,
     users: Vec<User>,
 ) -> Vec<OrphanedUse> {
@@ -142,13 +176,6 @@ pub(super) fn find_uses(
             User::Content(..) => {}
         }
     }
-    for it in search.find(object, None) {
-        let used = OrphanedUse::for_read(current, object, it.stack, it.read);
-        found.extend(used.map(|used| OrphanedUse {
-            is_scope_assumed: it.is_scope_assumed,
-            ..used
-        }));
-    }
     if !ResourceType::find(&object.key.resource_type).users_survive {
         let [staying, _] = ids.finish();
         let harmed = staying.into_iter().filter(Victim::is_harmed);
@@ -167,10 +194,9 @@ impl OrphanedUse {
             address,
             location,
             owner: object.owner,
-            object_type: object.key.resource_type.clone(),
+            object: object.key.clone(),
             is_read: false,
             doubt: None,
-            is_scope_assumed: false,
         }
     }
 

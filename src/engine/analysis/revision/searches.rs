@@ -19,7 +19,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_identity::mention::opaque_id;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, IdHash};
-use gantrycd_inputs::project::{AssumedRead, FoundObjects, StackId};
+use gantrycd_inputs::project::{AssumedRead, StackId};
 use gantrycd_plan::uses::{WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
@@ -110,7 +110,7 @@ impl<'a> WrittenResult<'a> {
         reader: &LazyStack,
         search: &WrittenSearch,
     ) -> Vec<(&'a Address, IdHash)> {
-        if self.read.is_scope_assumed || reader.state.is_none() {
+        if reader.state.is_none() {
             return Vec::new();
         }
         let records = reader.temporary_records();
@@ -240,12 +240,7 @@ fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<Written
     let (mut found, undecided): (Vec<_>, Vec<_>) = list_candidates(snapshot, search)
         .into_iter()
         .partition(|(_, object)| search.finds(object));
-    let is_in_scope =
-        |object: &WrittenObject| search.place.compare(object.place) == PlaceMatch::Same;
-    let is_scope_assumed = !found.iter().any(|(_, object)| is_in_scope(object));
-    if !is_scope_assumed {
-        found.retain(|(_, object)| is_in_scope(object));
-    }
+    found.retain(|(_, object)| search.place.compare(object.place) == PlaceMatch::Same);
     let &(owner, _) = found.first()?;
     if found.iter().any(|(stack, _)| *stack != owner)
         || search.search_type.is_list && undecided.iter().any(|(stack, _)| *stack == owner)
@@ -259,10 +254,7 @@ fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<Written
     Some(WrittenResult {
         owner,
         objects: found.iter().map(|(_, it)| &it.address).collect(),
-        read: AssumedRead {
-            found: FoundObjects::BySearch(attributes.into()),
-            is_scope_assumed,
-        },
+        read: AssumedRead::BySearch(attributes.into()),
     })
 }
 

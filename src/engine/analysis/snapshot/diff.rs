@@ -25,6 +25,12 @@ pub struct SnapshotDiff {
 }
 
 impl SnapshotDiff {
+    /// Adds the differences of an update that has only planned some stacks again.
+    pub(crate) fn add_replanned(&mut self, other: &Self) {
+        self.stacks.extend(&other.stacks);
+        self.shared.extend(other.shared.iter().cloned());
+    }
+
     pub(super) fn add_renewed(&mut self, old: &Stacks, new: &Stacks) {
         for stack in new
             .iter_lazy()

@@ -29,7 +29,7 @@ use gantrycd_inputs::config::{ConfigFile, Module};
 use gantrycd_inputs::github::paths::owning_directory;
 use gantrycd_inputs::project::{PendingChanges, StackId, Workspace, is_module_file};
 use gantrycd_inputs::settings::LabelIds;
-use gantrycd_plan::{DataFiles, LazyStack, Stacks};
+use gantrycd_plan::{DataFiles, LazyStack, Stack, Stacks};
 use rustc_hash::FxHashMap;
 
 use super::diff::SnapshotDiff;
@@ -90,6 +90,13 @@ impl Analyzer {
     pub(crate) fn start_review(&mut self) {
         if let Some(cache) = &mut self.cache {
             cache.purpose = Purpose::Review;
+        }
+    }
+
+    /// Hands over a plan that a later update of the review would otherwise make again.
+    pub(crate) fn keep_reviewed_plan(&self, plan: Stack) {
+        if let Some(cache) = &self.cache {
+            cache.keep_reviewed_plan(plan);
         }
     }
 

@@ -162,6 +162,11 @@ impl<'a> DirectoryMove<'a> {
             if old.assumed.is_some() || old.published.is_some() && old.plan.is_none() {
                 return Err(MoveRefusal::NoState(found.from));
             }
+            let has_assumed_scope =
+                |id: &StackId| self.snapshot.stacks.lazy(*id).scopes.has_assumption();
+            if let Some(stack) = [found.from, found.to].into_iter().find(has_assumed_scope) {
+                return Err(MoveRefusal::NoState(stack));
+            }
             if found.has_other_login {
                 return Err(MoveRefusal::OtherLogin(found.from, found.to));
             }

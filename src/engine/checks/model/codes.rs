@@ -17,4 +17,5 @@ pub(crate) const UNUSED_IGNORE: &str = "unused-ignore";
 
 pub(crate) const ABANDONED_STATE: &str = "abandoned-state";
 pub(crate) const DUPLICATE_IDENTITY: &str = "duplicate-identity";
+pub(crate) const SAME_SLOT: &str = "same-slot";
 pub(crate) const SHARED_STATE: &str = "shared-state";

@@ -5,6 +5,7 @@
 
 use std::fmt::Display;
 
+use gantrycd_identity::ProviderRules;
 use serde::{Deserialize, Serialize};
 
 use super::Phrase;
@@ -101,8 +102,9 @@ pub(crate) fn describe_assumed_apply(revision: &str) -> FindingNote {
     format!("this assumes that {revision} is deployed").into()
 }
 
-pub(crate) fn describe_assumed_scope() -> FindingNote {
-    FindingNote::for_unknown_scope(
-        "no other stack has an object with this name, but a scope is unknown",
-    )
+pub(crate) fn describe_assumed_scope(resource_type: &str) -> FindingNote {
+    let noun = ProviderRules::for_type(resource_type).behavior.scope_noun();
+    FindingNote::for_unknown_scope(&format!(
+        "this assumes that these stacks use the same {noun}"
+    ))
 }

@@ -3,20 +3,18 @@
 //! If `prod.tfvars` renames a bucket of `main.tf`, both files list the finding. An editor shows the
 //! new findings, and the old ones that `check` also has without a base.
 
-use gantrycd_identity::ProviderRules;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 use std::ptr;
 use std::sync::Arc;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, may_share_scope};
 use gantrycd_claims::{Grade, Uncertainty, Victim};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::LazyStack;
 
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::model::{Finding, Phrase, Severity};
-use crate::review::assumptions::rests_on_unscoped_search;
 use crate::review::edits::anchor_at_edits;
 use crate::review::merged_branch::is_in_checkout;
 use crate::review::{ComparisonGap, Review, ReviewedFinding};
@@ -221,12 +219,11 @@ fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
         return stack.is_some_and(|(stack, revision)| revision.edits(stack));
     }
     finding.is_cause()
-        && (finding
+        && finding
             .conflict
             .iter()
             .flat_map(|it| it.victims.iter())
             .any(|victim| is_likely_reader(victim) && !logs_in_apart(snapshot, finding, victim))
-            || rests_on_unscoped_search(snapshot, finding))
 }
 
 /// Whether a data source asks for the type and the name of the object, and only states could prove
@@ -245,10 +242,12 @@ fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &Victim) -> boo
     let Some(row) = finding.parties[0].row() else {
         return false;
     };
-    let provider = ProviderRules::for_type(&snapshot.address(row).resource_type).scope_name();
+    let resource_type = &snapshot.address(row).resource_type;
     reader.grade == Grade::Possible(Uncertainty::UnknownScope)
         && snapshot
             .stacks
             .get_lazy(reader.party.stack)
-            .is_some_and(|stack| stack.logs_in_apart(snapshot.stacks.lazy(row.stack), provider))
+            .is_some_and(|stack| {
+                !may_share_scope(stack, snapshot.stacks.lazy(row.stack), resource_type)
+            })
 }

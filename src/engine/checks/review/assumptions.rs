@@ -9,33 +9,114 @@
 //! ```
 //!
 //! Only the assumed state of `events` says that the queue "jobs" exists. So the finding is at most
-//! a warning, unless the settings give it a severity. A note names the assumption.
+//! a warning, unless the settings give it a severity. A note names the assumption. The same goes
+//! for an assumed account, which never proves that two stacks manage one object.
 
-use crate::model::Remedy;
-use crate::model::steps::Learn;
-use gantrycd_claims::Victim;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
-use gantrycd_claims::{Conflict, Harm, RowOrStack};
-use gantrycd_inputs::project::{AssumedRead, FoundObjects};
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use gantrycd_plan::LazyStack;
 
+use crate::fixes::keep_fix::move_step;
 use crate::model::causes::Causes;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
-use crate::model::{Finding, Severity, codes};
+use crate::model::steps::Learn;
+use crate::model::{Finding, Remedy, Severity, codes};
 
 /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
 /// a report: assumed rows show harm between stacks, but nothing about tags.
 pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> bool {
-    let parties = finding
-        .conflict
-        .iter()
-        .flat_map(|conflict| conflict.parties());
-    let stacks = parties.chain(finding.parties.iter().copied());
-    let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));
-    let assumed = stacks.filter_map(|stack| Some((stack.id, stack.assumed.as_ref()?)));
-    let assumed: BTreeMap<_, _> = assumed.into_iter().collect();
+    if !list_stacks(snapshot, finding).any(|stack| stack.has_assumptions()) {
+        return true;
+    }
+    if finding.conflict.is_none() && !finding.is_data_loss() {
+        return [codes::MISSING_STACK, codes::ANALYSIS_LIMIT].contains(&finding.code)
+            || finding.cycle.is_some();
+    }
+    limit_to_assumed_states(snapshot, finding) && limit_to_assumed_scopes(snapshot, finding)
+}
+
+fn list_stacks<'a>(
+    snapshot: &'a Snapshot,
+    finding: &Finding,
+) -> impl Iterator<Item = &'a Arc<LazyStack>> {
+    let parties = finding.conflict.iter().flat_map(|it| it.parties());
+    parties
+        .chain(finding.parties.iter().copied())
+        .filter_map(|party| snapshot.stacks.get_lazy(party.stack))
+}
+
+fn limit_severity(finding: &mut Finding) {
+    if !finding.has_custom_severity {
+        finding.severity = finding.severity.min(Severity::Warning);
+    }
+}
+
+fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {
+    let Some(conflict) = finding.conflict.clone() else {
+        return true;
+    };
+    let (assumed, known): (Vec<_>, Vec<_>) =
+        list_stacks(snapshot, finding).partition(|stack| needs_assumed_scope(stack, &conflict));
+    let Some(setting) = assumed.iter().find_map(|it| it.scopes.assumed().next()) else {
+        return true;
+    };
+    if finding.code == codes::SAME_SLOT
+        || matches!(
+            conflict.subject,
+            ConflictSubject::Duplicate(_) | ConflictSubject::IgnoredObject(_)
+        )
+    {
+        let known: BTreeSet<_> = known.iter().map(|stack| stack.id).collect();
+        return known.len() > 1 && finding.stack().is_some_and(|own| known.contains(&own));
+    }
+    limit_severity(finding);
+    // A `moved` block is right in any account.
+    if !matches!(&finding.remedy, Remedy::Keep(rows) if rows.iter().all(|row| move_step(snapshot, *row).is_some()))
+    {
+        finding.remedy = Remedy::default();
+    }
+    finding
+        .text
+        .add_caveat(describe_assumed_scope(setting.provider()));
+    true
+}
+
+/// Whether a stack may only take part in a conflict because of its assumed scope.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
+    use ConflictSubject as Subject;
+    match &conflict.subject {
+        Subject::Duplicate(key) | Subject::IgnoredObject(key) | Subject::ReadObject(key) => {
+            stack.scopes.is_assumed_in(&key.id)
+        }
+        Subject::Overlap(used) => used.rule.rule().has_scope() && stack.scopes.has_assumption(),
+        Subject::UsedObject
+        | Subject::SearchedObjects
+        | Subject::SecondMatch
+        | Subject::FormerObject
+        | Subject::PassedValue
+        | Subject::Move { .. }
+        | Subject::MissingImport
+        | Subject::Order(_) => {
+            stack.scopes.has_assumption()
+                && conflict.victims.iter().any(|it| !it.grade.is_possible())
+        }
+        Subject::Output(_)
+        | Subject::OutputValue(_)
+        | Subject::UnfitOutputs
+        | Subject::State
+        | Subject::ReplacedImport => false,
+    }
+}
+
+fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
+    let assumed: BTreeMap<_, _> = list_stacks(snapshot, finding)
+        .filter_map(|stack| Some((stack.id, stack.assumed.as_ref()?)))
+        .collect();
     if assumed.is_empty() {
         return true;
     }
@@ -44,10 +125,6 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
         .filter_map(|id| snapshot.base_of(*id))
         .collect();
     let revision = join_briefly(bases.len(), bases);
-    if finding.conflict.is_none() && !finding.is_data_loss() {
-        return [codes::MISSING_STACK, codes::ANALYSIS_LIMIT].contains(&finding.code)
-            || finding.cycle.is_some();
-    }
     if let Some(conflict) = &finding.conflict
         && needs_second_creation(snapshot, conflict)
     {
@@ -71,14 +148,7 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
         finding.text.set_step(Learn::WhichStateOwns);
         return true;
     }
-    if !finding.has_custom_severity {
-        let limit = if rests_on_unscoped_search(snapshot, finding) {
-            Severity::Information
-        } else {
-            Severity::Warning
-        };
-        finding.severity = finding.severity.min(limit);
-    }
+    limit_severity(finding);
     let stacks = join_briefly(assumed.len(), assumed.keys());
     let reason = if assumed.values().any(|state| state.copy.is_some()) {
         format!("the stored state of {stacks} is older")
@@ -88,13 +158,6 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
     finding
         .text
         .add_caveat(describe_assumed_apply(&revision).because(reason));
-    if list_assumed_reads(snapshot, finding)
-        .iter()
-        .flatten()
-        .any(|it| it.is_scope_assumed)
-    {
-        finding.text.add_caveat(describe_assumed_scope());
-    }
     true
 }
 
@@ -116,32 +179,6 @@ pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
     {
         finding.severity = finding.severity.min(Severity::Information);
     }
-}
-
-/// Whether each victim is a search that may ask in another scope. Tags say less than a name.
-pub(crate) fn rests_on_unscoped_search(snapshot: &Snapshot, finding: &Finding) -> bool {
-    let reads = list_assumed_reads(snapshot, finding);
-    let is_guess = |read: &AssumedRead| {
-        read.is_scope_assumed && matches!(read.found, FoundObjects::BySearch(_))
-    };
-    !reads.is_empty() && reads.into_iter().all(|read| read.is_some_and(is_guess))
-}
-
-/// Lists the read of each harmed victim in its assumed state, or `None` for a victim without one.
-fn list_assumed_reads<'a>(
-    snapshot: &'a Snapshot,
-    finding: &Finding,
-) -> Vec<Option<&'a AssumedRead>> {
-    let victims = finding.conflict.iter().flat_map(|it| it.victims.iter());
-    let reads = victims.filter(|it| it.is_harmed()).map(|victim| {
-        let state = snapshot
-            .stacks
-            .get_lazy(victim.party.stack)?
-            .assumed
-            .as_ref()?;
-        state.reads.get(snapshot.address(victim.party.row()?))
-    });
-    reads.collect()
 }
 
 /// Whether a conflict is about an existing object that one of its sides may never have got.

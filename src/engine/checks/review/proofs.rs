@@ -28,8 +28,16 @@ pub(super) fn compare_with_proofs(
     for proof in &proofs {
         by_location.entry(&proof.location).or_default().push(proof);
     }
+    let has_assumed_scopes = snapshot
+        .stacks
+        .iter_lazy()
+        .any(|it| it.scopes.has_assumption());
     let mut kept = Vec::new();
     for (mut finding, is_unchanged) in found.into_iter().zip(is_unchanged) {
+        if has_assumed_scopes && finding.asks_for_scope() {
+            // Its advice would repeat the assumption as a fact, so its proof is restored instead.
+            continue;
+        }
         if is_unchanged {
             kept.push((finding, true));
         } else if limit_to_revision(snapshot, &mut finding) {
@@ -58,15 +66,14 @@ fn restore_own_findings(
         snapshot
             .stacks
             .get_lazy(party.stack)
-            .is_some_and(|stack| stack.assumed.is_some())
+            .is_some_and(|stack| stack.has_assumptions())
     };
     let found: HashSet<_> = kept
         .iter()
         .map(|(finding, _)| (finding.code, &finding.location))
         .collect();
     proofs.retain(|proof| {
-        (!is_cross_stack(proof) || proof.asks_for_scope())
-            && proof.parties.iter().any(is_assumed)
+        (proof.asks_for_scope() || !is_cross_stack(proof) && proof.parties.iter().any(is_assumed))
             && !found.contains(&(proof.code, &proof.location))
             && !is_accepted(snapshot, proof)
     });

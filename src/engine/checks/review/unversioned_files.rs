@@ -77,7 +77,6 @@ impl Reviewer<'_> {
         if by_stack.is_empty() {
             return Ok(None);
         }
-        // A unit that is evaluated again seems edited, so the review's own workspace must stay as it is.
         let mut workspace = self.workspace.clone();
         let overlay = workspace.build_overlay(versions);
         let older = self

@@ -90,7 +90,7 @@ impl ClaimIndex {
             })
     }
 
-    fn new_reads_of(&self, key: &ObjectKey) -> impl Iterator<Item = (&StackFacts, &NewRead)> {
+    pub fn new_reads_of(&self, key: &ObjectKey) -> impl Iterator<Item = (&StackFacts, &NewRead)> {
         let entries = self
             .read_entries
             .with_hash(lookup_hash(&key.resource_type, &key.id));

@@ -104,7 +104,7 @@ impl Grade {
 pub(crate) struct NameUse<'a> {
     pub user: RowOrStack,
     pub mention: &'a Mention,
-    place: Place,
+    pub place: Place,
     guess: Option<Guess>,
     is_recorded: bool,
     /// Whether it is a data source with a recorded result.
@@ -151,7 +151,7 @@ pub struct NameOwner<'a> {
     /// They can belong to an older revision.
     pub(crate) facts: &'a StackFacts,
     pub(crate) row: Option<RowId>,
-    pub(crate) name: ObjectName,
+    pub name: ObjectName,
     /// `None` if the state has the name.
     pub(crate) block: Option<&'a Arc<LinkedBlock>>,
 }
@@ -166,7 +166,7 @@ impl<'a> NameOwner<'a> {
         }
     }
 
-    pub(crate) fn recorded(facts: &'a StackFacts, row: RowId) -> impl Iterator<Item = Self> {
+    pub fn recorded(facts: &'a StackFacts, row: RowId) -> impl Iterator<Item = Self> {
         facts.ids.names_of_row(row).map(move |name| Self {
             facts,
             row: Some(row),
@@ -182,7 +182,7 @@ impl<'a> NameOwner<'a> {
 
 /// How well an object fits a mention. A better candidate is greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
+pub(crate) struct Rank {
     can_warn: bool,
     fit: Fit,
     has_parent: bool,
@@ -347,7 +347,7 @@ impl ClaimIndex {
         Some((rank, grade))
     }
 
-    fn list_candidates<'a>(
+    pub(crate) fn list_candidates<'a>(
         &'a self,
         id: IdHash,
         configured: &'a ConfiguredUses,
@@ -375,7 +375,7 @@ impl ClaimIndex {
     }
 
     /// Whether the servers, the realms and the result of a data source allow a link.
-    fn can_mean(&self, used: &NameUse, owner: &NameOwner) -> bool {
+    pub(crate) fn can_mean(&self, used: &NameUse, owner: &NameOwner) -> bool {
         let user = self.facts(used.user.stack);
         let rows = used.user.row.zip(owner.row);
         let is_excluded = |(own, other)| {
@@ -388,7 +388,7 @@ impl ClaimIndex {
 
     /// Compares the type, the place and the parent of an object with a mention. Returns `None` if
     /// the mention does not mean this object.
-    fn judge(
+    pub(crate) fn judge(
         &self,
         used: &NameUse,
         owner: &NameOwner,

@@ -43,6 +43,10 @@ struct OfferedValues {
 }
 
 impl ChangedValues {
+    pub fn is_empty(&self) -> bool {
+        self.output_names.is_empty() && self.parameters.is_empty()
+    }
+
     pub fn find(old: &LazyStack, new: &LazyStack) -> Self {
         let before = OfferedValues::find(old);
         let after = OfferedValues::find(new);

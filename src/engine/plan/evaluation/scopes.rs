@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
 use gantrycd_identity::stand_in::stand_in;
-use gantrycd_identity::{CLOUDS, PlacementPart, ProviderRules, StateRow};
+use gantrycd_identity::{Address, CLOUDS, PlacementPart, ProviderRules, StateRow};
 use gantrycd_inputs::config::{ProviderRef, provider_name};
 use gantrycd_inputs::settings::ScopeSetting;
 use gantrycd_language::eval::value_to_json;
@@ -133,8 +133,11 @@ impl Evaluation<'_> {
             .or_else(|| self.inherited_scope(provider))
     }
 
-    /// The scope on which all resources agree that inherit it from the provider. It applies only to
-    /// a provider whose resources can set their own scope, such as `project`.
+    /// The scope shared by all recorded resources that don't set their own, such as `project`.
+    ///
+    /// An imported resource keeps its project whatever the provider's default is, so this is too
+    /// weak to predict an ID on its own. It only corrects a `scopes` setting, whose IDs would
+    /// otherwise differ from the recorded ones and make a moved object look lost.
     fn inherited_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
         let rules = provider.rules;
         let part = PlacementPart::Account;
@@ -209,6 +212,11 @@ impl Evaluation<'_> {
             Some((provider.scope_key.clone()?, self.shown_scope(&provider)?))
         });
         scopes.collect()
+    }
+
+    /// The key of the provider configuration that a resource or data source uses.
+    pub(crate) fn find_scope_key(&self, address: &Address) -> Option<ScopeKey> {
+        self.provider_at(address)?.scope_key.clone()
     }
 
     /// How each configuration of the root module logs in.
@@ -322,6 +330,10 @@ impl PlacedProvider {
     /// The id or the label that the user sets.
     pub(crate) fn set_scope(&self) -> Option<&Arc<str>> {
         self.setting.as_ref()?.value.as_ref()
+    }
+
+    pub(crate) fn has_assumed_scope(&self) -> bool {
+        self.setting.as_ref().is_some_and(ScopeSetting::is_assumed)
     }
 
     /// Whether the user sets its scope to `null`.

@@ -13,7 +13,6 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity::replacement::ArgumentChange;
 use gantrycd_identity::search::TextHash;
-use gantrycd_identity::stand_in::UNKNOWN_PART;
 use gantrycd_identity::{
     Address, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow,
 };
@@ -26,15 +25,6 @@ use super::{Planner, with_evaluations};
 use crate::evaluation::{Evaluation, Evaluations, InstanceId, PlannedObject};
 use crate::model::{ScopeKey, Stack, StackPlan};
 use crate::overlaps::KeyNames;
-
-/// The id of an object or of a data source, if only its scope is unknown, and the setting for that.
-pub fn unscoped_id(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-    address: &Address,
-) -> Option<(ArcStr, ScopeKey)> {
-    with_evaluations(stack, |it| predict_unscoped_id(it, registry, address))?
-}
 
 /// The id that the object of a row would have without its identity tag, such as its ARN.
 pub fn untagged_id(stack: &Stack, registry: &IdentityRegistry, row: RowId) -> Option<ArcStr> {
@@ -80,18 +70,6 @@ impl Planner<'_> {
             uses.retain(|used| !used.is_removal() || assumed.applied.keys.contains(&used.key));
         }
     }
-}
-
-fn predict_unscoped_id(
-    evaluations: &Evaluations,
-    registry: &IdentityRegistry,
-    address: &Address,
-) -> Option<(ArcStr, ScopeKey)> {
-    let (attributes, key) = predict_in_scope(evaluations, address, UNKNOWN_PART)?;
-    let provider = (evaluations.with_defaults)
-        .placed_provider(&evaluations.with_defaults.resource_at(address)?)?;
-    let row = StateRow::new(address.clone(), provider.source.as_str().into(), attributes);
-    Some((registry.look_up(&row, false).ok()?.id, key))
 }
 
 /// The attributes with the id that an object would have in a scope, and the setting that it lacks.

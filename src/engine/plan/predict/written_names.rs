@@ -45,6 +45,7 @@ pub struct WrittenName {
     pub scope: Option<Arc<str>>,
     /// The setting that would give the scope.
     pub missing_scope: Option<ScopeKey>,
+    has_assumed_scope: bool,
 }
 
 enum Qualifier {
@@ -79,7 +80,7 @@ impl WrittenName {
         self.may_repeat(other)
             && [self, other]
                 .iter()
-                .any(|it| it.needs_scope && it.missing_scope.is_some())
+                .any(|it| it.needs_scope && (it.missing_scope.is_some() || it.has_assumed_scope))
             && qualifiers.all(|(_, it)| matches!(it, Qualifier::Known(_) | Qualifier::Unset))
     }
 
@@ -284,6 +285,7 @@ impl NameReader<'_> {
             },
             scope,
             missing_scope,
+            has_assumed_scope: provider.has_assumed_scope(),
             address,
         })
     }

@@ -16,7 +16,7 @@ use std::sync::{Arc, OnceLock};
 
 use gantrycd_base::cache::Digest;
 use gantrycd_base::files::Overlay;
-use gantrycd_identity::IdentityRegistry;
+use gantrycd_identity::{Address, IdentityRegistry};
 use gantrycd_inputs::project::{StackInput, Toolchain};
 
 use crate::evaluation::Evaluation;
@@ -278,36 +278,28 @@ impl LazyStack {
         })
     }
 
-    /// Whether one of its provider configurations logs in like that of another stack. Without
-    /// `other_key`, any configuration of the same provider counts there.
-    pub fn has_same_login(
-        &self,
-        key: &ScopeKey,
-        other: &Self,
-        other_key: Option<&ScopeKey>,
-    ) -> bool {
-        let Some(own) = self.logins().iter().find(|login| login.key == *key) else {
-            return false;
-        };
-        let mut candidates = other.logins().iter().filter(|login| match other_key {
-            Some(other_key) => login.key == *other_key,
-            None => login.key.provider() == key.provider(),
-        });
-        other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
-    }
-
-    /// Whether both stacks have a provider for which they share no login. Another profile or role
-    /// mostly means another account.
-    pub fn logs_in_apart(&self, other: &Self, provider: &str) -> bool {
-        let has_provider = |login: &&ProviderLogin| login.key.provider() == provider;
-        [self, other]
+    /// The login of the provider configuration that a block uses. Without an address, as for the
+    /// input of an unread module, that is the default configuration.
+    pub fn find_login(&self, provider: &str, address: Option<&Address>) -> Option<&ProviderLogin> {
+        let mut logins = self
+            .logins()
             .iter()
-            .all(|stack| stack.logins().iter().any(|it| has_provider(&it)))
-            && !self
-                .logins()
+            .filter(|it| it.key.provider() == provider);
+        let tree = self.input.tree.as_ref()?;
+        let has_choice = logins.clone().count() > 1
+            || tree
+                .nodes()
                 .iter()
-                .filter(has_provider)
-                .any(|login| self.has_same_login(&login.key, other, None))
+                .any(|it| it.caller.is_some() && !it.module.providers().is_empty());
+        let key = match address {
+            Some(address) if has_choice => {
+                let context = self.evaluation_context();
+                Evaluation::new(tree, &self.input.input_variables, &context)
+                    .find_scope_key(address)?
+            }
+            _ => ScopeKey::new(provider, None),
+        };
+        logins.find(|it| it.key == key)
     }
 
     /// The digest of the stack for the key of a cached result. `None` if a result that depends on

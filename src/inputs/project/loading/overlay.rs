@@ -8,7 +8,7 @@ use gantrycd_base::files::{FileVersion, Overlay, file_name};
 use rayon::prelude::*;
 
 use crate::config::ConfigFile;
-use crate::project::{PendingChanges, TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
 use crate::terragrunt::is_entry_file;
 
 use super::disk::is_skipped;
@@ -122,13 +122,6 @@ impl Workspace {
         if self.listing.uses_terragrunt {
             self.use_overlay_in_units();
         }
-    }
-
-    /// Returns to today's files, for an analyzer that has never seen the overlay.
-    pub fn drop_overlay(&mut self) {
-        self.use_overlay(&Overlay::default());
-        self.update_units();
-        self.pending_changes = PendingChanges::default();
     }
 
     /// Adds the saved text of each unsaved document that has no older version yet.

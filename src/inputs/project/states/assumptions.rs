@@ -10,7 +10,11 @@ use gantrycd_identity::overlap::OverlapKey;
 use gantrycd_identity::{Address, Identity, ProviderRules, RowAttributes, StateRow};
 
 use crate::project::{StackId, StackInput, StackState, Workspace};
+use crate::settings::{ScopeSource, ScopeValues};
 use crate::state::{OutputShapes, RecordedRow, RowVerdict, State, StateFormat};
+
+/// The values that a review adds to the `scopes` setting of each stack.
+pub type AssumedScopes = BTreeMap<StackId, ScopeValues>;
 
 /// The assumptions about one stack.
 #[derive(Clone, Default)]
@@ -57,14 +61,7 @@ pub struct AssumedState {
 
 /// The result of a data source.
 #[derive(Clone, PartialEq, Debug)]
-pub struct AssumedRead {
-    pub found: FoundObjects,
-    /// Whether it may ask in another scope than that of these objects.
-    pub is_scope_assumed: bool,
-}
-
-#[derive(Clone, PartialEq, Debug)]
-pub enum FoundObjects {
+pub enum AssumedRead {
     ByName(Identity),
     /// Has the criteria, and the ids that they find.
     BySearch(Box<RowAttributes>),
@@ -127,11 +124,11 @@ impl AssumedRead {
     fn to_row(&self, address: &Address) -> RecordedRow {
         let rules = ProviderRules::for_type(&address.resource_type);
         let provider = rules.public_source().unwrap_or_default().into();
-        match &self.found {
-            FoundObjects::BySearch(attributes) => {
+        match self {
+            Self::BySearch(attributes) => {
                 StateRow::new(address.clone(), provider, *attributes.clone()).into()
             }
-            FoundObjects::ByName(identity) => RecordedRow {
+            Self::ByName(identity) => RecordedRow {
                 row: StateRow::new(address.clone(), provider, RowAttributes::default()),
                 inventory_verdict: Some(Box::new(RowVerdict {
                     looks_up: Some(identity.clone()),
@@ -149,8 +146,18 @@ impl Workspace {
         self.assumptions = assumptions;
     }
 
-    pub fn assumptions(&self, stack: StackId) -> Option<&Assumptions> {
-        self.assumptions.get(&stack)
+    pub fn set_assumed_scopes(&mut self, scopes: AssumedScopes) {
+        self.pending_changes.stacks.extend(scopes.keys());
+        self.assumed_scopes = scopes;
+    }
+
+    pub fn add_assumptions_to(&self, input: &mut StackInput) {
+        if let Some(values) = self.assumed_scopes.get(&input.id) {
+            input.scopes.add(values, &ScopeSource::Assumed);
+        }
+        if let Some(assumptions) = self.assumptions.get(&input.id) {
+            input.assume(assumptions);
+        }
     }
 }
 
@@ -175,6 +182,11 @@ impl StackInput {
     /// Whether the pipeline may override variable defaults, and no state shows if it does.
     pub fn has_open_defaults(&self) -> bool {
         self.completeness.inputs.is_partial() && self.real_state().is_none()
+    }
+
+    /// Whether a review has assumed a state or a scope for the stack.
+    pub fn has_assumptions(&self) -> bool {
+        self.assumed.is_some() || self.scopes.has_assumption()
     }
 
     /// Its state without any assumption.

@@ -10,8 +10,21 @@ struct States {
     victim: Rows,
 }
 
+/// Checks every combination of states, first with known accounts and then with only a profile.
 #[track_caller]
 fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
+    assert_with_any_states(repository, states, code);
+    repository.git("stash --include-untracked");
+    for stack in ["a", "b"] {
+        repository.use_profile(stack, "prod");
+    }
+    repository.commit();
+    repository.git("stash pop");
+    assert_with_any_states(repository, states, code);
+}
+
+#[track_caller]
+fn assert_with_any_states(repository: &Repository, states: &States, code: i32) {
     for owner in [None, Some(&states.owner), Some(&states.applied)] {
         _ = fs::remove_dir_all(repository.path(".gantrycd"));
         if let Some(rows) = owner {

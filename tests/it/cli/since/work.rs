@@ -137,3 +137,10 @@ resource "aws_dynamodb_table" "t" {
     };
     assert_eq!(plans("10"), plans("2"));
 }
+
+#[test]
+fn deleting_an_unused_object_plans_the_base_the_change_and_the_assumed_state() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.write("a/main.tf", "");
+    assert_eq!(count(&repository, "plans"), 3);
+}

@@ -23,7 +23,7 @@
 
 use gantrycd_claims::{Grade, HarmDoubt, RowOrStack, RowRef, Uncertainty, User, Victim, WeakUse};
 use gantrycd_identity::{IdHash, MentionKind};
-use gantrycd_inputs::project::{FoundObjects, StackId};
+use gantrycd_inputs::project::{AssumedRead, StackId};
 use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
 
 use crate::Snapshot;
@@ -89,17 +89,13 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
     let for_row = |row: RowRef| {
         let state = snapshot.stacks.get_lazy(row.stack)?.assumed.as_ref()?;
         let read = state.reads.get(snapshot.address(row))?;
-        let mut grade = Grade::Named;
-        if let FoundObjects::BySearch(_) = read.found {
+        if let AssumedRead::BySearch(_) = read {
             find_search(snapshot.stack(row), row.row)?;
-            if read.is_scope_assumed {
-                grade = Grade::Possible(Uncertainty::UnknownScope);
-            }
         }
         Some(Read {
             stack: row.stack,
             address: snapshot.planned_address(row).to_string(),
-            grade,
+            grade: Grade::Named,
         })
     };
     match user {

@@ -7,11 +7,7 @@
 //!
 //! The plan of a reader now replaces the table with this prefix, also with the code of the base.
 
-use std::collections::BTreeMap;
-use std::ops::Deref;
-use std::sync::Arc;
-
-use gantrycd_claims::{OwnerlessReader, RowRef};
+use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::{ReadableOutputs, StackInput};
 use gantrycd_language::eval::Value;
 use gantrycd_plan::assumed::ChangedValues;
@@ -57,47 +53,6 @@ impl StackEdit<'_> {
                 // Any other loss still awaits the apply of the owner, and has its finding.
                 rows.retain(|row| reviewed.row(*row).change.action.removes_object());
                 add_victims(reviewed, found, format!("output.{name}"), rows);
-            }
-        }
-    }
-
-    /// Adds the objects that readers lose through a parameter whose id only their own state has.
-    pub(super) fn add_unlinked_parameters<'r>(
-        &self,
-        reviewed: &Snapshot,
-        ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
-        found: &mut VictimsByAddress,
-    ) {
-        let owner = reviewed.stacks.lazy(self.new.id);
-        if owner.assumed.is_none() || ownerless.is_empty() {
-            return;
-        }
-        let old = ChangedValues::find(self.old, self.new).parameters;
-        let new = ChangedValues::find(self.new, self.old).parameters;
-        for row in owner.passed_values().found.keys() {
-            let address = owner.force().address(*row);
-            if let Some((old, new)) = old.get(address).zip(new.get(address))
-                && let Some(name) = self
-                    .old
-                    .written_names()
-                    .iter()
-                    .find(|it| it.address == *address)
-            {
-                for &(reader, ..) in ownerless.iter().filter(|it| self.is_asked_for(name, it)) {
-                    let rows = list_lost_rows(
-                        reviewed,
-                        reviewed.stacks.lazy(reader.stack),
-                        old,
-                        new,
-                        |input, value| {
-                            input.read_values = Some(Arc::new(BTreeMap::from([(
-                                reviewed.planned_address(reader).clone(),
-                                value,
-                            )])));
-                        },
-                    );
-                    add_victims(reviewed, found, address.to_string(), rows);
-                }
             }
         }
     }

@@ -10,12 +10,12 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::WeakUse;
-use gantrycd_identity::ProviderRules;
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::predict::WrittenName;
 
 use super::{StackEdit, VictimsByAddress, to_victim, weaken};
 use crate::Snapshot;
+use crate::scopes::may_share_scope;
 
 impl StackEdit<'_> {
     pub(super) fn add_possible_duplicates(
@@ -64,10 +64,7 @@ impl StackEdit<'_> {
             && (other.state.is_none() || self.old.state.is_none())
             && other.completeness.is_deployed()
             && other.declares_type(resource_type)
-            && !other.logs_in_apart(
-                self.old,
-                ProviderRules::for_type(resource_type).scope_name(),
-            );
+            && may_share_scope(other, self.old, resource_type);
         let names = is_candidate.then(|| other.written_names())?;
         names.iter().find(|it| name.differs_only_by_scope(it))
     }

@@ -16,7 +16,6 @@ use std::ops::Deref;
 use arcstr::ArcStr;
 use gantrycd_claims::{ObjectKey, OwnerlessReader, RowRef, Victim, WeakUse};
 use gantrycd_identity::Address;
-use gantrycd_identity::ProviderRules;
 use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{Action, LazyStack, PlaceMatch};
 
@@ -64,7 +63,7 @@ impl StackEdit<'_> {
     }
 
     /// Whether a recorded data source of another stack asks for the object with an older name.
-    pub(super) fn is_asked_for(
+    fn is_asked_for(
         &self,
         name: &WrittenName,
         &(reader, resource_type, wanted): &OwnerlessReader,
@@ -72,23 +71,11 @@ impl StackEdit<'_> {
         if resource_type != name.address.resource_type.as_str() || reader.stack == self.new.id {
             return false;
         }
-        let Some(stack) = self
-            .current
+        self.current
             .stacks
             .get_lazy(reader.stack)
-            .filter(|it| it.state.is_some())
-        else {
-            return false;
-        };
-        let is_in_reach = match name.compare_with_lookup(wanted) {
-            PlaceMatch::Same => true,
-            PlaceMatch::Unknown => !stack.logs_in_apart(
-                self.old,
-                ProviderRules::for_type(resource_type).scope_name(),
-            ),
-            PlaceMatch::Apart => false,
-        };
-        is_in_reach
+            .is_some_and(|it| it.state.is_some())
+            && name.compare_with_lookup(wanted) == PlaceMatch::Same
             && !self
                 .current
                 .stacks

@@ -7,16 +7,15 @@
 //! ```
 //!
 //! The change breaks this search if it deletes that VPC, edits its tag, or gives the tag to a
-//! second VPC. No plan shows that if the owner has applied the change already, or has no state.
+//! second VPC. No plan shows that if the owner has applied the change already.
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{Uncertainty, Victim, WeakUse};
-use gantrycd_identity::ProviderRules;
+use gantrycd_claims::Victim;
 use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
-use super::{StackEdit, VictimsByAddress, to_victim, weaken};
+use super::{StackEdit, VictimsByAddress, to_victim};
 use crate::revision::searches::{list_candidates, list_own_objects, list_searches};
 
 impl<'a> StackEdit<'a> {
@@ -83,7 +82,7 @@ impl<'a> StackEdit<'a> {
                 let is_applied =
                     record.is_some_and(|it| search.matches(&ObjectProperties::recorded(&it.row)));
                 if search.needs_one
-                    && (is_applied || self.new.state.is_none())
+                    && is_applied
                     && let [(owner, first)] = list_candidates(&self.older.snapshot, search)[..]
                     && (owner != self.old.id || first.address != object.address)
                     && list_candidates(self.current, search)
@@ -98,7 +97,7 @@ impl<'a> StackEdit<'a> {
         }
     }
 
-    /// The searches of other stacks that find an object, or would if both had one scope.
+    /// The searches of other stacks that find an object.
     pub(super) fn list_searches_for(
         &self,
         object: &WrittenObject,
@@ -107,26 +106,14 @@ impl<'a> StackEdit<'a> {
         self.current
             .stacks
             .iter_lazy()
-            // Two assumed states are linked anyway.
-            .filter(|reader| {
-                reader.id != self.new.id && (reader.state.is_some() || self.new.state.is_some())
-            })
+            .filter(|reader| reader.id != self.new.id)
             .flat_map(|reader| {
                 list_searches(reader, &types)
                     .iter()
                     .map(move |search| (&**reader, search))
             })
-            .filter(|(reader, search)| {
-                search.finds(object)
-                    && match search.place.compare(object.place) {
-                        // An assumed state has got the id that the reader has found.
-                        PlaceMatch::Same => self.new.state.is_some(),
-                        PlaceMatch::Unknown => !reader.logs_in_apart(
-                            self.old,
-                            ProviderRules::for_type(object.object_type).scope_name(),
-                        ),
-                        PlaceMatch::Apart => false,
-                    }
+            .filter(|(_, search)| {
+                search.finds(object) && search.place.compare(object.place) == PlaceMatch::Same
             })
             .collect()
     }
@@ -138,14 +125,11 @@ fn add_reader(
     reader: &LazyStack,
     search: &WrittenSearch,
 ) {
-    let mut victim = to_victim(
+    let victim = to_victim(
         reader.id,
         search.address.to_string(),
         search.location.clone(),
     );
-    if search.place.compare(object.place) != PlaceMatch::Same {
-        victim = weaken(victim, WeakUse::Possible(Uncertainty::UnknownScope));
-    }
     found
         .entry(object.address.to_string().into())
         .or_default()

@@ -12,6 +12,7 @@ use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 use super::EditObstacle;
 use crate::Snapshot;
 use crate::revision::former_outputs::may_name_output;
+use crate::scopes::may_share_scope;
 
 type StacksByType = BTreeMap<&'static str, BTreeSet<StackId>>;
 
@@ -65,13 +66,12 @@ impl<'a> OtherStacks<'a> {
         address: &Address,
     ) -> Option<EditObstacle> {
         let resource_type = &address.resource_type;
-        let provider = ProviderRules::for_type(resource_type).scope_name();
         let (_, own) = stack.tree.as_ref()?.find_resource(address)?;
         let name = LazyCell::new(|| stack.find_object_name(address));
         let mut candidates = self.without_state.iter().filter(|it| {
             it.directory != stack.directory
                 && it.outline.coverage.uncompared_types.contains(resource_type)
-                && !it.logs_in_apart(self.snapshot.stacks.lazy(stack.id), provider)
+                && may_share_scope(it, self.snapshot.stacks.lazy(stack.id), resource_type)
         });
         candidates.find_map(|other| {
             let mut blocks = other.uncompared_blocks(&self.snapshot.registry).iter();

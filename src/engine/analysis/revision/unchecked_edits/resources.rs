@@ -5,6 +5,7 @@ use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{ResourceType, TagScheme};
+use gantrycd_inputs::project::RowId;
 use gantrycd_plan::causes::{CollisionRisk, ResourceEdit};
 use gantrycd_plan::predict::is_plain_name;
 use gantrycd_plan::{Action, GapReason, Stack};
@@ -154,6 +155,7 @@ pub(crate) fn find_gap(
         {
             // An assumed row lacks its generated ID.
             Some(GapReason::NoRule) if stack.assumed.is_some() => Some(GapReason::NoState),
+            None if has_assumed_scope(stack, row) => Some(GapReason::UnknownScope),
             gap => gap,
         },
         // Its instances may be unknown, so that no address fits its rows.
@@ -168,5 +170,13 @@ pub(crate) fn find_gap(
         (Action::Create, CollisionRisk::None, _) => None,
         (Action::Create, CollisionRisk::NoRule, _) => Some(GapReason::NoRule),
         _ => Some(gap),
+    }
+}
+
+/// Whether a resource was only compared with the stacks that are assumed to share its scope.
+fn has_assumed_scope(stack: &Stack, row: RowId) -> bool {
+    match stack.rows[row].planned_claim() {
+        Some(claim) => stack.scopes.is_assumed_in(&claim.id),
+        None => stack.scopes.has_assumption(),
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use gantrycd_claims::StackFacts;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
-use gantrycd_plan::{LazyStack, StackSummary, Stacks, plan_stack, with_address_outputs};
+use gantrycd_plan::{LazyStack, Stack, StackSummary, Stacks, plan_stack, with_address_outputs};
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
@@ -23,6 +23,14 @@ use super::reviewed_plans::reuse_plan;
 use super::{AnalysisCache, MAX_ACTIVE_STACKS, Purpose};
 
 impl AnalysisCache {
+    pub(super) fn keep_reviewed_plan(&self, plan: Stack) {
+        let registry = &self.snapshot.registry;
+        let AnalysedStack { stack, facts } = AnalysedStack::new(plan, registry, None);
+        stack.set_summary(StackSummary::new(&stack));
+        self.reviewed_plans
+            .insert(&stack.into_packed(registry).into(), &facts.into());
+    }
+
     pub(super) fn resolve_inputs(
         &self,
         workspace: &Workspace,
@@ -30,9 +38,7 @@ impl AnalysisCache {
     ) -> StackUpdates<StackInput> {
         stacks.map(|(stack, tree)| {
             let mut input = self.snapshot.sources.resolve(workspace, stack, tree);
-            if let Some(assumptions) = workspace.assumptions(input.id) {
-                input.assume(assumptions);
-            }
+            workspace.add_assumptions_to(&mut input);
             let input = input.with_computed_calls(workspace, &self.modules);
             input.with_old_copies_outdated()
         })

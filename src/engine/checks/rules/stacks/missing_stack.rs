@@ -241,13 +241,18 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
     let findings = revision.orphaned_uses.iter().map(|used| {
         let user = used.user;
         let owner = used.owner;
-        let object = with_article(object_noun(&used.object_type));
+        let object = with_article(object_noun(&used.object.resource_type));
         let (verb, result) = if used.is_read {
             ("reads", "each plan fails")
         } else {
             ("uses", "it loses that object")
         };
         let doubt = used.doubt.as_ref();
+        let assumption = [snapshot.stacks.get_lazy(user), revision.find_deleted(owner)]
+            .into_iter()
+            .flatten()
+            .any(|stack| stack.scopes.is_assumed_in(&used.object.id))
+            .then(|| describe_assumed_scope(&used.object.resource_type));
         let mut finding = CHECK
             .finding(
                 used.location.clone(),
@@ -255,7 +260,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             )
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
-            .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
+            .with_caveats(assumption)
             .with_caveats(doubt.map(|it| {
                 FindingNote::from(format!("it is unknown whether {user} still needs it"))
                     .because(it)

@@ -57,13 +57,13 @@ use super::harm_wording::{FAILS_IF_DIFFERENT, describe_double_creation, name_obj
 use super::overlap::{self, OverlapWording};
 use crate::fixes::conflict_fixes;
 use crate::model::steps::{Revision, Target};
-use crate::model::{Check, CheckScope, Finding, Severity};
+use crate::model::{Check, CheckScope, Finding, Severity, codes};
 use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
 use crate::remedies::shared_object::{advise_handover, advise_release};
 
 pub(crate) const CHECK: Check = Check {
-    code: "same-slot",
+    code: codes::SAME_SLOT,
     page: include_str!("../../../../../docs/checks/same-slot.md"),
     severity: Severity::Error,
     scope: CheckScope::Conflicts(|snapshot, conflicts| {

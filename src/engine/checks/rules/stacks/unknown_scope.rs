@@ -181,5 +181,5 @@ fn has_same_login(
     };
     let own = snapshot.stacks.lazy(stack);
     let other = snapshot.stacks.lazy(other);
-    own.has_same_login(key, other, other_key)
+    gantrycd_analysis::has_same_login(own, key, other, other_key)
 }

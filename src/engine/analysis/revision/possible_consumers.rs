@@ -1,0 +1,298 @@
+//! Finds the stacks that would use a changed object if they were in its owner's account.
+//!
+//! ```hcl
+//! # vault: the change renames this secret. Neither provider block names an account.
+//! resource "aws_secretsmanager_secret" "key" { name = "shop/key" }
+//!
+//! # app
+//! data "aws_secretsmanager_secret" "key" { name = "shop/key" }
+//! ```
+//!
+//! [`ScopeGroups`] decides which of these stacks are assumed to share a scope. Only they are planned
+//! again, so the cost depends on the change rather than on the size of the workspace.
+
+use std::collections::BTreeSet;
+
+use gantrycd_base::versions::Versions;
+use gantrycd_claims::{NameOwner, NamingBlock, list_blocks_declaring, list_blocks_mentioning};
+use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType};
+use gantrycd_inputs::project::AssumedScopes;
+use gantrycd_plan::assumed::ChangedValues;
+use gantrycd_plan::uses::WrittenObject;
+use gantrycd_plan::{LazyStack, Place, PlaceMatch, PlaceScope};
+use rayon::prelude::*;
+
+use super::OlderSnapshot;
+use super::searches::{list_candidates, list_own_objects, list_searches};
+use crate::Snapshot;
+use crate::harm::uses::configured_uses;
+use crate::scopes::{ProviderUse, ScopeGroups};
+
+pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
+    if older.revision.deleted.is_empty()
+        && older
+            .current
+            .stacks
+            .iter_lazy()
+            .all(|it| it.state.is_some())
+    {
+        return AssumedScopes::new();
+    }
+    let edited = older.revision.edited.par_iter().map(|(id, old)| {
+        ChangedBlocks::for_edit(
+            older,
+            Versions {
+                old,
+                new: older.current.stacks.lazy(*id),
+            },
+        )
+    });
+    let mut changes: Vec<_> = edited.collect();
+    changes.extend(older.revision.deleted.values().map(|old| ChangedBlocks {
+        names: list_names(older, old, |_| true),
+        searchable: old.written_objects().iter().collect(),
+    }));
+
+    let mut search = ConsumerSearch {
+        older,
+        groups: ScopeGroups::default(),
+    };
+    // An edit of a shared module changes the same name in many stacks.
+    let mut seen = BTreeSet::new();
+    for &(provider, owner) in changes.iter().flat_map(|it| &it.names) {
+        if seen.insert(owner.name) {
+            search.pair_by_name(provider, owner);
+        }
+    }
+    let searchable: Vec<_> = changes.into_iter().flat_map(|it| it.searchable).collect();
+    search.pair_by_tags(&searchable);
+    search.groups.into_settings(&older.current.stacks)
+}
+
+/// The ways in which other stacks can refer to the changed objects of one stack.
+struct ChangedBlocks<'a> {
+    /// Each name with its provider.
+    names: Vec<(&'static str, NameOwner<'a>)>,
+    searchable: Vec<&'a WrittenObject>,
+}
+
+impl<'a> ChangedBlocks<'a> {
+    fn for_edit(older: &'a OlderSnapshot, stacks: Versions<&'a LazyStack>) -> Self {
+        let Versions { old, new } = stacks;
+        let lost = list_lost(older, stacks);
+        let mut names = Vec::new();
+        if !lost.is_empty() || !ChangedValues::find(old, new).is_empty() {
+            // A parameter may pass on a lost ID or a new value.
+            names = list_names(older, old, |address| {
+                lost.contains(address)
+                    || !ResourceType::find(&address.resource_type)
+                        .passed_values
+                        .is_empty()
+            });
+        }
+        let replaced = old
+            .written_objects()
+            .iter()
+            .filter(|it| lost.contains(&it.address));
+        let retagged = list_own_objects(old, new).chain(list_own_objects(new, old));
+        Self {
+            names,
+            searchable: retagged.chain(replaced).collect(),
+        }
+    }
+}
+
+/// Lists the resources whose object or name the edit removes, even if it is already applied.
+fn list_lost(older: &OlderSnapshot, stacks: Versions<&LazyStack>) -> BTreeSet<Address> {
+    let Versions { old, new } = stacks;
+    let names = |it: &LazyStack| -> BTreeSet<_> {
+        it.argument_ids()
+            .declared
+            .iter()
+            .map(|it| it.name.id)
+            .collect()
+    };
+    let may_lose = match new.state {
+        Some(_) => !old.has_same_changes(new) || names(old) != names(new),
+        None => older.lacks_state(stacks),
+    };
+    if !may_lose {
+        return BTreeSet::new();
+    }
+    let mut lost = older.find_effect(stacks).lost;
+    let pending = older.list_harmful_rows(&older.current, new.id).into_iter();
+    lost.extend(pending.map(|row| older.current.address(row).clone()));
+    lost
+}
+
+fn list_names<'a>(
+    older: &'a OlderSnapshot,
+    old: &'a LazyStack,
+    is_wanted: impl Fn(&Address) -> bool,
+) -> Vec<(&'static str, NameOwner<'a>)> {
+    let facts = older.snapshot.claims.facts(old.id);
+    let select =
+        |address: &Address| find_cloud(&address.resource_type).filter(|_| is_wanted(address));
+    let mut names = Vec::new();
+    for declared in old.argument_ids().declared.iter() {
+        if let Some(provider) = Address::parse(&declared.block.address)
+            .as_ref()
+            .and_then(select)
+        {
+            names.push((provider, NameOwner::declared(facts, declared)));
+        }
+    }
+    for (row, record) in old.temporary_records().unpack_all().iter().enumerate() {
+        if let Some(provider) = select(&record.row.address) {
+            names.extend(NameOwner::recorded(facts, row.into()).map(|name| (provider, name)));
+        }
+    }
+    names
+}
+
+/// The cloud provider of a type. A cluster or server is never assumed, since most stacks have their
+/// own.
+fn find_cloud(resource_type: &str) -> Option<&'static str> {
+    let name = ProviderRules::for_type(resource_type).scope_name();
+    CLOUDS
+        .iter()
+        .any(|cloud| cloud.name == name)
+        .then_some(name)
+}
+
+struct ConsumerSearch<'a> {
+    older: &'a OlderSnapshot,
+    groups: ScopeGroups,
+}
+
+/// A block that declares or uses an object.
+struct Site {
+    provider: ProviderUse,
+    place: Place,
+}
+
+impl ConsumerSearch<'_> {
+    fn pair_by_name(&mut self, provider: &'static str, owner: NameOwner) {
+        let OlderSnapshot {
+            snapshot: base,
+            current,
+            ..
+        } = self.older;
+        let mut mentions = list_blocks_mentioning(&current.claims, owner, configured_uses(current));
+        mentions.retain(|it| is_undecided(it.place, owner.name.place));
+        if mentions.is_empty() {
+            return;
+        }
+        let declarations: Vec<_> = [base, current]
+            .into_iter()
+            .flat_map(|snapshot| {
+                list_blocks_declaring(&snapshot.claims, &owner.name, configured_uses(snapshot))
+                    .map(move |it| (snapshot, it))
+            })
+            .collect();
+        let declaring: BTreeSet<_> = declarations.iter().map(|(_, it)| it.party.stack).collect();
+        mentions.retain(|it| !declaring.contains(&it.party.stack));
+        if mentions.is_empty() {
+            return;
+        }
+        let to_site = |snapshot: &Snapshot, it: &NamingBlock| {
+            let address = match it.block {
+                Some(block) => Address::parse(&block.address),
+                None => it.party.row().map(|row| snapshot.address(row).clone()),
+            };
+            self.to_site(
+                snapshot.stacks.lazy(it.party.stack),
+                provider,
+                address.as_ref(),
+                it.place,
+            )
+        };
+        let owners: Vec<_> = declarations
+            .iter()
+            .filter_map(|(snapshot, it)| to_site(snapshot, it))
+            .collect();
+        let consumers: Vec<_> = mentions
+            .iter()
+            .filter_map(|it| to_site(current, it))
+            .collect();
+        for consumer in consumers {
+            self.pair(provider, &consumer, &owners);
+        }
+    }
+
+    fn pair_by_tags(&mut self, changed: &[&WrittenObject]) {
+        let base = &self.older.snapshot;
+        let types = changed.iter().map(|it| it.object_type).collect();
+        for stack in base.stacks.iter_lazy() {
+            for search in list_searches(stack, &types) {
+                if changed
+                    .iter()
+                    .any(|it| search.finds(it) && is_undecided(search.place, it.place))
+                    && let Some(provider) = find_cloud(search.search_type.finds)
+                    && let Some(consumer) =
+                        self.to_site(stack, provider, Some(&search.address), search.place)
+                {
+                    let owners: Vec<_> = list_candidates(base, search)
+                        .into_iter()
+                        .filter(|(_, it)| search.finds(it))
+                        .filter_map(|(id, it)| {
+                            self.to_site(
+                                base.stacks.lazy(id),
+                                provider,
+                                Some(&it.address),
+                                it.place,
+                            )
+                        })
+                        .collect();
+                    if owners
+                        .iter()
+                        .all(|it| it.provider.stack != consumer.provider.stack)
+                    {
+                        self.pair(provider, &consumer, &owners);
+                    }
+                }
+            }
+        }
+    }
+
+    fn pair(&mut self, provider: &'static str, consumer: &Site, owners: &[Site]) {
+        if owners
+            .iter()
+            .all(|it| consumer.place.compare(it.place) != PlaceMatch::Same)
+        {
+            let reachable = owners
+                .iter()
+                .filter(|it| is_undecided(consumer.place, it.place));
+            self.groups.pair(
+                provider,
+                &consumer.provider,
+                reachable.map(|it| &it.provider),
+            );
+        }
+    }
+
+    fn to_site(
+        &self,
+        stack: &LazyStack,
+        provider: &str,
+        address: Option<&Address>,
+        place: Place,
+    ) -> Option<Site> {
+        let login = stack.find_login(provider, address)?;
+        let id = self.older.revision.successor(stack.id).unwrap_or(stack.id);
+        let provider = match self.older.find_versions(id) {
+            Some(Versions { old, new }) => ProviderUse::new(id, &[old, new], login),
+            None => ProviderUse::new(id, &[stack], login),
+        };
+        Some(Site { provider, place })
+    }
+}
+
+/// Whether two places may or may not be the same. Different labels can still mean one account, if
+/// they come from different repositories.
+fn is_undecided(mut own: Place, other: Place) -> bool {
+    if own.scope != other.scope {
+        own.scope.take_if(|it| matches!(it, PlaceScope::Label(_)));
+    }
+    own.compare(other) == PlaceMatch::Unknown
+}

@@ -1,0 +1,231 @@
+//! Decides whether two stacks share an account, project or subscription that their code doesn't
+//! name.
+//!
+//! ```hcl
+//! provider "aws" { profile = "prod" }  # in prod/events and prod/billing
+//! provider "aws" { profile = "dev" }   # in dev/events and dev/billing
+//! ```
+//!
+//! Both `events` stacks declare the topic `orders`, and both `billing` stacks look it up. A consumer
+//! is assumed to share the scope of the only stack that declares the object and logs in the same
+//! way. So `prod/billing` is paired with `prod/events`, and `dev/billing` with `dev/events`. If all
+//! four used one profile, nothing would be assumed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_base::cache::Digest;
+use gantrycd_identity::ProviderRules;
+use gantrycd_inputs::project::{AssumedScopes, StackId};
+use gantrycd_plan::{LazyStack, ProviderLogin, ScopeKey, Stacks};
+
+/// Whether a provider configuration of `stack` logs in like one of `other`. Without `other_key`,
+/// any configuration of the same provider can match.
+pub fn has_same_login(
+    stack: &LazyStack,
+    key: &ScopeKey,
+    other: &LazyStack,
+    other_key: Option<&ScopeKey>,
+) -> bool {
+    let Some(own) = stack.logins().iter().find(|login| login.key == *key) else {
+        return false;
+    };
+    let mut candidates = list_logins(other, key.provider())
+        .filter(|login| other_key.is_none_or(|key| login.key == *key));
+    other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
+}
+
+/// Whether two stacks may manage resources of a type in the same scope. A different profile or role
+/// usually means a different account.
+pub fn may_share_scope(stack: &LazyStack, other: &LazyStack, resource_type: &str) -> bool {
+    let provider = ProviderRules::for_type(resource_type).scope_name();
+    [stack, other]
+        .iter()
+        .any(|it| list_logins(it, provider).next().is_none())
+        || list_logins(stack, provider).any(|login| has_same_login(stack, &login.key, other, None))
+}
+
+fn list_logins<'a>(
+    stack: &'a LazyStack,
+    provider: &str,
+) -> impl Iterator<Item = &'a ProviderLogin> {
+    stack
+        .logins()
+        .iter()
+        .filter(move |login| login.key.provider() == provider)
+}
+
+/// What is known about the scope of a provider configuration, from most to least.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Scope {
+    Id(Arc<str>),
+    /// A label, and the root of the repository in which it is valid.
+    Label(Arc<str>, Arc<Path>),
+    Unknown(StackId, ScopeKey),
+}
+
+impl Scope {
+    fn find_known(stack: &LazyStack, key: &ScopeKey) -> Option<Self> {
+        if let Some(id) = stack.login_scope(key) {
+            return Some(Self::Id(id.clone()));
+        }
+        let value = stack.scopes.get(key.as_str())?.value.as_ref()?;
+        let value = stack
+            .scopes
+            .label_id(key.provider(), value)
+            .unwrap_or(value)
+            .clone();
+        Some(
+            if ProviderRules::for_type(key.provider())
+                .behavior
+                .is_scope_id(&value)
+            {
+                Self::Id(value)
+            } else {
+                Self::Label(value, stack.root.clone())
+            },
+        )
+    }
+
+    fn is_known(&self) -> bool {
+        !matches!(self, Self::Unknown(..))
+    }
+
+    fn contradicts(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Id(own), Self::Id(other)) => own != other,
+            (Self::Label(own, root), Self::Label(other, other_root)) => {
+                own != other && root == other_root
+            }
+            _ => false,
+        }
+    }
+
+    fn to_setting(&self) -> String {
+        match self {
+            Self::Id(value) | Self::Label(value, _) => value.to_string(),
+            Self::Unknown(stack, key) => format!("{} of {stack}", key.as_str()),
+        }
+    }
+}
+
+/// The provider configuration through which a stack declares or uses an object.
+pub(crate) struct ProviderUse {
+    pub stack: StackId,
+    login: Digest,
+    /// One scope, or two if the change reveals, hides or edits it.
+    scopes: BTreeSet<Scope>,
+    /// False for an example, and if the user has set the scope to `null`.
+    is_compared: bool,
+}
+
+impl ProviderUse {
+    /// `versions` contains the stack as it is before and after the change.
+    pub(crate) fn new(stack: StackId, versions: &[&LazyStack], login: &ProviderLogin) -> Self {
+        let key = &login.key;
+        let find_scope = |it: &&LazyStack| {
+            Scope::find_known(it, key).unwrap_or_else(|| Scope::Unknown(it.id, key.clone()))
+        };
+        let is_compared = |it: &&LazyStack| {
+            it.completeness.is_deployed()
+                && it
+                    .scopes
+                    .get(key.as_str())
+                    .is_none_or(|setting| setting.value.is_some())
+        };
+        Self {
+            stack,
+            login: login.digest,
+            scopes: versions.iter().map(find_scope).collect(),
+            is_compared: versions.iter().all(is_compared),
+        }
+    }
+
+    fn may_share_scope(&self, other: &Self) -> bool {
+        self.login == other.login
+            && self
+                .scopes
+                .iter()
+                .any(|own| other.scopes.iter().any(|it| !own.contradicts(it)))
+    }
+}
+
+/// For each provider, the sets of scopes that are assumed to be one and the same.
+#[derive(Default)]
+pub(crate) struct ScopeGroups(BTreeMap<&'static str, Vec<BTreeSet<Scope>>>);
+
+impl ScopeGroups {
+    /// Pairs a consumer with one of the `owners` that declare the object it refers to, if their
+    /// logins leave no other choice.
+    pub(crate) fn pair<'a>(
+        &mut self,
+        provider: &'static str,
+        consumer: &ProviderUse,
+        owners: impl Iterator<Item = &'a ProviderUse>,
+    ) {
+        let mut alike = owners.filter(|owner| owner.may_share_scope(consumer));
+        if let Some(owner) = alike.next()
+            && alike.all(|other| other.stack == owner.stack)
+            && owner.is_compared
+            && consumer.is_compared
+        {
+            let groups = self.0.entry(provider).or_default();
+            let mut joined = &owner.scopes | &consumer.scopes;
+            let overlapping: Vec<_> = groups
+                .extract_if(.., |it| !it.is_disjoint(&joined))
+                .collect();
+            for mut group in overlapping {
+                group.extend(joined);
+                joined = group;
+            }
+            groups.push(joined);
+        }
+    }
+
+    /// Gives all members of a group its best-known scope. A group that spans two known scopes shows
+    /// that equal logins mean nothing there, so it is dropped.
+    pub(crate) fn into_settings(self, stacks: &Stacks) -> AssumedScopes {
+        let mut assumed = AssumedScopes::new();
+        for (provider, groups) in self.0 {
+            for group in groups.into_iter().filter(is_consistent) {
+                let best = group.first();
+                let value = best.map(Scope::to_setting);
+                let reassigned = group
+                    .iter()
+                    .filter(|it| !it.is_known() || Some(*it) != best);
+                for (stack, key) in reassigned.flat_map(|it| list_members(stacks, provider, it)) {
+                    assumed
+                        .entry(stack)
+                        .or_default()
+                        .insert(key.as_str().to_owned(), value.clone());
+                }
+            }
+        }
+        assumed
+    }
+}
+
+fn is_consistent(group: &BTreeSet<Scope>) -> bool {
+    let known = || group.iter().take_while(|it| it.is_known());
+    !known().any(|own| known().any(|other| own.contradicts(other)))
+}
+
+/// Lists the provider configurations that must be reassigned when a scope joins another one.
+fn list_members<'a>(
+    stacks: &'a Stacks,
+    provider: &str,
+    scope: &'a Scope,
+) -> Vec<(StackId, &'a ScopeKey)> {
+    match scope {
+        Scope::Id(_) => Vec::new(),
+        Scope::Unknown(stack, key) => vec![(*stack, key)],
+        Scope::Label(label, _) => stacks
+            .iter_lazy()
+            .filter(|stack| stack.scopes.has_label(label))
+            .flat_map(|stack| list_logins(stack, provider).map(move |it| (stack, &it.key)))
+            .filter(|(stack, key)| Scope::find_known(stack, key).as_ref() == Some(scope))
+            .map(|(stack, key)| (stack.id, key))
+            .collect(),
+    }
+}

@@ -1,0 +1,81 @@
+//! Lists the blocks on both sides of a name, whichever account they are in.
+//!
+//! `names` picks the one object that a mention most likely means. To assume an unknown account, a
+//! review needs all the alternatives instead.
+
+use gantrycd_plan::Place;
+use gantrycd_plan::uses::{LinkedBlock, ObjectName};
+
+use crate::uses::names::{Grade, NameOwner, NameUse, Uncertainty};
+use crate::{ClaimIndex, ConfiguredUses, RowOrStack};
+
+/// A block that declares or mentions a name.
+pub struct NamingBlock<'a> {
+    pub party: RowOrStack,
+    /// `None` if the name comes from the state.
+    pub block: Option<&'a LinkedBlock>,
+    pub place: Place,
+}
+
+/// Lists the objects with the same type, parent and name.
+pub fn list_blocks_declaring<'a>(
+    claims: &'a ClaimIndex,
+    name: &ObjectName,
+    configured: &'a ConfiguredUses,
+) -> impl Iterator<Item = NamingBlock<'a>> {
+    let anywhere = ObjectName {
+        place: Place::default(),
+        ..*name
+    };
+    claims
+        .list_candidates(name.id, configured)
+        // An object in an unread module can have any type.
+        .filter(move |it| anywhere.is_served_by(&it.name) || !it.name.words.is_known())
+        .map(|it| NamingBlock {
+            party: RowOrStack {
+                stack: it.facts.id,
+                row: it.row,
+            },
+            block: it.block.map(|block| &**block),
+            place: it.name.place,
+        })
+}
+
+/// Lists the blocks whose mention of a name can only mean `owner` if they share its scope.
+pub fn list_blocks_mentioning<'a>(
+    claims: &'a ClaimIndex,
+    mut owner: NameOwner,
+    configured: &'a ConfiguredUses,
+) -> Vec<NamingBlock<'a>> {
+    use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
+    owner.name.place.scope = None;
+    let recorded = claims
+        .rows_mentioning(owner.name.id)
+        .map(|(row, used)| (NameUse::in_row(row.stack, used), None));
+    let written = configured
+        .arguments_with(owner.name.id)
+        .filter(|(stack, _)| claims.has_stack(*stack))
+        .map(|(stack, argument)| {
+            (
+                NameUse::in_argument(stack, argument),
+                Some(&*argument.block),
+            )
+        });
+    recorded
+        .chain(written)
+        .filter(|(used, _)| {
+            matches!(
+                claims.judge(used, &owner, configured),
+                Some((
+                    _,
+                    Grade::Possible(UnknownScope | UnknownValues | OtherParent)
+                ))
+            ) && claims.can_mean(used, &owner)
+        })
+        .map(|(used, block)| NamingBlock {
+            party: used.user,
+            block,
+            place: used.place,
+        })
+        .collect()
+}

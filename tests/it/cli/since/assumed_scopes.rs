@@ -1,0 +1,182 @@
+//! Stacks whose provider blocks name no account, but log in the same way.
+
+use super::*;
+
+const ASSUMPTION: &str = "assumes that these stacks use the same account";
+
+/// Each stack comes with its profile and its code.
+fn with_profiles(stacks: &[(&str, &str, &str)]) -> Repository {
+    let repository = Repository::new(&[]);
+    for (name, profile, code) in stacks {
+        repository.add_stack(name, code);
+        repository.use_profile(name, profile);
+    }
+    repository.commit();
+    repository
+}
+
+/// Pairs of an owner and a consumer that breaks if the owner replaces `shop-x`.
+fn list_uses() -> Vec<[String; 2]> {
+    let lookup = |kind: &str, body: &str| {
+        ["resource", "data"].map(|mode| format!("{mode} \"{kind}\" \"x\" {{\n  {body}\n}}\n"))
+    };
+    let by_name = |kind| lookup(kind, "name = \"shop-x\"");
+    let [role, _] = by_name("aws_iam_role");
+    let [group, _] = by_name("aws_security_group");
+    let parameter = r#"resource "aws_ssm_parameter" "p" {
+  name  = "/shop/group"
+  type  = "String"
+  value = aws_security_group.x.id
+}
+"#;
+    let balancer = r#"data "aws_ssm_parameter" "p" { name = "/shop/group" }
+resource "aws_lb" "b" { security_groups = [data.aws_ssm_parameter.p.value] }
+"#;
+    vec![
+        by_name("aws_sns_topic"),
+        by_name("aws_secretsmanager_secret"),
+        lookup("aws_vpc", "tags = { Name = \"shop-x\" }"),
+        [
+            role,
+            "resource \"aws_iam_instance_profile\" \"p\" { role = \"shop-x\" }\n".to_owned(),
+        ],
+        [group + parameter, balancer.to_owned()],
+    ]
+}
+
+#[test]
+fn every_kind_of_use_warns_and_leaves_out_the_other_environment() {
+    for [owner, consumer] in &list_uses() {
+        let repository = with_profiles(&[
+            ("prod/a", "prod", owner),
+            ("prod/b", "prod", consumer),
+            ("dev/a", "dev", owner),
+            ("dev/b", "dev", consumer),
+        ]);
+        repository.edit("prod/a/main.tf", "shop-x", "shop-y");
+        assert_eq!(
+            repository.new_findings(),
+            ["warning breaks-reader prod/a"],
+            "{owner}"
+        );
+        let [report, editor] = repository.advice();
+        assert_says(&report, ASSUMPTION, "dev/");
+        assert_says(&report, "set `scopes`", "aws of");
+        assert_says(&editor, "prod/b", "dev/");
+    }
+}
+
+#[test]
+fn nothing_is_assumed_for_another_login_or_a_second_owner() {
+    for [owner, consumer] in &list_uses() {
+        for stacks in [
+            [
+                ("a", "prod", &**owner),
+                ("b", "dev", consumer),
+                ("c", "prod", ""),
+            ],
+            [
+                ("a", "ci", owner),
+                ("b", "ci", consumer),
+                ("c", "ci", owner),
+            ],
+        ] {
+            let repository = with_profiles(&stacks);
+            repository.edit("a/main.tf", "shop-x", "shop-y");
+            let report = repository.run("check --since=HEAD");
+            assert_eq!(report.code, Some(0), "{report:?}");
+            assert!(!report.out.contains(ASSUMPTION), "{report:?}");
+        }
+    }
+}
+
+#[test]
+fn an_alias_that_all_environments_share_does_not_join_them() {
+    let alias = "provider \"aws\" {\n  alias   = \"dns\"\n  profile = \"dns\"\n}\n";
+    let [owner, consumer] = &[TOPIC, READER].map(|code| format!("{alias}{code}"));
+    let repository = with_profiles(&[
+        ("prod/a", "prod", owner),
+        ("prod/b", "prod", consumer),
+        ("dev/a", "dev", owner),
+        ("dev/b", "dev", consumer),
+    ]);
+    repository.write("prod/a/main.tf", alias);
+    assert_says(
+        &repository.run("check --since=HEAD").out,
+        ASSUMPTION,
+        "dev/b",
+    );
+}
+
+#[test]
+fn an_assumed_account_proves_no_duplicate() {
+    let shared = r#"resource "aws_sqs_queue" "q" { name = "jobs" }
+resource "aws_iam_account_password_policy" "p" {}
+"#;
+    let repository = with_profiles(&[
+        ("a", "prod", TOPIC),
+        ("b", "prod", &format!("{READER}{shared}")),
+    ]);
+    repository.write("a/main.tf", shared);
+    let mut findings = repository.new_findings();
+    assert!(
+        findings.contains(&"information unknown-scope a".to_owned()),
+        "{findings:?}"
+    );
+    findings.retain(|it| !it.contains("unknown-scope"));
+    assert_eq!(findings, ["warning breaks-reader a"]);
+}
+
+#[test]
+fn a_new_resource_stays_unchecked_in_an_assumed_account() {
+    let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", READER)]);
+    repository.write(
+        "a/main.tf",
+        "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n",
+    );
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    assert_says(
+        &report["summary"]["since"]["unchecked"].to_string(),
+        "aws_sqs_queue.q",
+        "aws_sns_topic",
+    );
+}
+
+#[test]
+fn an_account_from_the_owners_state_gives_no_error_and_no_state_change() {
+    let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", READER)]);
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+    repository.write("a/main.tf", "\n");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+    assert_says(
+        &repository.run("check --since=HEAD").out,
+        ASSUMPTION,
+        "`removed`",
+    );
+    assert!(!repository.actions("a/main.tf").contains("Keep"));
+
+    repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+    assert_says(
+        &repository.run("check --since=HEAD").out,
+        "error[",
+        ASSUMPTION,
+    );
+    assert!(repository.actions("a/main.tf").contains("Keep"));
+}
+
+#[test]
+fn naming_the_account_in_the_same_change_replaces_nothing() {
+    let other = |code: &str| code.replace("sales", "other");
+    let repository = with_profiles(&[
+        ("a", "prod", &(other(TOPIC) + TOPIC)),
+        ("b", "prod", &(other(READER) + READER)),
+    ]);
+    repository.write("a/main.tf", TOPIC);
+    repository.edit(
+        "a/setup.tf",
+        "profile",
+        "allowed_account_ids = [\"111122223333\"]\nprofile",
+    );
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+}
