@@ -6,6 +6,7 @@
 
 pub(crate) mod abandoned_states;
 pub(crate) mod address_arguments;
+pub(crate) mod changed_values;
 mod configuration_digest;
 pub(crate) mod conflicts;
 pub(crate) mod coverage;
@@ -13,9 +14,7 @@ pub(crate) mod cut_searches;
 pub(crate) mod data_losses;
 pub(crate) mod elsewhere;
 pub(crate) mod order;
-pub(crate) mod output_values;
 pub(crate) mod outputs;
-pub(crate) mod passed_values;
 pub(crate) mod separate_objects;
 pub(crate) mod stack_moves;
 mod state_conflicts;

@@ -20,6 +20,7 @@ pub use harm::abandoned_states::{
     is_state_written,
 };
 pub use harm::address_arguments::locate_new_address;
+pub use harm::changed_values::{OutputRef, ValueEffect, ValueHarm, ValueSource};
 pub use harm::conflicts::find_conflicts;
 pub use harm::coverage::{
     Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
@@ -27,9 +28,7 @@ pub use harm::coverage::{
 pub use harm::cut_searches::{CutSearches, find_cut_links};
 pub use harm::data_losses::{find_data_losses, list_named_moves};
 pub use harm::order::find_order_conflicts;
-pub use harm::output_values::OutputLoss;
 pub use harm::outputs::unstable_output_owners;
-pub use harm::passed_values::{ValueEffect, ValueHarm};
 pub use harm::separate_objects::ClaimedObjects;
 pub use harm::stack_moves::{
     StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,

@@ -13,7 +13,7 @@ mod outputs;
 mod rows;
 mod values;
 
-pub use values::{ChangedValues, apply_with_values};
+pub use values::{ChangedValues, apply_with_values, find_parameter_value};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -62,8 +62,8 @@ pub use outputs::{
 };
 pub use real_plan::is_needed_argument;
 pub use stacks::{
-    GapExtent, LazyStack, PinnedFiles, PossibleState, Redaction, ResourceCoverage, StackOutline,
-    StackSummary, Stacks, plan_stack,
+    GapExtent, GivenValues, LazyStack, PinnedFiles, PossibleState, Redaction, ResourceCoverage,
+    StackOutline, StackSummary, Stacks, plan_stack, replan,
 };
 
 /// Items that only `tests/unit` uses.

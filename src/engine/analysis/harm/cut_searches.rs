@@ -94,7 +94,6 @@ pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
     for others in [
         &snapshot.overview.cut_assumptions,
         &snapshot.move_search().cuts,
-        &snapshot.output_losses().cuts,
         &snapshot.value_harms().cuts,
         &snapshot.second_matches().cuts,
     ] {

@@ -18,18 +18,15 @@
 //! comes from the snapshot without them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{ObjectKey, RowRef, User};
-use gantrycd_identity::{Address, IdOrigin, Identity};
-use gantrycd_inputs::project::{
-    AssumedRead, AssumedState, Assumptions, ReadableOutputs, StackId, StackInput,
-};
+use gantrycd_identity::{Address, ResourceType};
+use gantrycd_inputs::project::{AssumedRead, AssumedState, Assumptions, StackId, StackInput};
 use gantrycd_plan::assumed::{
-    ChangedValues, applied_configuration, apply_with_values, assume_applied,
+    ChangedValues, applied_configuration, apply_with_values, assume_applied, find_parameter_value,
 };
-use gantrycd_plan::{LazyStack, overlap_uses_of_row};
+use gantrycd_plan::{GivenValues, LazyStack, overlap_uses_of_row};
 use rayon::prelude::*;
 
 use super::OlderSnapshot;
@@ -43,8 +40,8 @@ use crate::{CutSearches, Snapshot};
 pub(super) struct AssumedStacks<'a> {
     older: &'a OlderSnapshot,
     pub all: BTreeMap<StackId, Assumptions>,
-    /// The older version of each reader of a changed value, with the value that it has read.
-    value_readers: BTreeMap<StackId, StackInput>,
+    /// The older values that each reader of a changed value has read.
+    value_readers: BTreeMap<StackId, GivenValues>,
 }
 
 /// All that the change takes from the users of one stack.
@@ -166,37 +163,66 @@ impl<'a> AssumedStacks<'a> {
                     .output_names
                     .iter()
                     .any(|name| claims.facts(reader).may_use_output(state, name))
-                    && let Some(input) = self.add_value_reader(reader)
+                    && let Some(given) = self.add_value_reader(reader)
                 {
-                    input.readable_states.replace_outputs(
-                        state,
-                        *owner,
-                        ReadableOutputs::Planned(values.outputs.clone()),
-                    );
+                    given
+                        .outputs
+                        .insert(state.clone(), (*owner, values.outputs.clone()));
                 }
             }
         }
     }
 
-    /// Registers the reader of a changed value, and returns its older input, which must get the old
-    /// value. Returns `None` if the reader needs no assumed state.
-    fn add_value_reader(&mut self, id: StackId) -> Option<&mut StackInput> {
+    /// Registers the reader of a changed value, and returns the older values that it has read so far.
+    /// Returns `None` if the reader needs no assumed state.
+    fn add_value_reader(&mut self, id: StackId) -> Option<&mut GivenValues> {
         self.assume(id)?;
-        let old = self.older.find_versions(id)?.old;
-        Some(
-            self.value_readers
-                .entry(id)
-                .or_insert_with(|| old.pinned_input()),
-        )
+        Some(self.value_readers.entry(id).or_default())
     }
 
     fn apply_value_readers(&mut self) {
         let older = self.older;
-        for (id, input) in std::mem::take(&mut self.value_readers) {
+        for (id, mut given) in std::mem::take(&mut self.value_readers) {
+            self.add_parameters(id, &mut given);
             if let Some(Versions { old, .. }) = older.find_versions(id)
                 && let Some(state) = self.assume(id)
             {
-                state.applied = apply_with_values(old, input, &older.snapshot.registry);
+                state.applied = apply_with_values(old, given, &older.snapshot.registry);
+            }
+        }
+    }
+
+    /// Adds the older value of every parameter that a stack reads. One name can combine a changed
+    /// value with unchanged ones.
+    fn add_parameters(&mut self, reader: StackId, given: &mut GivenValues) {
+        let OlderSnapshot {
+            snapshot: base,
+            current,
+            revision,
+            ..
+        } = self.older;
+        for read in &current.claims.facts(reader).new_reads {
+            let resource_type = &read.address.resource_type;
+            if read.block.data_source().is_none()
+                || ResourceType::find(resource_type).passed_values.is_empty()
+            {
+                continue;
+            }
+            let key = read.id.clone().map(|id| ObjectKey {
+                id,
+                realm: None,
+                resource_type: resource_type.clone(),
+            });
+            if let Some(key) = key
+                && let [row] = base.claims.rows_with_object(&key)[..]
+                && let Some(owner) = revision.successor(row.stack)
+                && let Some(claim) = base.row(row).planned_claim()
+                && let Some(value) =
+                    find_parameter_value(base.stacks.lazy(row.stack), base.planned_address(row))
+            {
+                self.assume(owner);
+                self.add_read(reader, &read.address, AssumedRead::by_name(claim));
+                given.parameters.insert(read.address.clone(), value);
             }
         }
     }
@@ -217,16 +243,11 @@ impl<'a> AssumedStacks<'a> {
                 {
                     continue;
                 }
-                let identity = Identity {
-                    origin: IdOrigin::Inventory,
-                    ..claim.clone()
-                };
-                self.add_read(reader.id, &read.address, AssumedRead::ByName(identity));
+                self.add_read(reader.id, &read.address, AssumedRead::by_name(claim));
                 if let Some(value) = changed.values.parameters.get(address)
-                    && let Some(input) = self.add_value_reader(reader.id)
+                    && let Some(given) = self.add_value_reader(reader.id)
                 {
-                    Arc::make_mut(input.read_values.get_or_insert_default())
-                        .insert(read.address.clone(), value.clone());
+                    given.parameters.insert(read.address.clone(), value.clone());
                 }
             }
         }

@@ -11,20 +11,18 @@ use gantrycd_identity::Realm;
 use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashSet;
 
+use crate::harm::changed_values::find_value_harms;
 use crate::harm::cut_searches::{CutSearches, SearchResult, find_cut_searches};
-use crate::harm::output_values::find_output_losses;
-use crate::harm::passed_values::find_value_harms;
 use crate::harm::stack_moves::find_stack_moves;
 use crate::harm::uses::find_second_matches;
 use crate::revision::retirements::Retirements;
-use crate::{FormerObject, OutputLoss, Snapshot, StackMove, ValueHarm};
+use crate::{FormerObject, Snapshot, StackMove, ValueHarm};
 
 /// The results that were needed so far. Each update of a snapshot starts with an empty one.
 #[derive(Default)]
 pub(crate) struct Overview {
     pub(crate) configured_uses: OnceLock<ConfiguredUses>,
     stack_moves: OnceLock<SearchResult<StackMove>>,
-    output_losses: OnceLock<SearchResult<OutputLoss>>,
     value_harms: OnceLock<SearchResult<ValueHarm>>,
     second_matches: OnceLock<SearchResult<Link>>,
     cut_searches: OnceLock<CutSearches>,
@@ -66,13 +64,7 @@ impl Snapshot {
         self.overview.stack_moves.get_or_init(search)
     }
 
-    /// The objects that readers lose through new values of outputs. See [`find_output_losses`].
-    pub fn output_losses(&self) -> &SearchResult<OutputLoss> {
-        let search = || SearchResult::new(|cuts| find_output_losses(self, cuts));
-        get_or_compute(&self.overview.output_losses, search)
-    }
-
-    /// The failures and losses that new values of parameters cause. See [`find_value_harms`].
+    /// The failures and losses that changed outputs and parameters cause. See [`find_value_harms`].
     pub fn value_harms(&self) -> &SearchResult<ValueHarm> {
         let search = || SearchResult::new(|cuts| find_value_harms(self, cuts));
         get_or_compute(&self.overview.value_harms, search)

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::{Address, IdentityRegistry, Mode, ResourceType};
-use gantrycd_inputs::project::{AppliedConfiguration, StackInput};
+use gantrycd_inputs::project::AppliedConfiguration;
 use gantrycd_language::eval::{Value, ValueEntry};
 use parking_lot::Mutex;
 
@@ -23,7 +23,7 @@ use super::apply;
 use super::outputs::list_values;
 use crate::evaluation::Evaluations;
 use crate::predict::with_evaluations;
-use crate::stacks::{LazyStack, plan_stack};
+use crate::stacks::{GivenValues, LazyStack, replan};
 
 /// The older values of an edited stack. They can have secrets, so they are never stored or shown.
 pub struct ChangedValues {
@@ -87,6 +87,15 @@ impl ChangedValues {
     }
 }
 
+/// The value that a stack's configuration gives to a parameter, if it is known.
+pub fn find_parameter_value(owner: &LazyStack, address: &Address) -> Option<Value> {
+    OfferedValues::find(owner)
+        .parameters
+        .get(address)?
+        .as_deref()
+        .map(Value::text)
+}
+
 /// Whether a known part has another known value. Unknown ids often stand beside it.
 fn differs(old: &Value, new: &Value) -> bool {
     if old.is_wholly_known() && new.is_wholly_known() {
@@ -122,25 +131,23 @@ impl OfferedValues {
     }
 }
 
-/// The last assumed state of a reader, with its input. Most edits of an owner leave its older
+/// The last assumed state of a reader, with the values it read. Most edits of an owner leave its older
 /// values as they are.
-type LastApply = Mutex<Option<(StackInput, Arc<AppliedConfiguration>)>>;
+type LastApply = Mutex<Option<(GivenValues, Arc<AppliedConfiguration>)>>;
 
-/// The state that the apply of a reader writes. `input` is that of the reader, with the older
-/// values.
+/// The state that the apply of a reader writes if it reads these values.
 pub fn apply_with_values(
     reader: &LazyStack,
-    input: StackInput,
+    values: GivenValues,
     registry: &IdentityRegistry,
 ) -> Arc<AppliedConfiguration> {
     let last = reader.answers.get_or_init(LastApply::default);
     if let Some((known, applied)) = &*last.lock()
-        && known.readable_states == input.readable_states
-        && known.read_values == input.read_values
+        && *known == values
     {
         return applied.clone();
     }
-    let applied = Arc::new(apply(&plan_stack(input.clone(), registry, None), registry));
-    *last.lock() = Some((input, applied.clone()));
+    let applied = Arc::new(apply(&replan(reader, &values, registry), registry));
+    *last.lock() = Some((values, applied.clone()));
     applied
 }

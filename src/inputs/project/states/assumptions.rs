@@ -7,7 +7,7 @@ use arcstr::ArcStr;
 use gantrycd_base::cache::Digest;
 use gantrycd_identity::IdHash;
 use gantrycd_identity::overlap::OverlapKey;
-use gantrycd_identity::{Address, Identity, ProviderRules, RowAttributes, StateRow};
+use gantrycd_identity::{Address, IdOrigin, Identity, ProviderRules, RowAttributes, StateRow};
 
 use crate::project::{StackId, StackInput, StackState, Workspace};
 use crate::settings::{ScopeSource, ScopeValues};
@@ -121,6 +121,13 @@ impl AssumedState {
 }
 
 impl AssumedRead {
+    pub fn by_name(object: &Identity) -> Self {
+        Self::ByName(Identity {
+            origin: IdOrigin::Inventory,
+            ..object.clone()
+        })
+    }
+
     fn to_row(&self, address: &Address) -> RecordedRow {
         let rules = ProviderRules::for_type(&address.resource_type);
         let provider = rules.public_source().unwrap_or_default().into();

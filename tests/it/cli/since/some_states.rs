@@ -387,3 +387,42 @@ fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
         "{report:?}"
     );
 }
+
+fn shared_parameter(value: &str) -> [String; 2] {
+    let name = "name = \"/shop/value\"";
+    [
+        block(
+            "resource \"aws_ssm_parameter\" \"p\"",
+            &format!("{name}\ntype = \"String\"\nvalue = \"{value}\""),
+        ),
+        block("data \"aws_ssm_parameter\" \"p\"", name),
+    ]
+}
+
+#[test]
+fn a_name_combines_a_changed_output_with_an_unchanged_parameter() {
+    let [parameter, lookup] = shared_parameter("eu");
+    let prefix =
+        "data.terraform_remote_state.other.outputs.id}-${data.aws_ssm_parameter.p.insecure_value";
+    let repository = Repository::new(&[
+        ("a", "output \"id\" { value = \"shop\" }\n"),
+        ("b", &(remote_state("a") + &lookup + &table(prefix))),
+        ("c", &parameter),
+    ]);
+    repository.edit("a/main.tf", "shop", "store");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+}
+
+#[test]
+fn a_parameter_that_drops_an_instance_gets_a_note() {
+    let [parameter, lookup] = shared_parameter("x,y");
+    let topics = block(
+        "resource \"aws_sns_topic\" \"t\"",
+        "for_each = toset(split(\",\", data.aws_ssm_parameter.p.insecure_value))\nname = each.key",
+    );
+    let repository = Repository::new(&[("a", &parameter), ("b", &(lookup + &topics))]);
+    repository.edit("a/main.tf", "x,y", "x");
+    assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+    repository.edit("a/main.tf", "\"x\"", "\"x,y,z\"");
+    assert_eq!(repository.new_findings(), NOTHING);
+}

@@ -139,6 +139,33 @@ resource "aws_dynamodb_table" "t" {
 }
 
 #[test]
+fn a_consumer_is_planned_for_each_parameter_but_not_for_each_loss() {
+    let owner = r#"resource "aws_ssm_parameter" "p" {
+  for_each = toset(["domain", "prefix"])
+  name     = "/shop/${each.key}"
+  type     = "String"
+  value    = "old"
+}
+"#;
+    let consumer = r#"data "aws_ssm_parameter" "domain" { name = "/shop/domain" }
+data "aws_ssm_parameter" "prefix" { name = "/shop/prefix" }
+resource "aws_dynamodb_table" "t" {
+  count = TABLES
+  name  = "${data.aws_ssm_parameter.prefix.insecure_value}-${count.index}"
+}
+"#;
+    let plans = |tables: &str| {
+        let repository =
+            Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
+        repository.edit("a/main.tf", "old", "new");
+        let plans = count(&repository, "plans");
+        assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+        plans
+    };
+    assert_eq!(plans("10"), plans("2"));
+}
+
+#[test]
 fn deleting_an_unused_object_plans_the_base_the_change_and_the_assumed_state() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write("a/main.tf", "");

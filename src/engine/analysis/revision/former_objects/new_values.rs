@@ -8,14 +8,12 @@
 //! The plan of a reader now replaces the table with this prefix, also with the code of the base.
 
 use gantrycd_claims::RowRef;
-use gantrycd_inputs::project::{ReadableOutputs, StackInput};
-use gantrycd_language::eval::Value;
 use gantrycd_plan::assumed::ChangedValues;
-use gantrycd_plan::{LazyStack, plan_stack};
+use gantrycd_plan::{GivenValues, Stack, replan};
 
 use super::{StackEdit, VictimsByAddress, to_victim};
 use crate::Snapshot;
-use crate::harm::output_values::is_great_loss;
+use crate::harm::changed_values::is_great_loss;
 
 impl StackEdit<'_> {
     /// Adds the objects that readers lose through an output whose new value the state has already.
@@ -37,69 +35,36 @@ impl StackEdit<'_> {
                     continue;
                 };
                 let new = ChangedValues::find(self.new, self.old);
-                let mut rows = list_lost_rows(
-                    reviewed,
-                    reader,
-                    &old.outputs,
-                    &new.outputs,
-                    |input, value| {
-                        input.readable_states.replace_outputs(
-                            state,
-                            self.new.id,
-                            ReadableOutputs::Planned(value),
+                let [before, after] = [&old, &new].map(|values| {
+                    let given =
+                        GivenValues::for_outputs(state, self.new.id, values.outputs.clone());
+                    replan(reader, &given, &reviewed.registry)
+                });
+                for id in after.losing_rows() {
+                    let removes = |plan: &Stack| plan.rows.change(id).action.removes_object();
+                    let row = RowRef {
+                        stack: reader.id,
+                        row: id,
+                    };
+                    // A loss that the usual plan lacks still awaits the owner's apply, and is
+                    // reported as a changed value.
+                    if removes(&after)
+                        && !removes(&before)
+                        && removes(reader.force())
+                        && is_great_loss(reviewed, row)
+                    {
+                        let victim = to_victim(
+                            reader.id,
+                            reviewed.address(row).to_string(),
+                            reviewed.target_location(row),
                         );
-                    },
-                );
-                // Any other loss still awaits the apply of the owner, and has its finding.
-                rows.retain(|row| reviewed.row(*row).change.action.removes_object());
-                add_victims(reviewed, found, format!("output.{name}"), rows);
+                        found
+                            .entry(format!("output.{name}").into())
+                            .or_default()
+                            .push(victim);
+                    }
+                }
             }
         }
     }
-}
-
-/// The objects with data or users that a reader removes with the new value, but not with the old
-/// one.
-fn list_lost_rows(
-    snapshot: &Snapshot,
-    reader: &LazyStack,
-    old: &Value,
-    new: &Value,
-    give: impl Fn(&mut StackInput, Value),
-) -> Vec<RowRef> {
-    let plan = |value: &Value| {
-        let mut input = reader.pinned_input().without_plan();
-        give(&mut input, value.clone());
-        plan_stack(input, &snapshot.registry, None)
-    };
-    let before = plan(old);
-    let after = plan(new);
-    after
-        .losing_rows()
-        .filter(|row| {
-            after.rows.change(*row).action.removes_object()
-                && !before.rows.change(*row).action.removes_object()
-        })
-        .map(|row| RowRef {
-            stack: reader.id,
-            row,
-        })
-        .filter(|row| is_great_loss(snapshot, *row))
-        .collect()
-}
-
-fn add_victims(
-    snapshot: &Snapshot,
-    found: &mut VictimsByAddress,
-    source: String,
-    rows: Vec<RowRef>,
-) {
-    let victims = rows.into_iter().map(|row| {
-        to_victim(
-            row.stack,
-            snapshot.address(row).to_string(),
-            snapshot.target_location(row),
-        )
-    });
-    found.entry(source.into()).or_default().extend(victims);
 }

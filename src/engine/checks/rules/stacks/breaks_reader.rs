@@ -43,11 +43,10 @@
 //! }
 //! ```
 
+mod changed_values;
 mod former_objects;
 mod objects;
-mod output_values;
 pub(super) mod outputs;
-mod passed_values;
 mod searches;
 mod second_matches;
 mod slots;
@@ -65,8 +64,7 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Several(&[
         CheckScope::Conflicts(check),
         CheckScope::Workspace(second_matches::check),
-        CheckScope::Workspace(output_values::check),
-        CheckScope::Workspace(passed_values::check),
+        CheckScope::Workspace(changed_values::check),
         CheckScope::Workspace(former_objects::check),
     ]),
     fixes: reader_fixes,

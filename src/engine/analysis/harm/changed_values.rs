@@ -1,0 +1,201 @@
+//! Finds the consumers that destroy an object, or fail, with the next value of another stack's output
+//! or parameter.
+//!
+//! ```hcl
+//! # base: the value was "shop".
+//! output "prefix" { value = "store" }
+//!
+//! # app: the new name replaces the table, and its items are lost.
+//! resource "aws_dynamodb_table" "orders" {
+//!   name = "${data.terraform_remote_state.base.outputs.prefix}-orders"
+//! }
+//! ```
+//!
+//! Each consumer is planned once with all its next values. Only if that has an effect is it planned
+//! with each value alone, to find the one to blame.
+
+mod consumer_plan;
+mod outputs;
+mod parameters;
+
+use std::collections::BTreeMap;
+
+use gantrycd_base::limits::Limit;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Mode, ResourceType};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{ExceededLimits, GapReason, GivenValues, LazyStack, Limited};
+use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use crate::harm::cut_searches::SearchResult;
+use crate::harm::uses::is_needed_by_others;
+use crate::{CutSearches, Snapshot};
+use consumer_plan::ConsumerPlan;
+use outputs::{digest_given_outputs, find_reached_readers, list_given_outputs, to_values};
+use parameters::{ValueRead, find_value, list_reads};
+
+pub use outputs::OutputRef;
+
+/// What the next value of `source` does to a consumer.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ValueHarm {
+    pub source: ValueSource,
+    /// Whether it only removes an object that holds no data, and that no further stack needs.
+    pub is_small: bool,
+    pub effect: ValueEffect,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ValueSource {
+    Output(OutputRef),
+    Parameter(RowRef),
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ValueEffect {
+    /// An expression fails with the value of a parameter. `harm::outputs` finds this for outputs.
+    Fails(StackId, Location),
+    Removes {
+        row: RowRef,
+        /// Whether `count` or `for_each` loses its key. Otherwise the object is replaced.
+        is_dropped: bool,
+    },
+}
+
+/// Lists the failures, the dropped instances, and the replacements of objects that hold data or
+/// that further stacks need. The result is sorted.
+pub(crate) fn find_value_harms(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<ValueHarm> {
+    let reached = find_reached_readers(snapshot, cuts);
+    let by_consumer = snapshot
+        .stacks
+        .iter_lazy()
+        .as_slice()
+        .par_iter()
+        .map(|stack| {
+            SearchResult::new(|cuts| {
+                let reads = list_reads(snapshot, stack, cuts);
+                let outputs =
+                    (reached.contains(&stack.id) && may_lose_much(snapshot, stack)).then(|| {
+                        digest_given_outputs(snapshot, stack.id, Limit::PassingStacks.maximum())
+                    });
+                if reads.is_empty() && outputs.is_none() {
+                    return Vec::new();
+                }
+                let harms = snapshot.query(("value harms", outputs, &reads), stack, || {
+                    try_next_values(snapshot, stack, &reads, outputs.is_some())
+                });
+                cuts.add(stack.id, &harms.limits);
+                harms.found
+            })
+        });
+    let mut harms = Vec::new();
+    for result in by_consumer.collect::<Vec<_>>() {
+        harms.extend(result.found);
+        cuts.0.extend(result.cuts.0);
+    }
+    harms.retain_mut(|harm| match harm.effect {
+        ValueEffect::Fails(..) => true,
+        ValueEffect::Removes { row, is_dropped } => {
+            harm.is_small = !is_great_loss(snapshot, row);
+            is_dropped || !harm.is_small
+        }
+    });
+    harms.sort_unstable();
+    harms
+}
+
+fn try_next_values(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    reads: &[ValueRead],
+    with_outputs: bool,
+) -> Limited<Vec<ValueHarm>> {
+    let mut limits = ExceededLimits::new();
+    let mut outputs = Vec::new();
+    if with_outputs {
+        outputs = list_given_outputs(
+            snapshot,
+            stack.id,
+            Limit::PassingStacks.maximum(),
+            &mut limits,
+        );
+    }
+    let mut all = to_values(&outputs);
+    let mut suspects: Vec<_> = outputs.iter().flat_map(|it| it.list_each_alone()).collect();
+    for read in reads {
+        if let Some(value) = find_value(snapshot, read.owner) {
+            let parameters =
+                BTreeMap::from([(snapshot.planned_address(read.reader).clone(), value)]);
+            all.parameters.extend(parameters.clone());
+            suspects.push((
+                ValueSource::Parameter(read.owner),
+                GivenValues {
+                    parameters,
+                    ..GivenValues::default()
+                },
+            ));
+        }
+    }
+    let plan = ConsumerPlan::find(snapshot, stack, all);
+    limits.extend(plan.limits.clone());
+    Limited {
+        found: blame(snapshot, stack, plan.effects.clone(), &suspects),
+        limits,
+    }
+}
+
+/// Blames each effect on the first value that causes it alone, or else on the first of all.
+fn blame(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    mut unexplained: Vec<ValueEffect>,
+    suspects: &[(ValueSource, GivenValues)],
+) -> Vec<ValueHarm> {
+    let to_harm = |source: &ValueSource, effect| ValueHarm {
+        source: source.clone(),
+        is_small: false,
+        effect,
+    };
+    let mut harms = Vec::new();
+    for (source, alone) in suspects {
+        if unexplained.is_empty() || suspects.len() == 1 {
+            break;
+        }
+        let effects = ConsumerPlan::new(snapshot, stack, alone).effects;
+        let explained = unexplained.extract_if(.., |it| effects.binary_search(it).is_ok());
+        harms.extend(explained.map(|effect| to_harm(source, effect)));
+    }
+    if let Some((first, _)) = suspects.first() {
+        harms.extend(unexplained.into_iter().map(|effect| to_harm(first, effect)));
+    }
+    harms
+}
+
+/// Whether the object of a row holds data, or further stacks need it.
+pub(crate) fn is_great_loss(snapshot: &Snapshot, row: RowRef) -> bool {
+    ResourceType::find(&snapshot.address(row).resource_type).has_content()
+        || is_needed_by_others(snapshot, row)
+}
+
+/// Decides without a plan whether [`is_great_loss`] can hold for a row of a stack, or whether its
+/// instances may be unknown.
+fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut blocks = nodes
+        .flat_map(|node| node.module.resources())
+        .filter_map(|it| it.base().resource());
+    stack.state.is_some()
+        && (blocks
+            .any(|(mode, name, _)| mode == Mode::Managed && ResourceType::find(name).has_content())
+            || stack
+                .outline
+                .coverage
+                .gaps
+                .contains_key(&GapReason::UnknownValue)
+            || snapshot.claims.is_linked_by_state(stack.id)
+            || snapshot
+                .dependencies_on_stack(stack.id)
+                .any(|it| it.owner.row().is_some()))
+}

@@ -1,0 +1,242 @@
+//! Finds the next values of the outputs that a stack reads, following each value through the stacks
+//! that pass it on in their own outputs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use arcstr::ArcStr;
+use gantrycd_base::cache::{Digest, DigestBuilder};
+use gantrycd_base::limits::Limit;
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_language::eval::{Value, ValueEntry};
+use gantrycd_plan::{ExceededLimits, GivenValues};
+use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::ValueSource;
+use super::consumer_plan::ConsumerPlan;
+use crate::harm::outputs::{digest_read_outputs, find_applied_owner, find_output_changes};
+use crate::{CutSearches, Snapshot};
+
+/// An output of the stack that decides a value.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct OutputRef {
+    pub owner: StackId,
+    pub state: StateAddress,
+    pub name: ArcStr,
+}
+
+/// The next outputs of one state that a stack reads.
+pub(super) struct GivenOutputs {
+    state: StateAddress,
+    owner: StackId,
+    value: Value,
+    /// The outputs that the reader uses and that may differ, each with its origin.
+    causes: Vec<(ArcStr, OutputRef)>,
+}
+
+impl GivenOutputs {
+    /// Lists the origin of each changed output, with values in which it is the only known change.
+    pub(super) fn list_each_alone(&self) -> impl Iterator<Item = (ValueSource, GivenValues)> {
+        self.causes.iter().map(|(name, origin)| {
+            let alone =
+                GivenValues::for_outputs(&self.state, self.owner, self.hide_other_causes(name));
+            (ValueSource::Output(origin.clone()), alone)
+        })
+    }
+
+    /// Returns the outputs with each cause but `name` unknown, to try that output alone.
+    fn hide_other_causes(&self, name: &ArcStr) -> Value {
+        let others = self.causes.iter().filter(|(other, _)| other != name);
+        let unknown = others.map(|(other, _)| ValueEntry::new(other, Value::unknown()));
+        Value::object(
+            self.value
+                .entries()
+                .iter()
+                .cloned()
+                .chain(unknown)
+                .collect(),
+        )
+    }
+}
+
+pub(super) fn to_values(given: &[GivenOutputs]) -> GivenValues {
+    let outputs = given
+        .iter()
+        .map(|it| (it.state.clone(), (it.owner, it.value.clone())));
+    GivenValues {
+        outputs: outputs.collect(),
+        ..GivenValues::default()
+    }
+}
+
+/// The part of a [`ConsumerPlan`] that the readers of its stack need first. It has no values, so it is
+/// cached.
+#[derive(Clone, Default, Hash, Serialize, Deserialize)]
+struct PassedOutputs {
+    /// The outputs that only this plan knows, each with its origin.
+    causes: Vec<(ArcStr, OutputRef)>,
+    digest: Option<Digest>,
+    limits: ExceededLimits,
+}
+
+/// The states that a stack reads from other stacks, with their owners.
+fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, StackId)> {
+    let states: BTreeSet<_> = snapshot.claims.facts(reader).read_states().collect();
+    let owners = states
+        .into_iter()
+        .filter_map(|state| Some((state, find_applied_owner(snapshot, state)?)));
+    owners
+        .filter(|(_, owner)| !snapshot.is_same_state(*owner, reader))
+        .collect()
+}
+
+/// The stacks that may get other values, also through stacks that pass them on.
+pub(super) fn find_reached_readers(
+    snapshot: &Snapshot,
+    cuts: &mut CutSearches,
+) -> BTreeSet<StackId> {
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let predicted = stacks.filter(|it| snapshot.claims.has_stack(it.id));
+    let readers: Vec<_> = predicted
+        .map(|it| (it.id, list_owners(snapshot, it.id)))
+        .collect();
+    let direct = readers.par_iter().filter(|(reader, owners)| {
+        let facts = snapshot.claims.facts(*reader);
+        owners.iter().any(|(state, owner)| {
+            find_output_changes(snapshot, *owner)
+                .list_telling()
+                .into_iter()
+                .any(|name| facts.may_use_output(state, name))
+        })
+    });
+    let mut reached: BTreeSet<_> = direct.map(|(reader, _)| *reader).collect();
+    let mut farthest = reached.clone();
+    for _ in 0..Limit::PassingStacks.maximum() {
+        let next = readers
+            .iter()
+            .filter(|(_, owners)| owners.iter().any(|(_, it)| farthest.contains(it)));
+        farthest = next.map(|(reader, _)| *reader).collect();
+        reached.extend(&farthest);
+    }
+    let mut unfollowed = BTreeMap::new();
+    for (reader, owners) in &readers {
+        let facts = snapshot.claims.facts(*reader);
+        for (state, owner) in owners.iter().filter(|(_, it)| farthest.contains(it)) {
+            let names = unfollowed
+                .entry(owner)
+                .or_insert_with(|| find_unfollowed_outputs(snapshot, *owner));
+            if names.iter().any(|name| facts.may_use_output(state, name)) {
+                cuts.add_without_location(*reader, Limit::PassingStacks);
+            }
+        }
+    }
+    reached
+}
+
+/// The outputs of a stack whose next values come from too far away for the search of its readers.
+fn find_unfollowed_outputs(snapshot: &Snapshot, stack: StackId) -> BTreeSet<ArcStr> {
+    let depth = Limit::PassingStacks.maximum();
+    let [followed, all] = [depth, depth + 1].map(|depth| {
+        let passed = find_passed_outputs(snapshot, stack, depth);
+        passed
+            .causes
+            .into_iter()
+            .map(|(name, _)| name)
+            .collect::<BTreeSet<_>>()
+    });
+    &all - &followed
+}
+
+/// The outputs that a stack passes on from others. `depth` counts it and the stacks before it that
+/// do so.
+fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> PassedOutputs {
+    if depth == 0 || !snapshot.claims.has_stack(id) || list_owners(snapshot, id).is_empty() {
+        return PassedOutputs::default();
+    }
+    let stack = snapshot.stacks.lazy(id);
+    let given = digest_given_outputs(snapshot, id, depth - 1);
+    snapshot.query(("passed outputs", given), stack, || {
+        let mut passed = PassedOutputs::default();
+        let earlier = list_given_outputs(snapshot, id, depth - 1, &mut passed.limits);
+        let later = ConsumerPlan::find(snapshot, stack, to_values(&earlier));
+        passed.limits.extend(later.limits.clone());
+        if let Some((_, names)) = &later.outputs
+            && let Some((_, origin)) = earlier.iter().find_map(|outputs| outputs.causes.first())
+        {
+            passed
+                .causes
+                .extend(names.iter().map(|name| (name.clone(), origin.clone())));
+            passed.digest = later.digest;
+        }
+        passed
+    })
+}
+
+/// Stands for the result of [`list_given_outputs`]. Most edits of an owner leave it equal.
+pub(super) fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Digest {
+    let mut builder = DigestBuilder::default();
+    for (state, owner) in list_owners(snapshot, reader) {
+        builder.add((
+            state,
+            owner,
+            digest_read_outputs(
+                snapshot,
+                reader,
+                state,
+                find_output_changes(snapshot, owner),
+            ),
+        ));
+        builder.add(find_passed_outputs(snapshot, owner, depth));
+    }
+    builder.build()
+}
+
+/// Lists the next outputs of each state from which a reader may get another value. It follows them
+/// through `depth` stacks that pass them on.
+pub(super) fn list_given_outputs(
+    snapshot: &Snapshot,
+    reader: StackId,
+    depth: usize,
+    limits: &mut ExceededLimits,
+) -> Vec<GivenOutputs> {
+    let mut given = Vec::new();
+    for (state, owner) in list_owners(snapshot, reader) {
+        let is_used = |name: &ArcStr| snapshot.claims.facts(reader).may_use_output(state, name);
+        let stack = snapshot.stacks.lazy(owner);
+        let changes = find_output_changes(snapshot, owner);
+        let names = changes.list_telling();
+        let mut causes = Vec::new();
+        for &name in names.iter().filter(|name| is_used(name)) {
+            let state = state.clone();
+            let name = name.clone();
+            causes.push((name.clone(), OutputRef { owner, state, name }));
+        }
+        let passed = find_passed_outputs(snapshot, owner, depth);
+        limits.extend(passed.limits);
+        causes.extend(
+            passed
+                .causes
+                .iter()
+                .filter(|(name, _)| is_used(name))
+                .cloned(),
+        );
+        if causes.is_empty() {
+            continue;
+        }
+        let mut earlier = Vec::new();
+        if !passed.causes.is_empty() {
+            earlier = list_given_outputs(snapshot, owner, depth - 1, limits);
+        }
+        let value = match &ConsumerPlan::find(snapshot, stack, to_values(&earlier)).outputs {
+            Some((outputs, _)) => outputs.to_next_value(state),
+            None => stack.next_outputs(&names).to_next_value(state),
+        };
+        given.push(GivenOutputs {
+            state: state.clone(),
+            owner,
+            value,
+            causes,
+        });
+    }
+    given
+}

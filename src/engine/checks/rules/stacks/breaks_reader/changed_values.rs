@@ -1,0 +1,166 @@
+//! With the next value of an output or a parameter, another stack destroys an object or fails.
+//!
+//! ```hcl
+//! # base: the value was "shop".
+//! output "prefix" { value = "store" }
+//!
+//! # app
+//! resource "aws_dynamodb_table" "orders" {
+//!   name = "${data.terraform_remote_state.base.outputs.prefix}-orders"
+//! }
+//! ```
+//!
+//! No plan fails, but the next apply of `app` replaces the table by an empty one.
+
+use std::mem::discriminant;
+use std::sync::Arc;
+
+use gantrycd_analysis::{OutputRef, Snapshot, ValueEffect, ValueHarm, ValueSource};
+use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef, Victim};
+use gantrycd_inputs::project::StackId;
+
+use super::CHECK;
+use crate::fixes::output_fix::edit_location;
+use crate::model::steps::{Revision, Target};
+use crate::model::{Finding, Severity};
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    snapshot
+        .value_harms()
+        .found
+        .chunk_by(|a, b| a.source == b.source && discriminant(&a.effect) == discriminant(&b.effect))
+        // A warning names only the great losses, which come first.
+        .filter_map(|harms| harms.chunk_by(|a, b| a.is_small == b.is_small).next())
+        .filter_map(|harms| finding(snapshot, harms))
+        .collect()
+}
+
+fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
+    let ValueHarm {
+        source,
+        is_small,
+        effect,
+    } = &harms[0];
+    let victims = harms.iter().map(|harm| match &harm.effect {
+        ValueEffect::Fails(stack, location) => Victim {
+            location: Some(location.clone()),
+            ..Victim::new(*stack, false)
+        },
+        ValueEffect::Removes { row, .. } => Victim {
+            location: snapshot.target_location(*row),
+            ..Victim::new(*row, false)
+        },
+    });
+    let (subject, owner): (_, RowOrStack) = match source {
+        ValueSource::Output(it) => (
+            ConflictSubject::OutputValue(it.name.clone()),
+            it.owner.into(),
+        ),
+        ValueSource::Parameter(row) => (ConflictSubject::PassedValue, (*row).into()),
+    };
+    let conflict = Conflict::breaking(subject, owner, victims.collect())?;
+    let stacks = conflict.victim_stacks();
+    let names = join_briefly(stacks.len(), &stacks);
+    let (impact, consequence) = match effect {
+        ValueEffect::Fails(stack, _) => (
+            format!("breaks {names}"),
+            format!("an expression of {stack} fails with this value, and so does its next plan"),
+        ),
+        ValueEffect::Removes { row, .. } => {
+            let objects = conflict
+                .victims
+                .iter()
+                .map(|it| snapshot.describe_party(it.party));
+            (
+                format!(
+                    "makes {names} destroy {}",
+                    with_article(snapshot.noun(*row))
+                ),
+                format!(
+                    "no plan fails, but with this value the next apply destroys or replaces {}",
+                    join_briefly(harms.len(), objects)
+                ),
+            )
+        }
+    };
+    let finding = match source {
+        ValueSource::Output(output) => at_output(snapshot, output, &impact, stacks)?,
+        ValueSource::Parameter(row) => at_parameter(snapshot, *row, &impact, stacks)?,
+    };
+    let mut finding = finding
+        .with_severity(if *is_small {
+            Severity::Information
+        } else {
+            Severity::Warning
+        })
+        .with_note(consequence)
+        .with_victims(&conflict, |victim| {
+            format!("{} depends on it", snapshot.describe_party(victim.party))
+        })
+        .with_conflict(snapshot, &conflict, vec![owner]);
+    if let ValueSource::Output(output) = source {
+        finding.address = Some(format!("output.{}", output.name));
+    }
+    Some(finding)
+}
+
+fn at_parameter(
+    snapshot: &Snapshot,
+    owner: RowRef,
+    impact: &str,
+    consumers: Vec<StackId>,
+) -> Option<Finding> {
+    let title = format!("The value of this {} {impact}", snapshot.noun(owner));
+    let finding = CHECK
+        .finding(snapshot.target_location(owner)?, title)
+        .with_label(format!(
+            "{} reads the value of {}",
+            consumers[0],
+            snapshot.address(owner)
+        ))
+        .with_step(Target::for_row(snapshot, owner).revise(Revision::PinValue(consumers)));
+    Some(finding)
+}
+
+fn at_output(
+    snapshot: &Snapshot,
+    output: &OutputRef,
+    impact: &str,
+    consumers: Vec<StackId>,
+) -> Option<Finding> {
+    let owner = snapshot.stacks.plan(output.owner);
+    let name = &output.name;
+    let (title, label, location) = match owner
+        .module()
+        .and_then(|root| root.outputs.get(name.as_str()))
+    {
+        Some(block) => (
+            format!("The output {name} {impact}"),
+            format!(
+                "its value differs from the one that {} has applied",
+                consumers[0]
+            ),
+            Some(block.base().header_location()),
+        ),
+        None => {
+            let missing = MissingOutput {
+                state: Arc::new(output.state.clone()),
+                name: name.clone(),
+                owner: owner.id,
+                is_recorded: true,
+                shape_change: None,
+            };
+            (
+                format!("Removing the output {name} {impact}"),
+                format!("{} no longer declares {name}", owner.id),
+                edit_location(snapshot, &missing),
+            )
+        }
+    };
+    let finding = CHECK
+        .finding(location.or_else(|| owner.location())?, title)
+        .with_label(label)
+        .with_step(Target::for_output(snapshot, owner.id).revise(Revision::PinValue(consumers)));
+    Some(finding)
+}
