@@ -1,6 +1,6 @@
-//! A `gantrycd-ls: allow` comment names no check, or an unknown one.
+//! A `gantrycd-ls: allow` comment has a missing or unknown check code.
 //!
-//! An unknown code hides nothing. The other codes of the comment still apply.
+//! An unknown code suppresses nothing, although the comment's other codes still apply.
 //!
 //! # Example
 //!
@@ -13,7 +13,7 @@
 //!
 //! # Fixed
 //!
-//! The form is `# gantrycd-ls: allow CODE[, CODE] [-- reason]`:
+//! The syntax is `# gantrycd-ls: allow CODE[, CODE] [-- reason]`:
 //!
 //! ```hcl
 //! #- main.tf

@@ -15,7 +15,7 @@
 //!
 //! # Fixed
 //!
-//! Only this form is valid:
+//! Write the comment like this:
 //!
 //! ```hcl
 //! #- main.tf

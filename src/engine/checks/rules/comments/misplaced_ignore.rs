@@ -1,8 +1,8 @@
-//! An ignore comment is in a place where it has no effect.
+//! An ignore comment is placed where it has no effect.
 //!
-//! The comment belongs to no `resource` or `data` block, so the resource is still compared with
-//! other stacks. At a `module` block, it works only if the module is
-//! [downloaded](../reference/identity.md#downloaded-modules).
+//! The comment isn't attached to a `resource` or `data` block, so the resource is still compared
+//! with other stacks. On a `module` block, it only works for
+//! [downloaded modules](../reference/identity.md#downloaded-modules).
 //!
 //! # Example
 //!
@@ -18,7 +18,8 @@
 //!
 //! # Fixed
 //!
-//! Write it directly above the resource, at the end of its first line, or directly in its body:
+//! Put the comment immediately above the resource, at the end of its first line, or directly in its
+//! body:
 //!
 //! ```hcl
 //! #- main.tf

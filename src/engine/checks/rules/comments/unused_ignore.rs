@@ -1,10 +1,10 @@
-//! An ignore comment is not needed, because the resource has no identity anyway.
+//! An ignore comment is unnecessary because the resource has no identity.
 //!
-//! The comment suggests a duplicate where none can be found.
+//! The comment misleadingly suggests that a duplicate is being suppressed.
 //!
 //! # Example
 //!
-//! The rule is applied, and has no ARN in the state:
+//! This rule has been applied, but its state contains no ARN:
 //!
 //! ```hcl
 //! #- main.tf
@@ -18,8 +18,8 @@
 //!
 //! # Fixed
 //!
-//! You can remove the comment. Keep it if the resource should stay excluded when a later version of
-//! the provider gives it an ARN.
+//! Remove the comment, unless you want the resource to stay excluded if a future provider version
+//! gives it an ARN.
 //!
 //! ```hcl
 //! #- main.tf

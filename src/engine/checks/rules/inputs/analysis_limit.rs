@@ -1,8 +1,8 @@
-//! A stack is beyond a limit of the analysis.
+//! A stack is too large to analyze completely.
 //!
-//! gantrycd-ls [limits](../contributing/rules/limits.md) the time and the memory for one stack.
-//! Values beyond a limit are unknown, so findings may be missing. The resources in the state are
-//! still compared.
+//! gantrycd-ls [limits](../contributing/rules/limits.md) the time and memory it spends on each
+//! stack. Anything beyond a limit is treated as unknown, so findings may be missed. Resources in
+//! the state are still compared.
 //!
 //! # Example
 //!
@@ -19,8 +19,8 @@
 //!
 //! # Fixed
 //!
-//! Split the stack or the change, [check its real plan](../guide/next-apply.md#check-a-real-plan),
-//! or make the marked value smaller:
+//! Split the stack or the change, [check a real plan](../guide/next-apply.md#check-a-real-plan), or
+//! reduce the highlighted value:
 //!
 //! ```hcl
 //! #- main.tf

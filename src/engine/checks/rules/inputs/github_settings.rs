@@ -1,8 +1,8 @@
-//! The settings file for GitHub has an error.
+//! The GitHub settings file contains an error.
 //!
-//! [`github plan` and `github apply`](../guide/github.md) reject the file until the error is fixed.
-//! You get a warning if the variables are too large for workflows, or if a workflow uses an
-//! environment that pruning deletes.
+//! [`github plan` and `github apply`](../guide/github.md) reject the file until you fix it. This
+//! check also warns when variables are too large for workflows, or when pruning would delete an
+//! environment that a workflow uses.
 //!
 //! # Example
 //!

@@ -1,7 +1,7 @@
 //! A file has a syntax error.
 //!
-//! Values that depend on the broken code are unknown, so findings may be missing. gantrycd-ls still
-//! analyses the rest of the file.
+//! gantrycd-ls still analyzes the rest of the file, but values that depend on the broken code are
+//! unknown, so findings may be missed.
 //!
 //! # Example
 //!

@@ -1,7 +1,7 @@
-//! You have changed the `source` or `version` of a module, and the old or the new one is not downloaded.
+//! A module's `source` or `version` changed, but the old or new version hasn't been downloaded.
 //!
-//! The new version can destroy an object that another stack needs. The editor and `check --since` find
-//! that only with the files of both versions.
+//! An upgrade can destroy an object that another stack depends on. The editor and `check --since`
+//! need both versions to detect that.
 //!
 //! # Example
 //!
@@ -18,9 +18,10 @@
 //!
 //! # Fixed
 //!
-//! Take the quick fix "Download the modules", or run `gantrycd-ls refresh --modules --since origin/main`.
-//! [The download](../reference/modules.md) needs no cloud login. If it fails because the version does not
-//! exist, correct that:
+//! Use the "Download the modules" quick fix, or run
+//! `gantrycd-ls refresh --modules --since origin/main`. [Downloading](../reference/modules.md)
+//! doesn't need cloud credentials. If it fails because the version doesn't exist, correct the
+//! version:
 //!
 //! ```hcl
 //! #- live/orders/main.tf

@@ -1,7 +1,7 @@
-//! A file or a directory cannot be read.
+//! A file or directory can't be read.
 //!
-//! Its resources, stacks or values are unknown, so findings may be missing. The message names the
-//! cause, such as a denied permission or a broken link.
+//! Any resources, stacks or values it defines are unknown, so findings may be missed. The message
+//! explains the cause, such as missing permissions or a broken symlink.
 //!
 //! # Example
 //!

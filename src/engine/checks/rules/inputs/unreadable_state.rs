@@ -1,7 +1,7 @@
 //! A state file cannot be read.
 //!
-//! The resources in it are unknown, so their duplicates and dependencies are not found. An editor
-//! keeps using the last state that it could read.
+//! The state's resources can't be checked for duplicates or dependencies. Editors fall back to the
+//! last state they could read.
 //!
 //! # Example
 //!
@@ -17,14 +17,15 @@
 //!
 //! # Fixed
 //!
-//! - If the file is incomplete, or only a pointer of Git LFS, download it again.
+//! - If the file is truncated or just a Git LFS pointer, download it again.
 //! - If OpenTofu encrypted the state, run `tofu show -json | gantrycd-ls import-state STACK -` in
-//!   the directory of the stack. This leaves no unencrypted copy on the disk.
-//! - If git-crypt encrypted the file, run `git-crypt unlock` before the check.
-//! - If you wrote the file, compare it with [the format](../reference/json.md#inventories).
+//!   the stack's directory, which leaves no unencrypted copy on disk.
+//! - If git-crypt encrypted the file, run `git-crypt unlock` first.
+//! - If you wrote the file yourself, check it against
+//!   [the format](../reference/json.md#inventories).
 //! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
 //!
-//! Here, `terraform apply -refresh-only` writes the state in format 4:
+//! Here, `terraform apply -refresh-only` upgrades the state to format 4:
 //!
 //! ```hcl
 //! #- network/terraform.tfstate

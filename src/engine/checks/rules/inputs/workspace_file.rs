@@ -1,10 +1,11 @@
 //! `gantrycd.hcl` has an unknown setting or an invalid value.
 //!
-//! gantrycd-ls ignores the setting, or after a syntax error its block. All other settings apply.
+//! gantrycd-ls ignores an invalid setting, or the whole block if it contains a syntax error. Other
+//! settings still apply.
 //!
-//! You get a warning for `scopes` that a provider block or a state contradicts, and for values that
-//! reach no stack because
-//! [another `stack` block counts](../guide/repository.md#accounts-and-variables).
+//! This check also warns about `scopes` that contradict a provider block or state, and values that
+//! go unused because
+//! [another `stack` block takes precedence](../guide/repository.md#accounts-and-variables).
 //!
 //! # Example
 //!

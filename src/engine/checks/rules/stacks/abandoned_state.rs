@@ -1,14 +1,14 @@
-//! The backend of a stack points to a new location, but its state is still at the old one.
+//! A stack's backend points to a new location, but its state hasn't been migrated.
 //!
-//! In a fresh clone, `init` starts with an empty state and gives no warning. The apply then creates
-//! everything a second time, or fails at the first name that exists.
+//! In a fresh clone, `init` silently starts with empty state. The apply then creates everything
+//! again, or fails on the first name that's taken.
 //!
-//! The cause can be a new `key`, bucket or type of the backend, a split into several `-backend-config`
-//! files, or a moved Terragrunt unit.
+//! This can happen when you change the backend's `key`, bucket or type, split it into several
+//! `-backend-config` files, or move a Terragrunt unit.
 //!
 //! # Example
 //!
-//! The stack was applied with the key `jobs`. You change the key:
+//! You change the key of a stack that was applied with `jobs`:
 //!
 //! ```hcl
 //! #- jobs/main.tf
@@ -28,18 +28,18 @@
 //!
 //! # Fixed
 //!
-//! First check that the old state fits the stack:
+//! Before migrating, confirm that:
 //!
-//! - The new address is empty. `state list` with the new backend shows no resource.
-//! - It is the same deployment, with the same account and the same names. A new one needs no copy, so
-//!   [accept the finding](../checks.md#accept-a-finding).
-//! - The stack still declares each resource. Move or delete blocks in a change of their own.
+//! - The new location is empty, so `state list` shows nothing with the new backend.
+//! - This is the same deployment, with the same account and names. A new deployment needs no
+//!   migration, so [suppress the finding](../checks.md#accept-a-finding) instead.
+//! - The stack still declares every resource. Move or delete blocks in a separate change.
 //!
-//! Then [move the state](../guide/states.md#move-a-state) before the next apply. If you rename a
-//! workspace of `cloud` or `remote`, rename it in the service too. To retire a stack, destroy or
-//! move its objects before you remove its backend.
+//! Then [migrate the state](../guide/states.md#move-a-state) before the next apply. If you rename a
+//! `cloud` or `remote` workspace, rename it in the service too. To retire a stack, destroy or move
+//! its objects before removing its backend.
 //!
-//! Or restore the old key:
+//! Alternatively, restore the old key:
 //!
 //! ```hcl
 //! #- jobs/main.tf

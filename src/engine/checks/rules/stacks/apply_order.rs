@@ -1,12 +1,12 @@
-//! The next apply is safe only after the apply of another stack.
+//! Another stack must be applied before this one.
 //!
-//! One change often edits two stacks. In the wrong order, an apply deletes an object that is still
-//! in use, or needs one that does not exist yet.
+//! When a change spans two stacks, applying them in the wrong order can delete an object that's
+//! still in use, or reference one that doesn't exist yet.
 //!
 //! # Example
 //!
-//! The applied record of `live/web` is in the zone `old`. You move the record to another zone, and
-//! delete the old one:
+//! Stack `live/web` has deployed a record in zone `old`. You move the record and delete that zone
+//! in one change:
 //!
 //! ```hcl
 //! #- live/network/main.tf
@@ -27,11 +27,11 @@
 //!
 //! # Fixed
 //!
-//! Apply `live/web` first, and run `gantrycd-ls refresh --all`. For a larger change,
-//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order.
+//! Apply `live/web` first, then run `gantrycd-ls refresh --all`. For larger changes,
+//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the apply order.
 //!
-//! If stacks must wait for each other, split the change. First add the new objects and move their
-//! users, then remove the old objects.
+//! If stacks must wait for each other, split the change: first add the new objects and switch their
+//! consumers over, then remove the old ones.
 //!
 //! ```hcl
 //! #- live/web/terraform.tfstate

@@ -1,11 +1,11 @@
-//! Your branch lacks commits that change a stack, so an apply from this checkout would undo them.
+//! Your branch is missing commits that change a stack, so applying it would undo them.
 //!
-//! The states already have the work of your colleagues. An apply of your older code can destroy
-//! their new objects.
+//! The state already reflects your colleagues' work, so applying older code can destroy objects
+//! they've just created.
 //!
 //! # Example
 //!
-//! A colleague has added a bucket on `main`, and applied it. Your older branch has no block for it.
+//! A colleague added a bucket on `main` and applied it, but your branch doesn't declare it yet.
 //!
 //! ```hcl
 //! #- live/data/main.tf
@@ -16,14 +16,14 @@
 //!
 //! # Fixed
 //!
-//! First run `git fetch`. If a state still has objects that `origin/main` lacks, find out who has applied
-//! them:
+//! Run `git fetch` first. If the state still contains objects that `origin/main` doesn't declare,
+//! find out why:
 //!
-//! - A colleague has applied another branch. Do not apply this stack until that branch is merged.
-//! - `git log` shows a merged deletion or move. Revert it, [keep the object](../guide/next-apply.md), or
-//!   [finish the move](../guide/move-a-resource.md).
+//! - If a colleague applied another branch, don't apply this stack until that branch is merged.
+//! - If `git log` shows a merged deletion or move, revert it,
+//!   [keep the object](../guide/next-apply.md), or [finish the move](../guide/move-a-resource.md).
 //!
-//! If your branch is only behind, run `git merge origin/main` before you apply:
+//! If your branch is simply behind, run `git merge origin/main` before applying:
 //!
 //! ```hcl
 //! #- live/data/main.tf

@@ -1,13 +1,13 @@
-//! The next apply removes an object or an output that another stack reads or uses.
+//! The next apply removes an object or output that another stack depends on.
 //!
-//! Your own plan does not show the other stack. After your apply, its plans fail, or its resources
-//! refer to an object that is gone.
+//! Your plan doesn't show downstream stacks. Once you apply, their plans fail or their resources
+//! point to an object that no longer exists.
 //!
-//! It is an error if that plan certainly fails, and otherwise a warning.
+//! This is an error when a downstream plan is certain to fail, and a warning otherwise.
 //!
 //! # Example
 //!
-//! Both stacks are applied. You turn the topic off with `count = 0`:
+//! After applying both stacks, you disable the topic with `count = 0`:
 //!
 //! ```hcl
 //! #- live/events/main.tf
@@ -28,13 +28,13 @@
 //!
 //! # Fixed
 //!
-//! Revert the edit if it [hasn't been applied anywhere](../guide/next-apply.md#if-the-edit-may-be-applied),
-//! or [keep the object](../guide/next-apply.md#the-fix-keep-the-object) with a
-//! `removed` block. The guide has the steps to
-//! [replace an object](../guide/replace-a-shared-object.md) and to
-//! [retire an output](../guide/retire-an-output.md).
+//! Revert the edit if it
+//! [hasn't been applied anywhere](../guide/next-apply.md#if-the-edit-may-be-applied), or
+//! [keep the object](../guide/next-apply.md#the-fix-keep-the-object) with a `removed` block. See
+//! also how to [replace an object](../guide/replace-a-shared-object.md) or
+//! [retire an output](../guide/retire-an-output.md) safely.
 //!
-//! If the topic must go, first point the other stack at another topic, and apply it:
+//! If the topic must go, first switch the downstream stack to another topic and apply it:
 //!
 //! ```hcl
 //! #- live/orders/main.tf

@@ -1,11 +1,11 @@
 //! The next apply destroys an object that holds data.
 //!
-//! A new table or bucket is empty, and a new key cannot decrypt old data. This check needs no
-//! second stack.
+//! A replacement table or bucket starts empty, and a replacement key can't decrypt existing data.
+//! This matters even with only one stack.
 //!
 //! # Example
 //!
-//! The table was applied with the name `orders`. You change its name:
+//! You rename the existing `orders` table, which forces replacement:
 //!
 //! ```hcl
 //! #- live/shop/main.tf
@@ -19,7 +19,7 @@
 //!
 //! # Fixed
 //!
-//! If you have cut the block for another stack, [finish the move](../guide/move-a-resource.md).
+//! If you're moving the block to another stack, [finish the move](../guide/move-a-resource.md).
 //! Here, restore the name, provided that the new one hasn't been applied anywhere yet:
 //!
 //! ```hcl

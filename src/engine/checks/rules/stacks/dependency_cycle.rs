@@ -1,11 +1,11 @@
 //! Stacks depend on each other in a cycle.
 //!
-//! A stack must be applied after the stacks that it reads from. A cycle has no such order, so you
-//! cannot create its stacks in a new account.
+//! Each stack must be applied after its dependencies. A cycle makes that impossible, so you
+//! couldn't recreate these stacks in a new account.
 //!
 //! # Example
 //!
-//! Both stacks are applied, and each reads an object of the other:
+//! Both stacks have been applied, and each looks up the other's object:
 //!
 //! ```hcl
 //! #- network/main.tf
@@ -31,8 +31,8 @@
 //!
 //! # Fixed
 //!
-//! Remove one of the data sources and apply, or [move its object](../guide/move-a-resource.md) to
-//! another stack. Do not just cut and paste the block, because that destroys the object.
+//! Remove one of the data sources and apply, or [move the object](../guide/move-a-resource.md) to
+//! another stack. Don't just cut and paste its block, which would destroy the object.
 //!
 //! ```hcl
 //! #- network/main.tf

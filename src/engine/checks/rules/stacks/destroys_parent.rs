@@ -1,12 +1,12 @@
-//! The next apply destroys an object that contains a resource of another stack.
+//! The next apply destroys an object that contains another stack's resource.
 //!
-//! Azure deletes a resource group with everything in it, and AWS deletes a security group with its
-//! rules. Your plan does not show these contents. For other objects, the cloud refuses, and the
-//! apply fails halfway.
+//! Deleting an Azure resource group or AWS security group also deletes its contents, which your
+//! plan doesn't show. Other objects can't be deleted until they're empty, so the apply fails
+//! halfway.
 //!
 //! # Example
 //!
-//! Both stacks are applied, and the record is in the zone. You turn the zone off with `count = 0`:
+//! After applying both stacks, you disable the zone that contains the record:
 //!
 //! ```hcl
 //! #- live/network/main.tf
@@ -27,10 +27,12 @@
 //!
 //! # Fixed
 //!
-//! If the contents can go too, first delete them in the other stack, and apply it. If you move them to
-//! another zone or group instead, read the plan: most types are then replaced, and lose their data.
+//! If the contents are no longer needed, first delete them from the other stack and apply it. If
+//! you move them to another zone or group instead, read the plan: for most types, that forces
+//! replacement and loses their data.
 //!
-//! Or take the quick fix "Keep the object". The zone then leaves the state, but stays in the cloud:
+//! Alternatively, the "Keep the object" quick fix removes the zone from the state without
+//! destroying it:
 //!
 //! ```hcl
 //! #- live/network/main.tf

@@ -1,11 +1,11 @@
-//! A stack of another repository manages the same object.
+//! A stack in another repository manages the same object.
 //!
-//! Each apply overwrites the changes of the other team, and a deletion destroys the object for
-//! both. This check needs the [organization index](../guide/organization-index.md).
+//! Each apply overwrites the other team's changes, and deleting either resource destroys the object
+//! for both. This check requires the [organization index](../guide/organization-index.md).
 //!
 //! # Example
 //!
-//! Your stack has applied this queue. So has a stack in the repository `acme/payments`:
+//! Both your stack and one in the `acme/payments` repository have applied this queue:
 //!
 //! ```hcl
 //! #- live/web/main.tf
@@ -21,8 +21,8 @@
 //!
 //! # Fixed
 //!
-//! Agree on one owner, and [end the duplicate](../guide/end-a-duplicate.md). The other stack
-//! applies this code. Without the `removed` block, that apply would destroy the queue.
+//! Agree on one owner and [resolve the duplicate](../guide/end-a-duplicate.md). The stack giving up
+//! the queue applies this code, where the `removed` block prevents it from being destroyed:
 //!
 //! ```hcl
 //! #- live/web/main.tf

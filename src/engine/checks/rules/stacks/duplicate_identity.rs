@@ -1,11 +1,11 @@
 //! Several stacks manage the same object.
 //!
-//! Each apply in one stack overwrites the changes of the other. If one stack deletes the block or
-//! changes the name, the object is gone for both.
+//! Applying either stack overwrites the other's changes. If one deletes the resource or changes the
+//! object's name, both lose the object.
 //!
 //! # Example
 //!
-//! The states of both stacks have this bucket:
+//! This bucket is in both stacks' state:
 //!
 //! ```hcl
 //! #- live/account/main.tf
@@ -26,16 +26,16 @@
 //!
 //! # Fixed
 //!
-//! First [fetch the states](../guide/states.md). If one of the resources hasn't been applied yet,
+//! First [fetch the state](../guide/states.md). If one of the resources hasn't been applied yet,
 //! just give that one another name.
 //!
-//! If these are two objects with equal ids, as on two LocalStack emulators,
-//! [keep them apart with a tag](../guide/keep-emulators-apart.md).
+//! If they're different objects with the same ID, as in two LocalStack emulators,
+//! [distinguish them with a tag](../guide/keep-emulators-apart.md).
 //!
-//! Otherwise [keep the resource in one stack](../guide/end-a-duplicate.md), and in the other replace
-//! its block by this code, and apply. Without the `removed` block, that apply would destroy the bucket.
-//! Treat attached resources such as policies the same way. There are separate
-//! [recipes for one instance and for a shared module](../guide/special-duplicates.md).
+//! Otherwise, [keep the resource in one stack](../guide/end-a-duplicate.md), replace it in the
+//! other with the code below, and apply. Without the `removed` block, that apply would destroy the
+//! bucket. Treat attached resources such as policies the same way.
+//! [Single instances and shared modules](../guide/special-duplicates.md) need different steps.
 //!
 //! ```hcl
 //! #- live/legacy/main.tf

@@ -1,12 +1,12 @@
-//! Two resources of one stack are the same object.
+//! Two resources in one stack manage the same object.
 //!
-//! If you delete one of the applied blocks, or change its name, the apply destroys the object for
-//! both. The cause can be a second import, a copied block, or an id that `count` or `for_each`
-//! repeats.
+//! Once both are applied, deleting either resource or changing its name destroys the object for
+//! both. Typical causes are a second import, a copied block, or an ID repeated by `count` or
+//! `for_each`.
 //!
 //! # Example
 //!
-//! Both subnets are applied with the same identity tag:
+//! Both subnets were applied with the same identity tag:
 //!
 //! ```hcl
 //! #- network/main.tf
@@ -24,9 +24,9 @@
 //!
 //! # Fixed
 //!
-//! If they are one object, replace one block by a `removed` block with
-//! `lifecycle { destroy = false }`. If they are two objects, rename the one that hasn't been
-//! applied yet, or give each its own identity tag and apply:
+//! If they're the same object, replace one resource with a `removed` block that sets
+//! `lifecycle { destroy = false }`. Otherwise, rename the one that hasn't been applied yet, or give
+//! each its own identity tag and apply:
 //!
 //! ```hcl
 //! #- network/main.tf

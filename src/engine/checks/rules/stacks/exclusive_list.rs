@@ -1,12 +1,12 @@
-//! A list in one stack removes a resource of another stack.
+//! An authoritative list in one stack removes another stack's resource.
 //!
-//! Some arguments must list everything, such as the `route` blocks of a route table or the members
-//! of a Google IAM binding. Each apply deletes the entries that the list lacks, even without an
-//! edit.
+//! Some arguments are authoritative, such as a route table's `route` blocks or a Google IAM
+//! binding's members. Every apply deletes unlisted entries, even if you haven't changed anything.
 //!
 //! # Example
 //!
-//! `live/orders` has applied its grant. The binding in `live/access` does not list that member:
+//! Stack `live/orders` has granted a role to a member that the binding in `live/access` doesn't
+//! list:
 //!
 //! ```hcl
 //! #- live/access/main.tf
@@ -31,11 +31,11 @@
 //!
 //! # Fixed
 //!
-//! Add the entry to the list. For an applied resource, you can also put the list into
-//! `ignore_changes`; later edits of the list then have no effect.
+//! Add the entry to the list. If the resource has been applied, you can instead add the list to
+//! `ignore_changes`, although later edits to it will have no effect.
 //!
-//! Or let each stack add only its own entry. The `removed` block is needed, because destroying the
-//! binding would remove the members of all stacks:
+//! Alternatively, let each stack manage only its own entry. You need the `removed` block because
+//! destroying the binding would remove every stack's members:
 //!
 //! ```hcl
 //! #- live/access/main.tf

@@ -1,7 +1,7 @@
-//! A stack reads an output that the other stack does not declare.
+//! A stack reads an output that the upstream stack doesn't declare.
 //!
-//! `validate` accepts such a reference, but the plan fails. The check follows
-//! `terraform_remote_state`, `tfe_outputs` and Terragrunt's `dependency`, and needs no state.
+//! The reference passes `validate` but fails at plan time. This check follows
+//! `terraform_remote_state`, `tfe_outputs` and Terragrunt's `dependency`, and works without state.
 //!
 //! # Example
 //!

@@ -1,12 +1,12 @@
-//! A stack depends on a unit or a state that no stack has.
+//! A dependency points to a Terragrunt unit or state that matches no stack.
 //!
-//! This happens after you delete or rename a directory, or change the key of a backend. Terragrunt
-//! then fails, or applies the units in the wrong order. A `terraform_remote_state` block gets
-//! outdated outputs, and fails once the old state is deleted.
+//! Deleting or renaming a directory, or changing a backend key, can leave references dangling.
+//! Terragrunt then fails or applies units in the wrong order, while `terraform_remote_state`
+//! returns stale outputs and fails once the old state is deleted.
 //!
 //! # Example
 //!
-//! You have renamed the directory `ecr` to `registry`:
+//! You renamed the `ecr` directory to `registry`:
 //!
 //! ```hcl
 //! #- live/registry/main.tf

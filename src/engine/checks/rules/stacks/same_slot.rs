@@ -1,15 +1,16 @@
 //! Several stacks declare a setting, name or address range that can exist only once.
 //!
-//! A bucket has only one notification configuration, and a name or the range of a subnet can be
-//! taken only once. A second resource overwrites the first one, or makes the apply fail. Its plan
-//! shows only a creation.
+//! A bucket has only one notification configuration, and a name or subnet range can only be used
+//! once. A second resource looks like an ordinary creation in the plan, but overwrites the first or
+//! fails to apply.
 //!
-//! Two stacks can grant the same Google Cloud IAM role to the same member. But if one stack destroys
-//! its grant, the other loses it too.
+//! Two stacks can grant the same Google Cloud IAM role to the same member, but destroying either
+//! grant revokes it for both.
 //!
 //! # Example
 //!
-//! `live/images` is applied. You add the resource in `live/invoices`, a stack with a remote state:
+//! After applying `live/images`, you add a notification to `live/invoices`, which uses a remote
+//! backend:
 //!
 //! ```hcl
 //! #- live/images/main.tf
@@ -30,12 +31,12 @@
 //!
 //! # Fixed
 //!
-//! Merge the settings into one stack. In the other stack, delete the block only if it was never
-//! applied. Otherwise replace it by a `removed` block with `lifecycle { destroy = false }`. If a shared
-//! module repeats a name, build that name from a variable or `terraform.workspace`.
+//! Merge the settings into one stack. Only delete the other stack's block if it was never applied;
+//! otherwise, replace it with a `removed` block that sets `lifecycle { destroy = false }`. If a
+//! shared module repeats a name, derive it from a variable or `terraform.workspace`.
 //!
-//! Before its first apply, `live/invoices` can also take another bucket. After an apply, this edit
-//! would delete the notifications of the first bucket.
+//! You can also point `live/invoices` at another bucket, but only before its first apply.
+//! Afterward, doing so would delete the original bucket's notifications.
 //!
 //! ```hcl
 //! #- live/invoices/main.tf

@@ -1,12 +1,12 @@
-//! Two stacks with different configurations write the same state.
+//! Two stacks with different configurations write to the same state.
 //!
-//! This happens if you copy a directory or a backend file and keep its `key`. The first apply of the copy
-//! loads the state of the original, and destroys each resource that the copy does not declare.
+//! If you copy a directory or backend file without changing its `key`, the copy's first apply loads
+//! the original's state and destroys every resource that the copy doesn't declare.
 //!
 //! # Example
 //!
-//! `orders` is applied, and `search` is a new copy of it. Both backends are marked. The message below is
-//! that of `orders`:
+//! You copy the deployed `orders` stack to create `search`. Both backends are flagged, and `orders`
+//! shows the message below:
 //!
 //! ```hcl
 //! #- orders/main.tf
@@ -33,14 +33,14 @@
 //!
 //! # Fixed
 //!
-//! First check whose state it is: `state list` shows its resources, and `git log` the newer backend. If an
-//! applied stack has got this key by an edit, restore its old key.
+//! First work out who owns the state: `state list` shows its resources, and `git log` shows which
+//! backend is newer. If an already applied stack was edited to use this key, restore its old one.
 //!
-//! Give a new copy its own state, and run `terraform init -reconfigure` or `tofu init -reconfigure` in
-//! it. Do not use `-migrate-state`: it copies the state, so the next apply still destroys the resources
-//! of the original. If the copy was applied already,
-//! [move its resources](../guide/states.md#move-a-state) into its own state and out of the shared one.
-//! Otherwise the next apply of the original destroys them.
+//! For a new copy, choose a separate key and run `terraform init -reconfigure` or
+//! `tofu init -reconfigure` there. Don't use `-migrate-state`: it copies the state, so the next
+//! apply would still destroy the original's resources. If the copy has already been applied,
+//! [move its resources](../guide/states.md#move-a-state) out of the shared state and into its own,
+//! or the original's next apply will destroy them.
 //!
 //! ```hcl
 //! #- search/main.tf

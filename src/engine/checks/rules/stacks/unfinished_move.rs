@@ -1,15 +1,15 @@
-//! A resource block moves to another stack, but its object in the cloud is not handed over.
+//! A resource moved to another stack without handing over the object it manages.
 //!
 //! If you cut a block from one stack and paste it into another, the old stack destroys the object,
 //! and the new stack creates an empty one.
 //!
-//! Even with an `import` block, the apply can replace the object or overwrite its secret, because an
-//! import does not read arguments such as `snapshot_identifier`.
+//! Even with an `import` block, the apply can replace the object or overwrite its secret, because
+//! importing doesn't populate arguments such as `snapshot_identifier`.
 //!
 //! # Example
 //!
-//! `live/shop` has applied the bucket. You move its block to `live/files`. The new block gets a
-//! warning. The old stack gets an error, here at its first line, because its block is gone:
+//! You move an existing bucket's block from `live/shop` to `live/files`. The pasted block shows a
+//! warning, and the old stack shows an error, here on its first line because the block is gone:
 //!
 //! ```hcl
 //! #- live/shop/main.tf
@@ -28,9 +28,9 @@
 //!
 //! # Fixed
 //!
-//! Take the quick fix "Finish the move", or run `gantrycd-ls finish-move --write`. Both write the
-//! blocks below, and `ignore_changes` where an import needs it. Apply `live/files`, and then
-//! `live/shop`. [Move a resource](../guide/move-a-resource.md) has all steps.
+//! Use the "Finish the move" quick fix, or run `gantrycd-ls finish-move --write`. Either adds the
+//! blocks below, plus `ignore_changes` where the import needs it. Apply `live/files` first, then
+//! `live/shop`, as described in [Move a resource](../guide/move-a-resource.md).
 //!
 //! ```hcl
 //! #- live/shop/main.tf

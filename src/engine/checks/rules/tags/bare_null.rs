@@ -1,6 +1,6 @@
 //! A gantrycd tag or label has the value `null`.
 //!
-//! Terraform ignores a tag whose value is null, so the tag sets nothing.
+//! Terraform ignores a tag whose value is null, so gantrycd never sees it.
 //!
 //! # Example
 //!
@@ -16,8 +16,7 @@
 //!
 //! # Fixed
 //!
-//! For a realm, write a name or remove the line. To take the resource out of the comparison, write
-//! `"null"` in quotes:
+//! For a realm, supply a name or remove the line. To opt the resource out, put `"null"` in quotes:
 //!
 //! ```hcl
 //! #- main.tf

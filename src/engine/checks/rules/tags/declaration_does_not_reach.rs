@@ -1,8 +1,7 @@
-//! This type takes no tags, so it does not get your realm.
+//! A resource can't inherit your realm because its type doesn't support tags.
 //!
-//! A realm is a tag that keeps equal ids apart. Without it, the resources of two emulators can look
-//! like one object. The tag that takes resources out of the comparison does not reach this type
-//! either.
+//! The realm tag distinguishes objects with the same ID, so without it, resources in separate
+//! emulators can look like duplicates. Untaggable types can't inherit the opt-out tag either.
 //!
 //! # Example
 //!
@@ -26,8 +25,8 @@
 //!
 //! # Fixed
 //!
-//! If you get a false duplicate, add an ignore comment. For a
-//! [downloaded module](../reference/identity.md#downloaded-modules), write it above the call.
+//! If this causes a false positive, add an ignore comment. For a
+//! [downloaded module](../reference/identity.md#downloaded-modules), put it above the module call.
 //!
 //! ```hcl
 //! #- emulators/alice/main.tf

@@ -1,7 +1,7 @@
-//! The resources of an emulator have no realm.
+//! A provider uses an emulator without setting a realm.
 //!
-//! Emulators give their objects the same ARNs, so your objects and those of a colleague look like
-//! duplicates. A realm is a tag that keeps them apart.
+//! Separate emulators generate identical ARNs, so your objects look like duplicates of a
+//! colleague's. A realm tag tells them apart.
 //!
 //! # Example
 //!
@@ -19,8 +19,7 @@
 //!
 //! # Fixed
 //!
-//! [Set a realm](../guide/keep-emulators-apart.md) in `default_tags`, or for Google in
-//! `default_labels`:
+//! [Set a realm](../guide/keep-emulators-apart.md) in `default_tags` (`default_labels` for Google):
 //!
 //! ```hcl
 //! #- emulators/alice/main.tf

@@ -1,7 +1,7 @@
-//! The `default_tags` or `default_labels` of a provider set an id.
+//! A provider sets a custom ID in `default_tags` or `default_labels`.
 //!
-//! One id cannot name every resource of the provider. So the resources that inherit it get no
-//! identity, and their duplicates are not found.
+//! An ID must identify a single object. Resources that inherit one from their provider have no
+//! identity, so their duplicates go undetected.
 //!
 //! # Example
 //!
@@ -23,7 +23,7 @@
 //!
 //! # Fixed
 //!
-//! Set the id on one resource:
+//! Set the ID on the resource instead:
 //!
 //! ```hcl
 //! #- network/main.tf

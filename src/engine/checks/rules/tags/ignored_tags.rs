@@ -1,8 +1,8 @@
-//! `ignore_tags` or `ignore_changes` hide a gantrycd tag or label.
+//! `ignore_tags` or `ignore_changes` hides a gantrycd tag or label.
 //!
-//! A tag in the `ignore_tags` of a provider never reaches the state. A tag in the `ignore_changes`
-//! of a resource keeps its old value there. For Google, ignoring `effective_labels` also keeps the
-//! old labels.
+//! Tags listed in a provider's `ignore_tags` never reach the state, and those in a resource's
+//! `ignore_changes` keep their old values there. On Google Cloud, ignoring `effective_labels` also
+//! freezes the labels.
 //!
 //! # Example
 //!
@@ -26,7 +26,7 @@
 //!
 //! # Fixed
 //!
-//! Remove the tag from these lists:
+//! Stop ignoring the tag:
 //!
 //! ```hcl
 //! #- main.tf

@@ -1,6 +1,7 @@
-//! Only one stack uses this realm, and other stacks use one that is nearly the same.
+//! A realm used by only one stack closely resembles one that other stacks use.
 //!
-//! This may be a typo. No duplicates and no dependencies are found between different realms.
+//! If this is a typo, you'll miss duplicates and dependencies, because different realms aren't
+//! compared.
 //!
 //! # Example
 //!

@@ -1,7 +1,7 @@
-//! A realm is not valid.
+//! A realm tag has an invalid value.
 //!
-//! A realm is a tag that keeps equal ids apart, such as those of two emulators. If it is not valid,
-//! the duplicates and dependencies of its resources are not found.
+//! A realm distinguishes objects with the same ID, for example in separate emulators. Resources
+//! with an invalid realm aren't checked for duplicates or dependencies.
 //!
 //! When the tag's value is unknown, for example because your pipeline passes it in, gantrycd-ls checks
 //! the realm recorded in the state instead.
@@ -26,7 +26,7 @@
 //!
 //! # Fixed
 //!
-//! Use 1 to 64 characters of `A-Z a-z 0-9 . _ -`. A label of Google takes at most 63 of
+//! Use 1 to 64 characters from `A-Z a-z 0-9 . _ -`. Google labels allow up to 63 from
 //! `a-z 0-9 _ -`.
 //!
 //! ```hcl

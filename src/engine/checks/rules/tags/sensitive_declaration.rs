@@ -1,7 +1,8 @@
-//! The value of a gantrycd tag or label is sensitive.
+//! A gantrycd tag or label has a sensitive value.
 //!
-//! Terraform hides sensitive values, so gantrycd only sees `(sensitive value)`. All resources with
-//! a sensitive id look like one object. Resources with a sensitive realm have no identity.
+//! Terraform redacts sensitive values, so gantrycd only sees `(sensitive value)`. All resources
+//! with a sensitive ID therefore look like one object, and those with a sensitive realm have no
+//! identity.
 //!
 //! # Example
 //!

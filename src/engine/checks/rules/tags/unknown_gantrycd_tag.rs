@@ -1,7 +1,8 @@
-//! gantrycd does not know this tag or label.
+//! gantrycd doesn't recognize this tag or label.
 //!
-//! gantrycd reads only `gantrycd:resource-identity` and `gantrycd:resource-identity-realm`. Google
-//! refuses `:` in a label, so its keys start with `gantrycd_`. Any other key has no effect.
+//! gantrycd only reads `gantrycd:resource-identity` and `gantrycd:resource-identity-realm`, so
+//! other keys have no effect. Google labels can't contain `:` and use the prefix `gantrycd_`
+//! instead.
 //!
 //! # Example
 //!

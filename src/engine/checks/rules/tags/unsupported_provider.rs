@@ -1,8 +1,8 @@
-//! A resource has a gantrycd tag or label, but gantrycd does not support its provider.
+//! A resource has a gantrycd tag or label, but its provider isn't supported.
 //!
-//! The tag has no effect. gantrycd supports hashicorp/aws, google, google-beta and azurerm from the
-//! registries of Terraform and OpenTofu. A copy in another registry counts as a different provider.
-//! The block `identity` of `gantrycd.hcl` can also turn a provider off.
+//! The tag only works with HashiCorp's `aws`, `google`, `google-beta` and `azurerm` providers from
+//! the Terraform and OpenTofu registries. A copy in another registry is considered a different
+//! provider. The `identity` block in `gantrycd.hcl` can also disable providers.
 //!
 //! # Example
 //!

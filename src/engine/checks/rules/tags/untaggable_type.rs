@@ -1,7 +1,7 @@
-//! A resource has a gantrycd tag or label, but its type takes none.
+//! A resource has a gantrycd tag or label, but its type doesn't support them.
 //!
-//! gantrycd cannot read the tag, so it has no effect. If the type has no argument `tags` at all,
-//! the plan fails too.
+//! gantrycd can't read the tag, so it has no effect. If the type has no `tags` argument at all, the
+//! plan fails too.
 //!
 //! # Example
 //!
@@ -22,7 +22,7 @@
 //!
 //! # Fixed
 //!
-//! Delete the tag. To take the resource out of the comparison, write an ignore comment:
+//! Delete the tag. To opt the resource out, use an ignore comment instead:
 //!
 //! ```hcl
 //! #- main.tf
