@@ -16,7 +16,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
-use gantrycd_identity::ProviderRules;
+use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::{LazyStack, ProviderLogin, ScopeKey, Stacks};
 
@@ -114,7 +114,7 @@ impl Scope {
 pub(crate) struct ProviderUse {
     pub stack: StackId,
     login: Digest,
-    /// One scope, or two if the change reveals, hides or edits it.
+    /// Usually one scope, but the two revisions and the state may know different things about it.
     scopes: BTreeSet<Scope>,
     /// False for an example, and if the user has set the scope to `null`.
     is_compared: bool,
@@ -140,6 +140,22 @@ impl ProviderUse {
             scopes: versions.iter().map(find_scope).collect(),
             is_compared: versions.iter().all(is_compared),
         }
+    }
+
+    /// Falls back on the scope of the object that the block has in the state. A data source can
+    /// read from another account, so this is an assumption too.
+    pub(crate) fn add_recorded_scope(&mut self, stack: &LazyStack, address: &Address) {
+        if self.scopes.iter().any(Scope::is_known) {
+            return;
+        }
+        let records = stack.temporary_records();
+        let record = records
+            .unpack_all()
+            .iter()
+            .find(|it| it.row.address == *address);
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let id = record.and_then(|it| behavior.recorded_scope(&it.row));
+        self.scopes.extend(id.map(|id| Scope::Id(id.into())));
     }
 
     fn may_share_scope(&self, other: &Self) -> bool {

@@ -233,9 +233,9 @@ fn count_plans(parent: &Example) -> u32 {
 #[test]
 fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
     const REFRESH: &str = "workspace/codeLens/refresh";
-    // The start plans both stacks, each of the 11 texts one, and the review four. If git delivers the
+    // The start plans both stacks, each of the 11 texts one, and the review three. If git delivers the
     // base after the first edit, its stack is planned again. A second review would add two plans.
-    for (is_git_first, plans) in [(true, 17), (false, 18)] {
+    for (is_git_first, plans) in [(true, 16), (false, 17)] {
         let parent = two_repositories();
         let mut editor = build_with_log(&parent)
             .capabilities(json!({ "workspace": { "codeLens": { "refreshSupport": true } } }))

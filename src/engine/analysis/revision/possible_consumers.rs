@@ -34,7 +34,7 @@ pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
             .current
             .stacks
             .iter_lazy()
-            .all(|it| it.state.is_some())
+            .all(|it| it.state.is_some() && it.shows_login_scope())
     {
         return AssumedScopes::new();
     }
@@ -280,10 +280,13 @@ impl ConsumerSearch<'_> {
     ) -> Option<Site> {
         let login = stack.find_login(provider, address)?;
         let id = self.older.revision.successor(stack.id).unwrap_or(stack.id);
-        let provider = match self.older.find_versions(id) {
+        let mut provider = match self.older.find_versions(id) {
             Some(Versions { old, new }) => ProviderUse::new(id, &[old, new], login),
             None => ProviderUse::new(id, &[stack], login),
         };
+        if let Some(address) = address {
+            provider.add_recorded_scope(stack, address);
+        }
         Some(Site { provider, place })
     }
 }

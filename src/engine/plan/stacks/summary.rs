@@ -141,12 +141,19 @@ impl LazyStack {
         })
     }
 
+    fn login_scopes(&self) -> &[(ScopeKey, Arc<str>)] {
+        self.answers
+            .get_or_init::<Vec<_>>(|| list_login_scopes(&self.evaluation_context()))
+    }
+
+    /// Whether a provider block or the state shows any scope of the stack.
+    pub fn shows_login_scope(&self) -> bool {
+        !self.login_scopes().is_empty()
+    }
+
     /// The scope that the block or the state shows for one of its [logins](Self::logins).
     pub fn login_scope(&self, key: &ScopeKey) -> Option<&Arc<str>> {
-        let scopes = self
-            .answers
-            .get_or_init(|| list_login_scopes(&self.evaluation_context()));
-        scopes
+        self.login_scopes()
             .iter()
             .find(|(own, _)| own == key)
             .map(|(_, scope)| scope)

@@ -111,7 +111,7 @@ fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
             Some(is_found.into()),
             "{logins:?} {checked:?}"
         );
-        assert_eq!(checked.out.contains("a scope is unknown"), is_found);
+        assert_eq!(checked.out.contains("use the same account"), is_found);
     }
 }
 

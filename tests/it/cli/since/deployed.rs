@@ -152,11 +152,11 @@ fn a_search_loses_its_object_or_finds_a_second_one() {
     repository.edit("b/main.tf", "Tier", "Layer");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
 
-    // Without its account, the search may mean another subnet.
+    // Without its account, the search is assumed to run in that of the only match.
     repository.edit("b/setup.tf", "allowed_account_ids", "# ");
     repository.commit();
     repository.edit("a/main.tf", "Layer", "Tier");
-    assert_eq!(repository.new_findings(), NOTE);
+    assert_eq!(repository.new_findings(), WARNING);
 }
 
 #[test]

@@ -288,7 +288,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
 }
 
 #[test]
-fn a_data_source_with_the_name_gives_a_warning_that_stops_no_pipeline() {
+fn a_data_source_with_the_name_gives_a_warning_in_an_unknown_account() {
     let zone = "resource \"aws_route53_zone\" \"z\" {\n  name = \"shop.example.com\"\n}\n";
     let mention =
         "resource \"aws_acm_certificate\" \"c\" {\n  tags = { Zone = \"shop.example.com\" }\n}\n";
@@ -299,7 +299,10 @@ fn a_data_source_with_the_name_gives_a_warning_that_stops_no_pipeline() {
         }
         repository.commit();
         repository.write("dns/main.tf", "\n");
-        assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+        assert_eq!(
+            repository.run("check --since=HEAD").code,
+            Some(is_warning.into())
+        );
         let shown = TestEditor::start(repository.root()).all_problems().concat();
         assert_eq!(
             shown.contains("dns/main.tf:1 warning breaks-reader"),

@@ -137,7 +137,7 @@ fn an_output_gets_the_name_of_another_object() {
 }
 
 #[test]
-fn a_search_in_an_unknown_account_keeps_its_note() {
+fn a_search_in_an_unknown_account_warns_for_the_same_profile() {
     for (profile, count) in [("dev", 1), ("prod", 0)] {
         let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", SEARCH)]);
         repository.use_profile("a", "dev");
@@ -147,7 +147,7 @@ fn a_search_in_an_unknown_account_keeps_its_note() {
         repository.import_state("b", &[("data.aws_vpc.m", vpc_row(0, "shop"))]);
         assert_eq!(
             repository.new_findings(),
-            vec!["information breaks-reader a"; count]
+            vec!["warning breaks-reader a"; count]
         );
     }
 }
