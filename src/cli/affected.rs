@@ -9,6 +9,7 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::files::resolve_directories;
 use gantrycd_base::text::{describe_stack, escape_control_characters};
+use gantrycd_claims::links_to_stack;
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::merge_objects;
@@ -182,9 +183,7 @@ fn find_dependents(snapshot: &Snapshot, owner: StackId) -> Vec<StackId> {
     if !snapshot.claims.has_stack(owner) {
         return Vec::new();
     }
-    let links = snapshot
-        .claims
-        .links_to_stack(owner, configured_uses(snapshot));
+    let links = links_to_stack(&snapshot.claims, owner, configured_uses(snapshot));
     let readers = snapshot
         .dependencies_on_stack(owner)
         .map(|it| it.reader.stack);

@@ -1,16 +1,13 @@
 //! The verdict on an edit must not depend on the states, on the moment of the owner's apply, or on the
 //! commit at which its branch has started.
 
-use crate::edit::ReviewedEdit;
-use crate::predicted_plan::write_plan;
-use crate::views::View;
 use std::collections::BTreeSet;
 use std::fs;
 use std::iter::zip;
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_checks::{Finding, Severity};
-use gantrycd_claims::Harm;
+use gantrycd_claims::{Harm, all_links};
 use gantrycd_identity::replacement::{Trait, ValueDigest};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::state::OutputShape;
@@ -23,6 +20,9 @@ use super::case::{list_instances, read_state};
 use super::case_run::CaseRun;
 use super::edit::Edit;
 use super::law::Violations;
+use crate::edit::ReviewedEdit;
+use crate::predicted_plan::write_plan;
+use crate::views::View;
 
 /// An owner, and a stack that its apply harms.
 type Pair = (StackId, StackId);
@@ -77,7 +77,7 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
     if case.base.is_none() && !pairs.is_empty() {
         // In many made-up cases, only the states have the link.
         let base = without_states.edit.analyse_base();
-        let links = base.claims.all_links(configured_uses(&base));
+        let links = all_links(&base.claims, configured_uses(&base));
         pairs.retain(|pair| {
             links
                 .iter()

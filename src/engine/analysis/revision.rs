@@ -45,14 +45,9 @@ mod unwritten_readers;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use assumptions::AssumedStacks;
-use bases::BaseRevisions;
-use defaults::confirm_older_defaults;
-use equal_blocks::{PastedBlocks, find_pasted_blocks};
-use former_objects::{FormerObject, find_former_objects};
 use gantrycd_base::files::Overlay;
 use gantrycd_base::versions::Versions;
-use gantrycd_claims::{RowRef, SharedKey};
+use gantrycd_claims::{RowRef, SharedKey, list_losses, loss_key};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{
     Assumptions, StackId, StackInput, StateAddress, Workspace, locating_arguments,
@@ -60,17 +55,22 @@ use gantrycd_inputs::project::{
 use gantrycd_plan::assumed::ChangeEffect;
 use gantrycd_plan::moves::MoveSign;
 use gantrycd_plan::{Action, LazyStack, PendingImport};
+
+use crate::harm::outputs::{find_reviewed_reads, review_reads};
+use crate::snapshot::edited_texts::EditedTexts;
+use crate::snapshot::overview::Overview;
+use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
+use assumptions::AssumedStacks;
+use bases::BaseRevisions;
+use defaults::confirm_older_defaults;
+use equal_blocks::{PastedBlocks, find_pasted_blocks};
+use former_objects::{FormerObject, find_former_objects};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use possible_consumers::find_assumed_scopes;
 use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
-
-use crate::harm::outputs::{find_reviewed_reads, review_reads};
-use crate::snapshot::edited_texts::EditedTexts;
-use crate::snapshot::overview::Overview;
-use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 
 pub use absorbed_stacks::{AbsorbedStack, find_absorbed_stacks};
 
@@ -228,9 +228,9 @@ impl Analyzer {
             .former_objects
             .set(find_former_objects(older, &snapshot));
         // The harm of a loss depends on the revision.
-        let losses = snapshot.claims.losses();
+        let losses = list_losses(&snapshot.claims);
         diff.shared
-            .extend(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
+            .extend(losses.map(|(owner, _)| loss_key(&snapshot.claims, owner)));
         // So does the help for a shared state or object that the change has touched.
         diff.shared.extend(
             older

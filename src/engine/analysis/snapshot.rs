@@ -31,6 +31,7 @@ use gantrycd_base::cache::Cache;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
+    dependencies_on,
 };
 use gantrycd_identity::{Address, Identity, IdentityRegistry, Trace};
 use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
@@ -165,7 +166,7 @@ impl Snapshot {
 
     /// The dependencies on the object that a row claims, sorted by reader.
     pub fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
-        self.claims.dependencies_on(owner)
+        dependencies_on(&self.claims, owner)
     }
 
     /// The dependencies of some data sources.

@@ -1,4 +1,4 @@
-//! Finds the stacks whose apply is safe only after the apply of another stack.
+//! Which stacks can only be applied safely after another stack?
 //!
 //! ```hcl
 //! # network: this output is new, so the state lacks it.
@@ -15,47 +15,21 @@
 //! harms no other stack.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
 use gantrycd_identity::stand_in::last_name;
-use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
-use serde::{Deserialize, Serialize};
 
-use super::{
-    ClaimIndex, Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency,
-    StackFacts, Timing, Victim,
-};
-use crate::index::facts::UseRole;
+use crate::index::ClaimIndex;
+use crate::index::facts::{StackFacts, UseRole};
 use crate::index::object_uses::Claimant;
-use crate::managers::overlaps::KeyUser;
-
-/// The reason why the cause of a conflict must wait.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum WaitReason {
-    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave. Or
-    /// it reads a slot that they are about to fill, or goes into a parent that they are about to
-    /// create.
-    Overlap(OverlapUse),
-    /// It creates an object that the victim is about to destroy.
-    SameObject(ObjectKey),
-    /// It forgets objects that the victim is about to import.
-    Import {
-        count: usize,
-        /// Whether the state of the victim shows that it has not imported them yet.
-        is_pending: bool,
-    },
-    /// It reads an output that the victim declares, but has not applied.
-    NewOutput(Arc<StateAddress>, ArcStr),
-    /// It asks for an object that the victim is about to create.
-    NewObject(NewRead),
-    /// It searches for tags that the victim is about to give to its object.
-    NewTags,
-    /// It switches an argument to the id of an object that the victim is about to create.
-    NewId,
-}
+use crate::managers::overlaps::{KeyUser, has_several_stacks, key_users};
+use crate::model::{
+    Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency, Timing, Victim,
+    WaitReason,
+};
 
 impl Conflict {
     /// The stack of the first cause, with the stack of each victim.
@@ -82,201 +56,214 @@ impl Conflict {
     }
 }
 
-impl ClaimIndex {
-    /// The resources that must wait until other stacks have left a parent, a list, a slot or a
-    /// name, or have created a slot or a parent.
-    pub fn waiting_resources(&self) -> Vec<Conflict> {
-        let mut keys = BTreeSet::new();
-        for facts in self.all_facts() {
-            let uses = facts.overlap_uses.iter().filter(|used| match used.role() {
-                _ if !used.stays() => true,
-                OverlapRole::Reader => used.is_new(),
-                OverlapRole::Parent => facts.creates(used),
-                _ => false,
-            });
-            keys.extend(uses.map(|used| used.key));
-        }
-        let by_key = keys.into_iter().flat_map(|key| self.waiting_for_key(key));
-        let by_object = self
-            .removed_objects
-            .iter()
-            .flat_map(|object| self.waiting_for_object(object));
-        by_key.chain(by_object).collect()
-    }
-
-    /// Finds the rows that must wait for another stack in one slot, list or parent.
-    fn waiting_for_key(&self, key: OverlapKey) -> Vec<Conflict> {
-        if !self.has_several_stacks(key) {
-            return Vec::new();
-        }
-        let users: Vec<_> = self.key_users(key).collect();
-        let leaving: Vec<_> = users.iter().filter(|user| user.is_leaving()).collect();
-        let new_slots = find_creators(&users, OverlapRole::Slot);
-        let new_parents = find_creators(&users, OverlapRole::Parent);
-        let conflicts = users.iter().filter_map(|cause| {
-            let role = cause.awaited_role(&users)?;
-            let others = match cause.used.role() {
-                OverlapRole::Reader => &new_slots,
-                // A stack that creates the parent too has a duplicate, with its own finding.
-                OverlapRole::Content
-                    if new_parents.iter().any(|it| it.stack.id == cause.stack.id) =>
-                {
-                    return None;
-                }
-                OverlapRole::Content => &new_parents,
-                _ => &leaving,
-            };
-            let others = others
-                .iter()
-                .filter(|it| it.used.role() == role && cause.can_meet(it));
-            let mut rows: Vec<_> = others.map(|other| other.row().into()).collect();
-            rows.dedup();
-            let reason = WaitReason::Overlap(cause.used.clone());
-            Conflict::waiting(reason, cause.row().into(), rows)
+/// The resources that must wait until other stacks have left a parent, a list, a slot or a
+/// name, or have created a slot or a parent.
+pub fn waiting_resources(claims: &ClaimIndex) -> Vec<Conflict> {
+    let mut keys = BTreeSet::new();
+    for facts in claims.all_facts() {
+        let uses = facts.overlap_uses.iter().filter(|used| match used.role() {
+            _ if !used.stays() => true,
+            OverlapRole::Reader => used.is_new(),
+            OverlapRole::Parent => facts.creates(used),
+            _ => false,
         });
-        conflicts.collect()
+        keys.extend(uses.map(|used| used.key));
     }
+    let by_key = keys
+        .into_iter()
+        .flat_map(|key| waiting_for_key(claims, key));
+    let by_object = claims
+        .removed_objects
+        .iter()
+        .flat_map(|object| waiting_for_object(claims, object));
+    by_key.chain(by_object).collect()
+}
 
-    /// Finds the row that must wait because it creates an object that another stack has yet to
-    /// remove.
-    fn waiting_for_object(&self, object: &ObjectKey) -> Vec<Conflict> {
-        let mut managers = self.managers_of(object);
-        managers.retain(|manager| manager.role.has_provider_id);
-        // A duplicate has its own finding.
-        let [first, second] = managers[..] else {
-            return Vec::new();
-        };
-        let conflicts = [(first, second), (second, first)]
-            .into_iter()
-            .filter_map(|(new, old)| {
-                let is_handed_over = new.role.action == Action::Create
-                    && old.role.action.removes_object()
-                    && !new.stack.state.is_same(&old.stack.state)
-                    && !new.server().is_apart_from(old.server());
-                let victims: Vec<_> = is_handed_over
-                    .then(|| old.row().into())
-                    .into_iter()
-                    .collect();
-                let reason = WaitReason::SameObject(object.clone());
-                Conflict::waiting(reason, new.row().into(), victims)
-            });
-        conflicts.collect()
+/// Finds the rows that must wait for another stack in one slot, list or parent.
+fn waiting_for_key(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
+    if !has_several_stacks(claims, key) {
+        return Vec::new();
     }
-
-    /// The stacks that need an output which the state of `owner` lacks until its next apply.
-    /// `is_never_applied` proves that for a stack without a state.
-    pub fn waiting_for_outputs(&self, owner: StackId, is_never_applied: bool) -> Vec<Conflict> {
-        let StackFacts { outputs, state, .. } = self.facts(owner);
-        let is_new = |name: &ArcStr| match outputs.actions.get(name) {
-            Some(action) => is_never_applied || outputs.are_recorded && *action == Action::Create,
-            None => false,
-        };
-        if !outputs.unrecorded.iter().any(is_new) {
-            return Vec::new();
-        }
-        let has_no_output = outputs.actions.keys().all(is_new);
-        let mut conflicts = Vec::new();
-        for address in state.addresses() {
-            for &reader in self.states.readers(address) {
-                let needed = self.facts(reader).output_uses.iter().filter(|used| {
-                    used.is_required
-                        && !(used.is_mocked_without_outputs && has_no_output)
-                        && is_new(&used.name)
-                        && *used.state == *address
-                });
-                conflicts.extend(needed.filter_map(|used| {
-                    let reason = WaitReason::NewOutput(used.state.clone(), used.name.clone());
-                    Conflict::waiting(reason, reader.into(), vec![owner.into()])
-                }));
+    let users: Vec<_> = key_users(claims, key).collect();
+    let leaving: Vec<_> = users.iter().filter(|user| user.is_leaving()).collect();
+    let new_slots = find_creators(&users, OverlapRole::Slot);
+    let new_parents = find_creators(&users, OverlapRole::Parent);
+    let conflicts = users.iter().filter_map(|cause| {
+        let role = cause.awaited_role(&users)?;
+        let others = match cause.used.role() {
+            OverlapRole::Reader => &new_slots,
+            // A stack that creates the parent too has a duplicate, with its own finding.
+            OverlapRole::Content if new_parents.iter().any(|it| it.stack.id == cause.stack.id) => {
+                return None;
             }
-        }
-        conflicts.dedup();
-        conflicts
-    }
-
-    /// The data sources of a stack that ask for an object which only another stack's apply creates.
-    pub fn waiting_for_objects(&self, reader: StackId) -> impl Iterator<Item = Conflict> {
-        let reader = self.facts(reader);
-        // A block that may have no instance proves no order.
-        let reads = reader.new_reads.iter().filter(|read| read.doubt.is_none());
-        reads.filter_map(move |read| {
-            // A data source can also ask with the whole id.
-            let id = read.id.as_ref().unwrap_or(&read.name);
-            let creator = self.find_creator(reader.id, id, &read.address.resource_type);
-            let creator = creator.or_else(|| self.find_renaming_owner(reader, read))?;
-            let reason = WaitReason::NewObject(read.clone());
-            Conflict::waiting(reason, reader.id.into(), vec![creator.into()])
-        })
-    }
-
-    /// The row that creates an object which no state has yet, unless it is in the stack of `user`.
-    pub fn find_creator(&self, user: StackId, id: &str, resource_type: &str) -> Option<RowRef> {
-        let matches = self.identity_matches(id);
-        let ([], [creator]) = (&matches.recorded[..], &matches.planned[..]) else {
-            return None;
+            OverlapRole::Content => &new_parents,
+            _ => &leaving,
         };
-        let stack = self.facts(creator.stack);
-        let is_created = stack.uses_of_row(creator.row).iter().any(|object| {
-            object.id == id
-                && object.address.resource_type == resource_type
-                && matches!(object.role, UseRole::Manager(manager)
-                    if manager.action == Action::Create && manager.has_provider_id)
+        let others = others
+            .iter()
+            .filter(|it| it.used.role() == role && cause.can_meet(it));
+        let mut rows: Vec<_> = others.map(|other| other.row().into()).collect();
+        rows.dedup();
+        let reason = WaitReason::Overlap(cause.used.clone());
+        Conflict::waiting(reason, cause.row().into(), rows)
+    });
+    conflicts.collect()
+}
+
+/// Finds the row that must wait because it creates an object that another stack has yet to
+/// remove.
+fn waiting_for_object(claims: &ClaimIndex, object: &ObjectKey) -> Vec<Conflict> {
+    let mut managers = claims.managers_of(object);
+    managers.retain(|manager| manager.role.has_provider_id);
+    // A duplicate has its own finding.
+    let [first, second] = managers[..] else {
+        return Vec::new();
+    };
+    let conflicts = [(first, second), (second, first)]
+        .into_iter()
+        .filter_map(|(new, old)| {
+            let is_handed_over = new.role.action == Action::Create
+                && old.role.action.removes_object()
+                && !new.stack.state.is_same(&old.stack.state)
+                && !new.server().is_apart_from(old.server());
+            let victims: Vec<_> = is_handed_over
+                .then(|| old.row().into())
+                .into_iter()
+                .collect();
+            let reason = WaitReason::SameObject(object.clone());
+            Conflict::waiting(reason, new.row().into(), victims)
         });
-        (is_created && !stack.state.is_same(&self.facts(user).state)).then_some(*creator)
-    }
+    conflicts.collect()
+}
 
-    /// Finds the row that removes the object that a data source has read. Its stack must also
-    /// create an object with the name that the data source now asks for. This needs no predictable
-    /// id.
-    fn find_renaming_owner(&self, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
-        let old = reader.uses_of_row(read.previous?).first()?;
-        // The object exists already, so the read needs no apply.
-        if read.id.as_ref() == Some(&old.id) {
-            return None;
+/// The stacks that need an output which the state of `owner` lacks until its next apply.
+/// `is_never_applied` proves that for a stack without a state.
+pub fn waiting_for_outputs(
+    claims: &ClaimIndex,
+    owner: StackId,
+    is_never_applied: bool,
+) -> Vec<Conflict> {
+    let StackFacts { outputs, state, .. } = claims.facts(owner);
+    let is_new = |name: &ArcStr| match outputs.actions.get(name) {
+        Some(action) => is_never_applied || outputs.are_recorded && *action == Action::Create,
+        None => false,
+    };
+    if !outputs.unrecorded.iter().any(is_new) {
+        return Vec::new();
+    }
+    let has_no_output = outputs.actions.keys().all(is_new);
+    let mut conflicts = Vec::new();
+    for address in state.addresses() {
+        for &reader in claims.states.readers(address) {
+            let needed = claims.facts(reader).output_uses.iter().filter(|used| {
+                used.is_required
+                    && !(used.is_mocked_without_outputs && has_no_output)
+                    && is_new(&used.name)
+                    && *used.state == *address
+            });
+            conflicts.extend(needed.filter_map(|used| {
+                let reason = WaitReason::NewOutput(used.state.clone(), used.name.clone());
+                Conflict::waiting(reason, reader.into(), vec![owner.into()])
+            }));
         }
-        let wanted = LookupName::certain(read.name.clone());
-        let is_renaming = |owner: &Claimant| {
-            let mut successors = owner.stack.successors.find(&wanted).into_iter();
-            owner.role.action.removes_object()
-                && !owner.stack.state.is_same(&reader.state)
-                && !reader.is_apart(old.row, owner.stack, owner.object.row)
-                && successors.any(|successor| {
-                    successor.doubt.is_none()
-                        && successor.resource_type == read.address.resource_type
-                })
-        };
-        let owner = self.managers_of(&old.key()).into_iter().find(is_renaming)?;
-        Some(owner.row())
     }
+    conflicts.dedup();
+    conflicts
+}
 
-    /// The row that removes the object of an edited data source, if no stack has the one that it
-    /// asks for now.
-    pub fn find_unfollowed_owner(&self, reader: StackId, read: &NewRead) -> Option<RowRef> {
-        let reader = self.facts(reader);
-        let old = reader.uses_of_row(read.previous?).first()?;
-        let owners = self.managers_of(&old.key());
-        let owner = owners.iter().find(|it| it.role.action.removes_object())?;
-        let mut all = self.managed_ids();
-        let is_served = all.any(|it| last_name(it.id) == last_name(&read.name))
-            || read.asks_for(&old.address.resource_type, &old.id)
-            || self.find_renaming_owner(reader, read).is_some();
-        (!is_served && owner.stack.id != reader.id).then(|| owner.row())
-    }
+/// The data sources of a stack that ask for an object which only another stack's apply creates.
+pub fn waiting_for_objects(claims: &ClaimIndex, reader: StackId) -> impl Iterator<Item = Conflict> {
+    let reader = claims.facts(reader);
+    // A block that may have no instance proves no order.
+    let reads = reader.new_reads.iter().filter(|read| read.doubt.is_none());
+    reads.filter_map(move |read| {
+        // A data source can also ask with the whole id.
+        let id = read.id.as_ref().unwrap_or(&read.name);
+        let creator = find_creator(claims, reader.id, id, &read.address.resource_type);
+        let creator = creator.or_else(|| find_renaming_owner(claims, reader, read))?;
+        let reason = WaitReason::NewObject(read.clone());
+        Conflict::waiting(reason, reader.id.into(), vec![creator.into()])
+    })
+}
 
-    /// Whether the owner removes the object of a dependency, and the reader certainly stops to ask
-    /// for it. No plan fails then, in either order.
-    pub fn is_given_up(&self, dependency: &StackDependency) -> bool {
-        let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
-            return false;
-        };
-        let facts = self.facts(reader.stack);
-        let mut uses = facts.uses_of_row(reader.row).iter();
-        let mut reads = facts.new_reads.iter();
-        dependency.timing == Timing::UntilApply
-            && (self.object_keys(owner)).any(|key| self.removed_objects.contains(&key))
-            && (uses.any(|object| object.timing == Timing::UntilApply)
-                || reads.any(|read| read.previous == Some(reader.row)))
+/// The row that creates an object which no state has yet, unless it is in the stack of `user`.
+pub fn find_creator(
+    claims: &ClaimIndex,
+    user: StackId,
+    id: &str,
+    resource_type: &str,
+) -> Option<RowRef> {
+    let matches = claims.identity_matches(id);
+    let ([], [creator]) = (&matches.recorded[..], &matches.planned[..]) else {
+        return None;
+    };
+    let stack = claims.facts(creator.stack);
+    let is_created = stack.uses_of_row(creator.row).iter().any(|object| {
+        object.id == id
+            && object.address.resource_type == resource_type
+            && matches!(object.role, UseRole::Manager(manager)
+                if manager.action == Action::Create && manager.has_provider_id)
+    });
+    (is_created && !stack.state.is_same(&claims.facts(user).state)).then_some(*creator)
+}
+
+/// Finds the row that removes the object that a data source has read. Its stack must also
+/// create an object with the name that the data source now asks for. This needs no predictable
+/// id.
+fn find_renaming_owner(claims: &ClaimIndex, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
+    let old = reader.uses_of_row(read.previous?).first()?;
+    // The object exists already, so the read needs no apply.
+    if read.id.as_ref() == Some(&old.id) {
+        return None;
     }
+    let wanted = LookupName::certain(read.name.clone());
+    let is_renaming = |owner: &Claimant| {
+        let mut successors = owner.stack.successors.find(&wanted).into_iter();
+        owner.role.action.removes_object()
+            && !owner.stack.state.is_same(&reader.state)
+            && !reader.is_apart(old.row, owner.stack, owner.object.row)
+            && successors.any(|successor| {
+                successor.doubt.is_none() && successor.resource_type == read.address.resource_type
+            })
+    };
+    let owner = claims
+        .managers_of(&old.key())
+        .into_iter()
+        .find(is_renaming)?;
+    Some(owner.row())
+}
+
+/// The row that removes the object of an edited data source, if no stack has the one that it
+/// asks for now.
+pub fn find_unfollowed_owner(
+    claims: &ClaimIndex,
+    reader: StackId,
+    read: &NewRead,
+) -> Option<RowRef> {
+    let reader = claims.facts(reader);
+    let old = reader.uses_of_row(read.previous?).first()?;
+    let owners = claims.managers_of(&old.key());
+    let owner = owners.iter().find(|it| it.role.action.removes_object())?;
+    let mut all = claims.managed_ids();
+    let is_served = all.any(|it| last_name(it.id) == last_name(&read.name))
+        || read.asks_for(&old.address.resource_type, &old.id)
+        || find_renaming_owner(claims, reader, read).is_some();
+    (!is_served && owner.stack.id != reader.id).then(|| owner.row())
+}
+
+/// Whether the owner removes the object of a dependency, and the reader certainly stops to ask
+/// for it. No plan fails then, in either order.
+pub fn is_given_up(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
+    let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
+        return false;
+    };
+    let facts = claims.facts(reader.stack);
+    let mut uses = facts.uses_of_row(reader.row).iter();
+    let mut reads = facts.new_reads.iter();
+    dependency.timing == Timing::UntilApply
+        && (claims.object_keys(owner)).any(|key| claims.removed_objects.contains(&key))
+        && (uses.any(|object| object.timing == Timing::UntilApply)
+            || reads.any(|read| read.previous == Some(reader.row)))
 }
 
 /// The users with a role, if their object exists only after one of them is applied.

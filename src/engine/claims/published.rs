@@ -1,4 +1,5 @@
-//! Translates between [`StackFacts`] and the rows of the organization index.
+//! Which facts do other repositories see? Translates between [`StackFacts`] and the rows of
+//! the organization index.
 //!
 //! The organization index is the database in which repositories publish what their states have. A
 //! stack with a bucket publishes that it manages this ARN, and asks which stacks of other
@@ -20,8 +21,8 @@ use gantrycd_inputs::published::{
 };
 use gantrycd_plan::OverlapUse;
 
-use super::{ObjectKey, StackFacts};
-use crate::index::facts::{ObjectUse, UseRole};
+use crate::index::facts::{ObjectUse, StackFacts, UseRole};
+use crate::model::ObjectKey;
 
 pub use ids::{IdRole, RecordedAs, RecordedId, ScopedId};
 pub use other_stack::{OtherStack, OtherStacks, OtherUse};

@@ -1,7 +1,7 @@
 //! Renders the graph as JSON, for programs and for the HTML page. The format is stable.
 
 use gantrycd_checks::Finding;
-use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack};
+use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack, is_broken};
 use gantrycd_inputs::state::merge_objects;
 use serde_json::{Value, json};
 
@@ -103,7 +103,7 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
 fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
     let objects = dependency.reads.iter().map(|read| {
         let fields = json!({
-            "when": timing_name(read.timing.unless_harmful(graph.claims.is_broken(read))),
+            "when": timing_name(read.timing.unless_harmful(is_broken(graph.claims, read))),
             "reader": row_json(graph, read.reader),
             "owner": row_json(graph, read.owner),
         });

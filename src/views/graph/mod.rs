@@ -18,17 +18,17 @@ use clap::ValueEnum;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{self as checks, CheckRunner, Finding};
-use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing};
+use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing, all_links};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
-pub use page::DEFAULT_LINKS;
-pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 use serde::{Deserialize, Serialize};
 
 use crate::report;
 use crate::setup::{Advisor, CoverageReport};
-
 use unowned_readers::UnownedReader;
+
+pub use page::DEFAULT_LINKS;
+pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 
 /// The formats of a graph. The comments of the variants are help texts of the command line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ValueEnum)]
@@ -353,7 +353,7 @@ fn select_dependencies(
             pairs.entry(pair).or_default().0.push(*read);
         }
     }
-    let links = claims.all_links(configured_uses(snapshot));
+    let links = all_links(claims, configured_uses(snapshot));
     for used in links
         .into_iter()
         .chain(snapshot.second_matches().found.clone())

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::count_noun;
-use gantrycd_claims::{ClaimIndex, Conflict};
+use gantrycd_claims::{ClaimIndex, Conflict, all_overlaps};
 use gantrycd_inputs::project::StackId;
 use serde_json::{Value, json};
 
@@ -26,7 +26,7 @@ pub(super) fn find_overlaps<'a>(
             selection.includes_realm(None) || realms.any(|it| selection.includes_realm(Some(it)))
         })
     };
-    let mut overlaps: Vec<_> = claims.all_overlaps().filter(is_in_realm).collect();
+    let mut overlaps: Vec<_> = all_overlaps(claims).filter(is_in_realm).collect();
     overlaps.sort_by_cached_key(|it| {
         (
             it.causes[0],

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
+use gantrycd_claims::output_readers;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
 use gantrycd_language::eval::Location;
@@ -22,7 +23,7 @@ pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
         return Vec::new();
     }
     let read: BTreeSet<_> = written_states(snapshot, file)
-        .flat_map(|state| snapshot.claims.output_readers(state).into_keys())
+        .flat_map(|state| output_readers(&snapshot.claims, state).into_keys())
         .collect();
     let outputs = outputs
         .iter()

@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::Span;
-use gantrycd_claims::Link;
+use gantrycd_claims::{Link, links_by_ids};
 use gantrycd_identity::Address;
 use gantrycd_identity::mention::IdFinder;
 use gantrycd_inputs::config::ConfigFile;
@@ -53,7 +53,12 @@ fn find_links(snapshot: &Snapshot, file: &ConfigFile, text: &str, is_name: bool)
         .collect();
     stacks.retain(|stack| snapshot.claims.has_stack(*stack));
     let is_wanted = |id| found.iter().any(|it| it.id == id);
-    (snapshot.claims).links_by_ids(&stacks, configured_uses(snapshot), is_wanted)
+    links_by_ids(
+        &(snapshot.claims),
+        &stacks,
+        configured_uses(snapshot),
+        is_wanted,
+    )
 }
 
 /// Whether the attribute of a link gets its name from a literal. Unlike an id, a name such as `main` can

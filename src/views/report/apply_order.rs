@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, configured_uses, find_order_conflicts};
-use gantrycd_base::text::join_briefly;
-use gantrycd_base::text::shell_word;
+use gantrycd_base::text::{join_briefly, shell_word};
 use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
-use gantrycd_claims::{Conflict, Grade, StackDependency, Timing, Uncertainty};
+use gantrycd_claims::{
+    Conflict, Grade, StackDependency, Timing, Uncertainty, is_given_up, links_from,
+};
 use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
 use petgraph::algo::{has_path_connecting, tarjan_scc};
@@ -61,7 +62,7 @@ impl ApplyOrder {
         let dependencies = stacks.iter().flat_map(|it| snapshot.dependencies_of(*it));
         let (given_up, lasting): (Vec<&StackDependency>, Vec<_>) = dependencies
             .filter(|dependency| stacks.contains(&dependency.owner.stack))
-            .partition(|dependency| snapshot.claims.is_given_up(dependency));
+            .partition(|dependency| is_given_up(&snapshot.claims, dependency));
         // The resources of such a reader may still use the object by its name.
         let readers_first = given_up.iter().map(|it| (it.owner.stack, it.reader.stack));
         add_preferences(&mut graph, readers_first.collect());
@@ -125,10 +126,7 @@ fn find_needed_objects(
     if users.len() < 2 {
         return (certain, possible);
     }
-    for link in snapshot
-        .claims
-        .links_from(&users, configured_uses(snapshot))
-    {
+    for link in links_from(&snapshot.claims, &users, configured_uses(snapshot)) {
         let pair = (link.user.stack(), link.owner.stack());
         // A permission is valid before its object exists.
         if !link.is_declared
@@ -161,7 +159,7 @@ fn find_indirect_owners(
     while let Some(stack) = pending.pop() {
         for dependency in snapshot.dependencies_of(stack) {
             let owner = dependency.owner.stack;
-            if snapshot.claims.is_given_up(dependency) || !seen.insert(owner) {
+            if is_given_up(&snapshot.claims, dependency) || !seen.insert(owner) {
                 continue;
             }
             if !stacks.contains(&owner) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot, configured_uses};
-use gantrycd_claims::{Grade, Link, LinkEnd, RowRef};
+use gantrycd_claims::{Grade, Link, LinkEnd, RowRef, links_to_blocks};
 use gantrycd_identity::{Address, Mode, ModulePath};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ModuleTree, NodeId, StackId};
@@ -69,7 +69,7 @@ impl BlockObjects {
             .flat_map(|unit| list_managed_rows(snapshot, *unit));
         let links = units.iter().flat_map(|unit| {
             let configured = configured_uses(snapshot);
-            snapshot.claims.links_to_blocks(*unit, configured, |_| true)
+            links_to_blocks(&snapshot.claims, *unit, configured, |_| true)
         });
         Self {
             rows: rows.collect(),
@@ -83,7 +83,7 @@ impl BlockObjects {
         let is_own = |linked: &LinkedBlock| linked.location.as_ref() == Some(&header);
         let links = list_stacks(snapshot, file).into_iter().flat_map(|stack| {
             let configured = configured_uses(snapshot);
-            snapshot.claims.links_to_blocks(stack, configured, is_own)
+            links_to_blocks(&snapshot.claims, stack, configured, is_own)
         });
         Self {
             rows: snapshot.rows_of(file, block.id),
@@ -122,10 +122,7 @@ impl BlockObjects {
             let call_of_block = |block: &LinkedBlock| find_call(&parse_module_path(block)?);
             let configured = configured_uses(snapshot);
             let is_inside = |block: &LinkedBlock| call_of_block(block).is_some();
-            for link in snapshot
-                .claims
-                .links_to_blocks(stack, configured, is_inside)
-            {
+            for link in links_to_blocks(&snapshot.claims, stack, configured, is_inside) {
                 if let Some(name) = link.owner.block.as_deref().and_then(call_of_block) {
                     calls.entry(name).or_default().links.push(link);
                 }

@@ -5,7 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use arcstr::ArcStr;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::{join_names, join_with};
-use gantrycd_claims::{ClaimIndex, Duplicate, Grade, Link, LinkEnd, RowOrStack, RowRef, Timing};
+use gantrycd_claims::{
+    ClaimIndex, Duplicate, Grade, Link, LinkEnd, RowOrStack, RowRef, Timing, dependencies_on,
+    is_broken, links_from, links_to_blocks, links_to_row, overlapping_rows,
+};
 use gantrycd_identity::{Address, Identity, Mode};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
@@ -128,9 +131,7 @@ pub(crate) fn used_by_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRo
         .collect::<BTreeSet<_>>()
         .into_iter()
         .collect();
-    let mut links = snapshot
-        .claims
-        .links_from(&stacks, configured_uses(snapshot));
+    let mut links = links_from(&snapshot.claims, &stacks, configured_uses(snapshot));
     let rows: BTreeSet<_> = own.iter().collect();
     let addresses = own
         .iter()
@@ -160,9 +161,11 @@ pub(crate) fn used_by_block(
     block: &BlockHeader,
 ) -> Vec<RelatedRow> {
     let header = Location::new(&file.path, block.header);
-    let mut links = snapshot
-        .claims
-        .links_from(&list_stacks(snapshot, file), configured_uses(snapshot));
+    let mut links = links_from(
+        &snapshot.claims,
+        &list_stacks(snapshot, file),
+        configured_uses(snapshot),
+    );
     links.retain(|link| {
         link.user
             .block
@@ -181,8 +184,8 @@ pub(super) fn linked_to_address(
     let address = address.to_string();
     let configured = configured_uses(snapshot);
     let is_own = |block: &LinkedBlock| *block.address == address;
-    let users = snapshot.claims.links_to_blocks(stack, configured, is_own);
-    let mut used = snapshot.claims.links_from(&[stack], configured);
+    let users = links_to_blocks(&snapshot.claims, stack, configured, is_own);
+    let mut used = links_from(&snapshot.claims, &[stack], configured);
     used.retain(|link| link.user.block.as_deref().is_some_and(is_own));
     group_links(users, RowRelation::User)
         .chain(group_links(used, RowRelation::Used))
@@ -263,16 +266,16 @@ pub(super) fn related_rows_in(
                 }
             }
         }
-        for other in claims.overlapping_rows(at) {
+        for other in overlapping_rows(claims, at) {
             add(other, RowRelation::Overlapping, Timing::Always, false);
         }
-        for read in claims.dependencies_on(at) {
+        for read in dependencies_on(claims, at) {
             if let Some(reader) = read.reader.row() {
                 add(
                     reader,
                     RowRelation::Reader,
                     read.timing,
-                    claims.is_broken(&read),
+                    is_broken(claims, &read),
                 );
             }
         }
@@ -284,7 +287,7 @@ pub(super) fn related_rows_in(
                         owner,
                         RowRelation::Owner,
                         read.timing,
-                        claims.is_broken(read),
+                        is_broken(claims, read),
                     );
                 }
             }
@@ -292,7 +295,7 @@ pub(super) fn related_rows_in(
     }
     let links = own
         .iter()
-        .flat_map(|row| claims.links_to_row(*row, configured_uses(snapshot)));
+        .flat_map(|row| links_to_row(claims, *row, configured_uses(snapshot)));
     related.extend(group_links(links, RowRelation::User));
     related
 }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_checks::Finding;
-use gantrycd_claims::{Link, RowOrStack, StackDependency};
+use gantrycd_claims::{Link, RowOrStack, StackDependency, links_from, links_to_stack};
 use gantrycd_inputs::state::merge_objects;
 use gantrycd_plan::Stack;
 use serde_json::{Value, json};
@@ -51,9 +51,9 @@ impl<'a> StackReport<'a> {
         let mut objects = HashSet::new();
         findings.retain(|finding| finding.object().is_none_or(|key| objects.insert(key)));
         let configured = configured_uses(snapshot);
-        let mut uses = snapshot.claims.links_from(&[stack.id], configured);
+        let mut uses = links_from(&snapshot.claims, &[stack.id], configured);
         uses.sort_by(|a, b| a.owner.cmp(&b.owner));
-        let used_by = snapshot.claims.links_to_stack(stack.id, configured);
+        let used_by = links_to_stack(&snapshot.claims, stack.id, configured);
         Self {
             stack,
             uses,

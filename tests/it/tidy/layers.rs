@@ -83,6 +83,18 @@ const PLAN_FOLDERS: &[&str] = &[
     "assumed",
 ];
 
+/// The same for `engine/claims`.
+const CLAIM_FOLDERS: &[&str] = &[
+    "model",
+    "index",
+    "managers",
+    "reads",
+    "uses",
+    "order",
+    "update",
+    "published",
+];
+
 /// The same for `engine/checks`.
 const CHECK_FOLDERS: &[&str] = &[
     "model", "fixes", "remedies", "evidence", "rules", "run", "review", "problems",
@@ -233,6 +245,26 @@ fn each_folder_of_the_plan_answers_a_question_with_those_before_it() {
 #[test]
 fn each_folder_of_the_checks_answers_a_question_with_those_before_it() {
     assert_order_of_folders("engine/checks/", CHECK_FOLDERS);
+}
+
+#[test]
+fn each_folder_of_the_claims_answers_a_question_with_those_before_it() {
+    assert_order_of_folders("engine/claims/", CLAIM_FOLDERS);
+    assert_methods_stay_in("engine/claims/index", "ClaimIndex");
+}
+
+/// Calling a method needs no import, so it would hide a dependency from the layering tests.
+fn assert_methods_stay_in(folder: &str, name: &str) {
+    let mut files = source_files();
+    files.retain(|file| file.text.contains(&format!("impl {name} {{")));
+    assert!(!files.is_empty());
+    for file in files {
+        assert!(
+            file.is_in(folder),
+            "{} must use a function that takes `&{name}`",
+            file.module
+        );
+    }
 }
 
 fn assert_order_of_folders(parent: &str, folders: &[&str]) {

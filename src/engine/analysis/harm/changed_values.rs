@@ -21,7 +21,7 @@ mod parameters;
 use std::collections::BTreeMap;
 
 use gantrycd_base::limits::Limit;
-use gantrycd_claims::RowRef;
+use gantrycd_claims::{RowRef, is_linked_by_state};
 use gantrycd_identity::{Mode, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -194,7 +194,7 @@ fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
                 .coverage
                 .gaps
                 .contains_key(&GapReason::UnknownValue)
-            || snapshot.claims.is_linked_by_state(stack.id)
+            || is_linked_by_state(&snapshot.claims, stack.id)
             || snapshot
                 .dependencies_on_stack(stack.id)
                 .any(|it| it.owner.row().is_some()))

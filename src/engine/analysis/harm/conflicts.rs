@@ -5,6 +5,7 @@
 
 use gantrycd_claims::{
     Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
+    find_new_read, ignored_losses, losing_rows, missing_outputs, reported_overlaps,
 };
 
 use super::outputs::add_failing_readers;
@@ -22,22 +23,20 @@ pub fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Conflict> {
         SharedKey::Object(key) => {
             let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
             conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
-            conflicts.extend(
-                snapshot
-                    .claims
-                    .ignored_losses(key, |rows| may_be_separate(snapshot, key, rows)),
-            );
+            conflicts.extend(ignored_losses(&snapshot.claims, key, |rows| {
+                may_be_separate(snapshot, key, rows)
+            }));
         }
         SharedKey::LostIds(_) => {}
         SharedKey::Overlap(key) => {
-            conflicts.extend(indexes().flat_map(|claims| claims.reported_overlaps(*key)));
+            conflicts.extend(indexes().flat_map(|claims| reported_overlaps(claims, *key)));
         }
         SharedKey::State(address) => {
-            conflicts.extend(indexes().flat_map(|claims| claims.missing_outputs(address)));
+            conflicts.extend(indexes().flat_map(|claims| missing_outputs(claims, address)));
             conflicts.extend(find_state_conflicts(snapshot, address));
         }
     }
-    for owner in snapshot.claims.losing_rows(key) {
+    for owner in losing_rows(&snapshot.claims, key) {
         conflicts.extend(find_harmed_users(snapshot, owner));
     }
     locate_victims(snapshot, &mut conflicts);
@@ -81,7 +80,7 @@ fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
     }
     Victims::update_all(with_blocks.into_iter(), |victim| {
         if victim.location.is_none() {
-            victim.location = match snapshot.claims.find_new_read(victim) {
+            victim.location = match find_new_read(&snapshot.claims, victim) {
                 Some(read) => snapshot.read_location(victim.party.stack, read),
                 None => snapshot.target_location(victim.party),
             };

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::SystemTime;
 
-use gantrycd_claims::RowRef;
+use gantrycd_claims::{RowRef, removed_parents};
 use gantrycd_identity::overlap::RuleId;
 use gantrycd_inputs::project::{LikelyRole, StackId, UnreadContent};
 use gantrycd_inputs::settings::StateSettings;
@@ -256,7 +256,7 @@ impl CoverageSum<'_> {
     fn add_hidden_parents(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (content, address) in &stack.outline.coverage.hidden_parents {
             let removed =
-                (self.removed_parents).get_or_insert_with(|| snapshot.claims.removed_parents());
+                (self.removed_parents).get_or_insert_with(|| removed_parents(&snapshot.claims));
             let may_contain = |(owner, parent): &(StackId, RuleId)| {
                 *owner != stack.id && parent.rule().may_meet(content.rule())
             };

@@ -9,12 +9,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::limits::Limit;
+use gantrycd_claims::{is_searched, list_losses};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::ExceededLimits;
 
 use super::outputs::add_cut_reads;
-
 use crate::Snapshot;
 
 /// A limit has ended a search in a stack, so findings may be missing.
@@ -75,14 +75,12 @@ impl CutSearches {
 /// Collects the cuts of all searches. It runs the searches that no check has run yet.
 pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
     let mut cuts = CutSearches::default();
-    let mut owners: BTreeSet<_> = snapshot
-        .claims
-        .losses()
+    let mut owners: BTreeSet<_> = list_losses(&snapshot.claims)
         .map(|(owner, _)| owner.stack)
         .collect();
     for stack in snapshot.stacks.ids() {
         add_cut_reads(snapshot, stack, &mut cuts);
-        if snapshot.claims.is_searched(stack) {
+        if is_searched(&snapshot.claims, stack) {
             let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
             cuts.add(stack, &leaving.limits);
             if !leaving.found.is_empty() {

@@ -18,6 +18,7 @@ use std::sync::Arc;
 
 use gantrycd_claims::{
     ClaimIndex, Conflict, IndexSubject, OtherStacks, OtherUse, RowOrStack, RowRef, SharedKey,
+    shared_keys, update_index,
 };
 use gantrycd_identity::Mention;
 use gantrycd_inputs::project::{RowId, StackId, StateAddress};
@@ -38,7 +39,7 @@ impl Snapshot {
     pub(crate) fn update_elsewhere(&mut self, others: &Arc<OtherStacks>, diff: &mut SnapshotDiff) {
         let previous = self.elsewhere.take();
         if others.stacks.is_empty() {
-            let keys = previous.iter().flat_map(|it| it.claims.shared_keys());
+            let keys = previous.iter().flat_map(|it| shared_keys(&it.claims));
             return diff.shared.extend(keys);
         }
         let mut facts = BTreeMap::new();
@@ -62,7 +63,7 @@ impl Snapshot {
                 .flat_map(|it| it.writers.keys());
             diff.shared.extend(written.cloned().map(SharedKey::State));
         }
-        let keys = claims.update(facts.into_iter().collect());
+        let keys = update_index(&mut claims, facts.into_iter().collect());
         diff.shared.extend(keys);
         let others = others.clone();
         self.elsewhere = Some(Arc::new(Elsewhere { others, claims }));

@@ -16,7 +16,10 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{Conflict, ConflictSubject, WaitReason};
+use gantrycd_claims::{
+    Conflict, ConflictSubject, WaitReason, find_creator, list_losses, rows_mentioning,
+    waiting_for_objects, waiting_for_outputs, waiting_resources,
+};
 use gantrycd_identity::naming::id_segments;
 use gantrycd_identity::{IdHash, find_ids};
 use gantrycd_plan::argument_values;
@@ -30,7 +33,7 @@ use crate::Snapshot;
 /// The conflicts whose only cause must be applied after the victims. All parties are in the
 /// workspace, because nothing is known about the next applies of other repositories.
 pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
-    let mut conflicts = snapshot.claims.waiting_resources();
+    let mut conflicts = waiting_resources(&snapshot.claims);
     let removals = waiting_for_users(snapshot);
     let switches: Vec<_> = removals
         .iter()
@@ -39,12 +42,12 @@ pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
     conflicts.extend(removals.into_iter().chain(switches));
     for stack in snapshot.stacks.iter_lazy() {
         let is_never_applied = stack.is_never_applied() && stack.plan.is_none();
-        conflicts.extend(
-            snapshot
-                .claims
-                .waiting_for_outputs(stack.id, is_never_applied),
-        );
-        conflicts.extend(snapshot.claims.waiting_for_objects(stack.id));
+        conflicts.extend(waiting_for_outputs(
+            &snapshot.claims,
+            stack.id,
+            is_never_applied,
+        ));
+        conflicts.extend(waiting_for_objects(&snapshot.claims, stack.id));
         conflicts.extend(waiting_for_tags(snapshot, stack));
     }
     conflicts.retain(|conflict| is_wait_proven(snapshot, conflict));
@@ -93,10 +96,10 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
 /// The rows that lose an id which other stacks mention only until their own next apply.
 fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
     // Only an applied use can end, so the other losses need no search.
-    let mentioned = snapshot.claims.losses().filter(|(owner, lost)| {
+    let mentioned = list_losses(&snapshot.claims).filter(|(owner, lost)| {
         let mut users = lost
             .ids_and_names()
-            .flat_map(|id| snapshot.claims.rows_mentioning(id));
+            .flat_map(|id| rows_mentioning(&snapshot.claims, id));
         users.any(|(user, _)| user.stack != owner.stack)
             || snapshot.overview.retirements.users.contains_key(owner)
     });
@@ -129,7 +132,7 @@ fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator
         let bound_ids = ids.filter(|id| !hashes.is_empty() && has_hash(id, &hashes));
         let removed_type = &snapshot.address(owner).resource_type;
         let creator = (value.as_text().into_iter().chain(bound_ids))
-            .find_map(|id| snapshot.claims.find_creator(user.stack, id, removed_type))?;
+            .find_map(|id| find_creator(&snapshot.claims, user.stack, id, removed_type))?;
         Conflict::waiting(WaitReason::NewId, user.into(), vec![creator.into()])
     })
 }

@@ -20,7 +20,9 @@ use std::sync::Arc;
 
 use dashmap::DashMap;
 use gantrycd_base::cache::Digest;
-use gantrycd_claims::{Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim};
+use gantrycd_claims::{
+    Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim, changed_output, unfit_outputs,
+};
 use gantrycd_inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
 use gantrycd_plan::{GapReason, LazyStack, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
 
@@ -94,7 +96,7 @@ pub(crate) fn add_failing_readers(
             owner,
             is_recorded: true,
         };
-        snapshot.claims.changed_output(output, readers)
+        changed_output(&snapshot.claims, output, readers)
     });
     for new in new {
         let mut known = conflicts.iter_mut().filter(|it| it.subject == new.subject);
@@ -109,7 +111,7 @@ pub(crate) fn add_failing_readers(
         .filter(|conflict| conflict.missing_output().is_some());
     let named: BTreeSet<_> = named.flat_map(Conflict::victim_stacks).collect();
     misfits.retain(|victim| !named.contains(&victim.party.stack));
-    conflicts.extend(snapshot.claims.unfit_outputs(owner, misfits));
+    conflicts.extend(unfit_outputs(&snapshot.claims, owner, misfits));
 }
 
 fn to_victim(snapshot: &Snapshot, reader: StackId, verdict: ReadVerdict) -> Option<Victim> {

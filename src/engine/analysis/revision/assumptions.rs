@@ -20,7 +20,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::versions::Versions;
-use gantrycd_claims::{ObjectKey, RowRef, User};
+use gantrycd_claims::{ObjectKey, RowRef, User, empties_object, new_reads_of, rows_affected_by};
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::{AssumedRead, AssumedState, Assumptions, StackId, StackInput};
 use gantrycd_plan::assumed::{
@@ -235,7 +235,7 @@ impl<'a> AssumedStacks<'a> {
             };
             let address = planned.address(row);
             let key = ObjectKey::new(address, claim);
-            for (reader, read) in self.older.current.claims.new_reads_of(&key) {
+            for (reader, read) in new_reads_of(&self.older.current.claims, &key) {
                 // No state has a row for an ephemeral resource.
                 if reader.id == row.stack
                     || read.block.data_source().is_none()
@@ -287,7 +287,7 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
             // object.
             User::Argument(party, argument, grade) => {
                 let is_open = argument.is_new && !grade.is_possible();
-                (is_open && snapshot.claims.empties_object(owner)).then_some(party.stack)
+                (is_open && empties_object(&snapshot.claims, owner)).then_some(party.stack)
             }
             User::Search(_) | User::Mention(..) => None,
         });
@@ -297,7 +297,7 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
             .iter()
             .filter(|it| !it.is_new())
         {
-            users.extend(snapshot.claims.rows_affected_by(used).map(|row| row.stack));
+            users.extend(rows_affected_by(&snapshot.claims, used).map(|row| row.stack));
         }
     }
     users.remove(&owner.stack);

@@ -11,13 +11,13 @@
 //! If two stacks create one object and the cloud refuses the second, only one state has it. The
 //! change that repairs such a collision then destroys nothing.
 
-use gantrycd_identity::{OnConflict, ResourceType};
-use gantrycd_language::eval::Value;
-use std::collections::BTreeSet;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
-use gantrycd_identity::Address;
+use gantrycd_claims::{
+    Conflict, ConflictSubject, Harm, RowRef, own_contents, rows_with_key, slot_overlaps,
+};
+use gantrycd_identity::{Address, OnConflict, ResourceType};
+use gantrycd_language::eval::Value;
 use gantrycd_plan::{Action, Stack};
 
 use super::OlderSnapshot;
@@ -32,9 +32,9 @@ impl OlderSnapshot {
             let duplicates = claims
                 .duplicates_of_row(row)
                 .filter_map(|(duplicate, _)| duplicate.caused_by(row));
-            let mut conflicts = duplicates.chain(claims.slot_overlaps(row));
+            let mut conflicts = duplicates.chain(slot_overlaps(claims, row));
             if conflicts.any(|conflict| self.may_have_failed(row, conflict)) {
-                let rows = claims.own_contents(row).into_iter().chain([row]);
+                let rows = own_contents(claims, row).into_iter().chain([row]);
                 found.extend(rows.map(|it| old.address(it.row).clone()));
             }
         }
@@ -73,7 +73,7 @@ impl OlderSnapshot {
                 .rows_with_object(key)
                 .iter()
                 .any(|it| self.current.row(*it).planned_claim().is_some()),
-            ConflictSubject::Overlap(used) => claims.rows_with_key(used.key).next().is_some(),
+            ConflictSubject::Overlap(used) => rows_with_key(claims, used.key).next().is_some(),
             _ => false,
         };
         let mut others = conflict.parties().filter_map(|party| party.row());

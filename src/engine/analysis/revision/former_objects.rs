@@ -23,7 +23,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
-use gantrycd_claims::{Grade, HarmDoubt, NameOwner, ObjectKey, RowRef, User, Victim, WeakUse};
+use gantrycd_claims::{
+    Grade, HarmDoubt, NameOwner, ObjectKey, RowRef, User, Victim, WeakUse, find_unfollowed_owner,
+    has_heir, list_ownerless_readers, may_share_objects, rows_with_key, users_of_name,
+};
 use gantrycd_identity::Address;
 use gantrycd_identity::mention::NameForm;
 use gantrycd_identity::overlap::OverlapRole;
@@ -74,7 +77,7 @@ pub(super) type VictimsByAddress = BTreeMap<ArcStr, Vec<Victim>>;
 /// all assumptions.
 pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) -> Vec<FormerObject> {
     let mut found = Vec::new();
-    let ownerless = LazyCell::new(|| reviewed.claims.list_ownerless_readers());
+    let ownerless = LazyCell::new(|| list_ownerless_readers(&reviewed.claims));
     for (&owner, old) in &older.revision.edited {
         let new = older.current.stacks.lazy(owner);
         let edit = StackEdit {
@@ -138,7 +141,7 @@ fn find_misnamed_objects(
 ) -> Vec<FormerObject> {
     let mut found = Vec::new();
     for read in &reviewed.claims.facts(reader).new_reads {
-        if let Some(owner) = reviewed.claims.find_unfollowed_owner(reader, read)
+        if let Some(owner) = find_unfollowed_owner(&reviewed.claims, reader, read)
             && older.revision.edits(owner.stack)
         {
             let victim = to_victim(
@@ -198,7 +201,8 @@ impl<'a> StackEdit<'a> {
             .collect();
         for name in self.old.argument_ids().declared.iter() {
             if !kept.contains(&name.name.id)
-                && !self.current.claims.has_heir(
+                && !has_heir(
+                    &self.current.claims,
                     self.new.id,
                     &name.name,
                     configured_uses(self.current),
@@ -215,7 +219,7 @@ impl<'a> StackEdit<'a> {
         let owners = names.iter().map(|name| NameOwner::declared(facts, name));
         let configured = configured_uses(self.current);
         owners
-            .flat_map(|it| self.current.claims.users_of_name(it, configured))
+            .flat_map(|it| users_of_name(&self.current.claims, it, configured))
             .collect()
     }
 
@@ -382,18 +386,12 @@ impl<'a> StackEdit<'a> {
                     .iter()
                     .find(|it| it.key == owned.key && it.role() == role)
             };
-            if claims
-                .rows_with_key(owned.key)
-                .any(|row| find_use(row, owned.role()).is_some())
-            {
+            if rows_with_key(claims, owned.key).any(|row| find_use(row, owned.role()).is_some()) {
                 continue;
             }
-            for row in claims
-                .rows_with_key(owned.key)
-                .filter(|row| row.stack != self.new.id)
-            {
+            for row in rows_with_key(claims, owned.key).filter(|row| row.stack != self.new.id) {
                 if let Some(need) = find_use(row, needing_role).filter(|it| it.stays())
-                    && claims.may_share_objects(self.new.id, row.stack)
+                    && may_share_objects(claims, self.new.id, row.stack)
                     && let address = self.old.force().address(owned.row)
                     && self.is_lost(address)
                 {

@@ -15,14 +15,13 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{SharedKey, Victim, WeakUse};
+use gantrycd_claims::{SharedKey, Victim, WeakUse, output_readers};
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::LazyStack;
 
-use crate::{Snapshot, find_conflicts};
-
 use super::OlderSnapshot;
 use super::former_objects::{VictimsByAddress, to_victim, weaken};
+use crate::{Snapshot, find_conflicts};
 
 pub(super) fn find_former_outputs(
     older: &OlderSnapshot,
@@ -54,7 +53,7 @@ pub(super) fn find_former_outputs(
     let mut readers = list_possible_readers(reviewed, owner, &deleted);
     readers.retain(|(_, victim)| !skipped.contains(&victim.party.stack));
     for state in facts.state.addresses() {
-        for (name, stacks) in reviewed.claims.output_readers(state) {
+        for (name, stacks) in output_readers(&reviewed.claims, state) {
             if deleted.contains(name) {
                 let stacks = stacks.difference(&skipped);
                 readers.extend(stacks.map(|it| (name, with_fallback(reviewed, *it, state, name))));

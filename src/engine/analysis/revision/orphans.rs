@@ -13,17 +13,16 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_claims::{HarmDoubt, ObjectKey, RowRef, User, Victim};
+use gantrycd_claims::{HarmDoubt, ObjectKey, RowRef, User, Victim, object_of, users_of};
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::uses::find_search;
 use gantrycd_plan::{Doubt, GapReason, NewRead, Stack};
 
+use super::Revision;
 use crate::Snapshot;
 use crate::harm::uses::{IdUsers, configured_uses};
-
-use super::Revision;
 
 /// An object that a stack of the older revision manages.
 pub(super) struct OlderObject<'a> {
@@ -58,13 +57,16 @@ impl<'a> OlderObject<'a> {
         let Some(row) = self.row else {
             return Vec::new();
         };
-        let object = older.claims.object_of(RowRef {
-            stack: self.owner,
-            row,
-        });
+        let object = object_of(
+            &older.claims,
+            RowRef {
+                stack: self.owner,
+                row,
+            },
+        );
         let object = object.with_key(Some(self.key.clone()));
         let object = object.with_declared_names(configured_uses(older));
-        current.claims.users_of(&object, configured_uses(current))
+        users_of(&current.claims, &object, configured_uses(current))
     }
 }
 

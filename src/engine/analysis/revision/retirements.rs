@@ -15,15 +15,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_claims::{LinkEnd, RowOrStack, RowRef, Victim};
+use gantrycd_claims::{LinkEnd, RowOrStack, RowRef, Victim, links_between};
 use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
+use super::Revision;
 use crate::Snapshot;
 use crate::harm::uses::configured_uses;
-
-use super::Revision;
 
 #[derive(Default)]
 pub(crate) struct Retirements {
@@ -91,10 +90,13 @@ pub(super) fn find_retirements(
         };
         is_destroyed(owner.party, &address.unwrap_or_default())
     };
-    for link in older
-        .claims
-        .links_between(&edited, &owners, configured_uses(older), is_wanted)
-    {
+    for link in links_between(
+        &older.claims,
+        &edited,
+        &owners,
+        configured_uses(older),
+        is_wanted,
+    ) {
         let owner = link.owner.party;
         let user = link.user.party;
         // A reader of an output that now has another object needs the owner's apply first.

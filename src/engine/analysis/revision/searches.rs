@@ -15,7 +15,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::versions::Versions;
-use gantrycd_claims::RowRef;
+use gantrycd_claims::{RowRef, owners_found_by, searches_of};
 use gantrycd_identity::mention::opaque_id;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, IdHash};
@@ -135,13 +135,14 @@ impl<'a> WrittenResult<'a> {
             1
         };
         if count != self.objects.len()
-            || !snapshot
-                .claims
-                .owners_found_by(RowRef {
+            || !owners_found_by(
+                &snapshot.claims,
+                RowRef {
                     stack: reader.id,
                     row: row.into(),
-                })
-                .is_empty()
+                },
+            )
+            .is_empty()
         {
             return Vec::new();
         }
@@ -174,7 +175,7 @@ pub(super) fn list_retagged(
     // No search has found an object of most stacks, and the evaluation of their tags is slow.
     let may_be_found = snapshot.stacks.iter_lazy().any(|it| it.state.is_none())
         || snapshot.claims.has_stack(new.id)
-            && rows.any(|row| snapshot.claims.searches_of(row).next().is_some());
+            && rows.any(|row| searches_of(&snapshot.claims, row).next().is_some());
     if !may_be_found {
         return BTreeSet::new();
     }

@@ -15,7 +15,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use gantrycd_claims::{RowRef, User};
+use gantrycd_claims::{RowRef, User, links_to_blocks, output_readers};
 use gantrycd_identity::overlap::{
     OverlapEffect, OverlapKey, OverlapRole, OverlapRule, OverlapType,
 };
@@ -219,12 +219,12 @@ impl<'a> UserSearch<'a> {
         for state in claims.facts(stack.id).state.addresses() {
             for (name, stacks) in snapshot
                 .claim_indexes()
-                .flat_map(|it| it.output_readers(state))
+                .flat_map(|it| output_readers(it, state))
             {
                 search.readers.entry(name).or_default().extend(stacks);
             }
         }
-        for link in claims.links_to_blocks(stack.id, configured_uses(snapshot), |_| true) {
+        for link in links_to_blocks(claims, stack.id, configured_uses(snapshot), |_| true) {
             if let Some(block) = link.owner.block.as_ref()
                 && !link.grade.is_possible()
             {

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use gantrycd_claims::StackFacts;
+use gantrycd_claims::{StackFacts, keys_of_readers, resolve_short_ids, update_index};
 use gantrycd_plan::Stacks;
 
 use crate::harm::uses::update_searched_stacks;
@@ -29,13 +29,13 @@ impl Snapshot {
         let facts: Vec<_> = facts.chain(removed.map(|id| (id, None))).collect();
         let changed: BTreeSet<_> = facts.iter().map(|(id, _)| *id).collect();
         self.update_node_index(previous, &changed);
-        let mut shared = self.claims.update(facts);
-        let resolved = self.claims.resolve_short_ids(|id| self.stacks.plan(id));
+        let mut shared = update_index(&mut self.claims, facts);
+        let resolved = resolve_short_ids(&self.claims, |id| self.stacks.plan(id));
         if !resolved.is_empty() {
-            shared.extend(self.claims.update(resolved));
+            shared.extend(update_index(&mut self.claims, resolved));
         }
         shared.extend(update_searched_stacks(self));
-        shared.extend(self.claims.keys_of_readers(&changed));
+        shared.extend(keys_of_readers(&self.claims, &changed));
         self.outputs.unstable_rows = Arc::default();
         self.outputs.verdicts = Arc::default();
         self.overview = Arc::default();

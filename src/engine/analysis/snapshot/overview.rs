@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
-use gantrycd_claims::{ConfiguredUses, Link};
+use gantrycd_claims::{ConfiguredUses, Link, broken_reads_of};
 use gantrycd_identity::Realm;
 use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashSet;
@@ -103,7 +103,8 @@ impl Snapshot {
 
     fn find_stacks_with_harm(&self) -> FxHashSet<StackId> {
         let with_removal = self.stacks.iter_lazy().filter(|stack| {
-            stack.outline.removes_objects || self.claims.broken_reads_of(stack.id).next().is_some()
+            stack.outline.removes_objects
+                || broken_reads_of(&self.claims, stack.id).next().is_some()
         });
         let mut stacks: FxHashSet<_> = with_removal.map(|stack| stack.id).collect();
         for claims in self.claim_indexes() {

@@ -10,7 +10,7 @@
 //! the leader: the first object in the chain of removals.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef, empties_object};
 use gantrycd_identity::Address;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::{NodeId, StackId, StackInput, is_editable};
@@ -33,7 +33,7 @@ impl Impact {
         let conflict = finding.conflict.as_deref();
         let is_emptied = |it: &Conflict| {
             it.causing_row()
-                .is_some_and(|row| snapshot.claims_of(it).empties_object(row))
+                .is_some_and(|row| empties_object(snapshot.claims_of(it), row))
         };
         Self {
             stack,

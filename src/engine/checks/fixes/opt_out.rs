@@ -13,7 +13,7 @@
 //! no fix offers one here.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_claims::{Conflict, Harm, RowRef};
+use gantrycd_claims::{Conflict, Harm, RowRef, is_broken, overlaps_with_keys_of};
 use gantrycd_identity::Mode;
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_language::eval::Location;
@@ -103,7 +103,7 @@ fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {
     let rows = [row];
     snapshot
         .dependencies_of_rows(&rows)
-        .any(|dependency| snapshot.claims.is_broken(dependency))
+        .any(|dependency| is_broken(&snapshot.claims, dependency))
 }
 
 /// Whether the next apply removes the object of a row, or the row does or suffers one-sided harm.
@@ -143,7 +143,7 @@ fn is_removed_or_in_conflict(
             let duplicates = claims.duplicates_of_row(row);
             let conflicts = duplicates.flat_map(|(duplicate, _)| &duplicate.conflicts);
             conflicts
-                .chain(claims.overlaps_with_keys_of(row))
+                .chain(overlaps_with_keys_of(claims, row))
                 .any(is_harm)
         })
 }

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
 use gantrycd_base::text::nearest::nearest;
-use gantrycd_claims::MissingOutput;
+use gantrycd_claims::{MissingOutput, output_readers};
 use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::Action;
@@ -58,7 +58,7 @@ pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) 
         && snapshot.is_relabelled(&block.file, &block.block(), ["output", &output.name])
         && let Some(name) = names.iter().find(|it| block.block().label() == Some(it))
         // The next block also takes the place of a deleted one. If it has readers, it is not new.
-        && (output.is_recorded || !snapshot.claims.output_readers(&output.state).contains_key(name))
+        && (output.is_recorded || !output_readers(&snapshot.claims, &output.state).contains_key(name))
     {
         return Some(name);
     }

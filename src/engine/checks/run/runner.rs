@@ -17,7 +17,7 @@ use gantrycd_analysis::{
 };
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::TextChange;
-use gantrycd_claims::{ClaimIndex, SharedKey};
+use gantrycd_claims::{SharedKey, shared_keys};
 use gantrycd_inputs::config::is_test_file;
 use gantrycd_inputs::project::{StackId, is_editable, is_same_arc};
 use gantrycd_inputs::settings::Settings;
@@ -73,7 +73,7 @@ impl CheckRunner {
         self.cache = FindingCache::new(snapshot, &self.checks);
         self.check_all_files(snapshot);
         self.check_stacks(snapshot, snapshot.stacks.ids().collect());
-        let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
+        let keys = snapshot.claim_indexes().flat_map(shared_keys);
         self.pending_keys.extend(keys);
         self.update_cross_stack(snapshot);
         self
@@ -82,7 +82,7 @@ impl CheckRunner {
     /// Checks only the objects, keys, states and moves for which a stack is to blame.
     pub fn for_caused_harm(snapshot: &Snapshot) -> Self {
         let mut runner = Self::empty(snapshot, &Settings::default());
-        let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
+        let keys = snapshot.claim_indexes().flat_map(shared_keys);
         let mut keys: BTreeSet<_> = keys.into_iter().collect();
         keys.retain(|key| {
             let conflicts = find_conflicts(snapshot, key);

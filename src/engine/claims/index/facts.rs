@@ -18,12 +18,12 @@ use gantrycd_plan::{
 };
 use serde::{Deserialize, Serialize};
 
+use crate::index::output_uses::{OutputUse, output_uses, possible_reads};
 use crate::index::packed_uses::PackedUses;
+use crate::index::scoped_names::{ScopedNames, UnscopedName};
+use crate::index::search_results::SearchFacts;
 use crate::index::short_ids::ShortIds;
-use crate::managers::unknown_scopes::{ScopedNames, UnscopedName};
-use crate::reads::outputs::{OutputUse, output_uses, possible_reads};
-use crate::reads::searches::SearchFacts;
-use crate::{HarmDoubt, ObjectKey, Timing};
+use crate::model::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]

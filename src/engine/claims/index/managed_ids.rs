@@ -4,11 +4,12 @@
 //! a deleted block. A row is one resource instance.
 
 use gantrycd_identity::Address;
-use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::{NewRead, OverlapUse, ScopeKey, UniqueName};
+use gantrycd_plan::{NewRead, ScopeKey, UniqueName};
 
-use crate::{ClaimIndex, ObjectKey, RowRef, StackFacts};
+use crate::index::ClaimIndex;
+use crate::index::facts::StackFacts;
+use crate::model::{ObjectKey, RowRef};
 
 /// The id of an object that a stack manages, now or after its next apply.
 pub struct ManagedId<'a> {
@@ -51,24 +52,6 @@ impl ClaimIndex {
         let managers = uses.managers.iter().map(|manager| manager.row());
         let readers = uses.readers.iter().map(|reader| reader.row());
         managers.chain(readers).collect()
-    }
-
-    /// The rows that have a role in a slot, a list or a parent, also under an ignore comment.
-    pub fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
-        self.key_users(key)
-            .chain(self.ignored_key_users(key))
-            .map(|user| user.row())
-    }
-
-    /// The rows that removing one use of a key can affect. Two records of a zone, or two entries
-    /// of a list, don't depend on each other.
-    pub fn rows_affected_by(&self, removed: &OverlapUse) -> impl Iterator<Item = RowRef> {
-        let role = removed.role();
-        let has_siblings = matches!(role, OverlapRole::Content | OverlapRole::Child);
-        self.key_users(removed.key)
-            .chain(self.ignored_key_users(removed.key))
-            .filter(move |user| !has_siblings || user.used.role() != role)
-            .map(|user| user.row())
     }
 
     /// The data sources that ask for an object which they have not read before.

@@ -5,10 +5,11 @@
 
 use gantrycd_identity::{Address, Server};
 
-use crate::index::facts::{Manager, ObjectReader, ObjectUse, UseRole};
+use crate::index::ClaimIndex;
+use crate::index::facts::{Manager, ObjectReader, ObjectUse, StackFacts, UseRole};
 use crate::index::packed_uses::PackedUses;
 use crate::index::table::{ClaimEntry, object_hash};
-use crate::{ClaimIndex, Duplicate, Harm, ObjectKey, RowRef, StackFacts, Timing, Usage, harm};
+use crate::model::{Duplicate, Harm, ObjectKey, RowRef, Timing, Usage, harm};
 
 /// The rows that use one object, each list sorted by stack and row.
 #[derive(Default)]

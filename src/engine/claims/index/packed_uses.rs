@@ -14,9 +14,9 @@ use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::Timing;
 use crate::index::facts::{ObjectUse, UseRole};
 use crate::index::table::object_hash;
+use crate::model::Timing;
 
 /// The object uses of one stack as bytes, sorted by row. A row has two uses if the next apply
 /// changes its identity.

@@ -18,10 +18,12 @@ use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::{Action, LookupName, Stack};
 use serde::{Deserialize, Serialize};
 
-use crate::index::FactsChange;
-use crate::index::facts::{Manager, ObjectReader, ObjectUse, StatePresence, UseRole};
+use crate::index::facts::{Manager, ObjectReader, ObjectUse, StackFacts, StatePresence, UseRole};
 use crate::index::packed_uses::PackedUses;
-use crate::{ClaimIndex, ObjectKey, RowRef, StackFacts, Timing};
+use crate::index::reach::may_mean_object;
+use crate::index::search_results::rows_with_id;
+use crate::index::{ClaimIndex, FactsChange};
+use crate::model::{ObjectKey, RowRef, Timing};
 
 /// The short ids of one stack, each list sorted by row.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -41,41 +43,40 @@ impl ShortIds {
     }
 }
 
-impl ClaimIndex {
-    pub(crate) fn update_short_ids(&mut self, changes: &[FactsChange]) {
-        for change in changes {
-            change.update_set(&mut self.stacks_with_short_ids, |facts| {
-                !facts.short_ids.named.is_empty()
-            });
-        }
-    }
-
-    /// Builds new facts for each stack in which a short id now names another object.
-    pub fn resolve_short_ids<'a>(
-        &self,
-        plan_stack: impl Fn(StackId) -> &'a Stack,
-    ) -> Vec<(StackId, Option<Arc<StackFacts>>)> {
-        let outdated = self.stacks_with_short_ids.iter().filter_map(|&stack| {
-            let short_ids = &self.facts(stack).short_ids;
-            let resolved = short_ids.named.iter().filter_map(|&(row, id)| {
-                let owner = self.rows_with_id(id, false).find(|it| {
-                    self.may_mean_object(
-                        RowRef { stack, row }.into(),
-                        self.facts(it.stack),
-                        it.row,
-                        id,
-                    )
-                })?;
-                Some((row, self.object_keys(owner).next()?))
-            });
-            let resolved: Vec<_> = resolved.into_iter().collect();
-            (resolved != short_ids.resolved).then(|| {
-                let facts = StackFacts::with_short_ids(plan_stack(stack), resolved);
-                (stack, Some(facts.into()))
-            })
+pub(crate) fn update_short_ids(claims: &mut ClaimIndex, changes: &[FactsChange]) {
+    for change in changes {
+        change.update_set(&mut claims.stacks_with_short_ids, |facts| {
+            !facts.short_ids.named.is_empty()
         });
-        outdated.collect()
     }
+}
+
+/// Builds new facts for each stack in which a short id now names another object.
+pub fn resolve_short_ids<'a>(
+    claims: &ClaimIndex,
+    plan_stack: impl Fn(StackId) -> &'a Stack,
+) -> Vec<(StackId, Option<Arc<StackFacts>>)> {
+    let outdated = claims.stacks_with_short_ids.iter().filter_map(|&stack| {
+        let short_ids = &claims.facts(stack).short_ids;
+        let resolved = short_ids.named.iter().filter_map(|&(row, id)| {
+            let owner = rows_with_id(claims, id, false).find(|it| {
+                may_mean_object(
+                    claims,
+                    RowRef { stack, row }.into(),
+                    claims.facts(it.stack),
+                    it.row,
+                    id,
+                )
+            })?;
+            Some((row, claims.object_keys(owner).next()?))
+        });
+        let resolved: Vec<_> = resolved.into_iter().collect();
+        (resolved != short_ids.resolved).then(|| {
+            let facts = StackFacts::with_short_ids(plan_stack(stack), resolved);
+            (stack, Some(facts.into()))
+        })
+    });
+    outdated.collect()
 }
 
 impl StackFacts {

@@ -12,77 +12,65 @@
 use std::collections::BTreeSet;
 
 use gantrycd_identity::ParentObject;
-use imbl::{OrdMap, OrdSet};
 
-use crate::{ClaimIndex, Duplicate, ObjectKey, RowRef};
+use crate::index::ClaimIndex;
+use crate::model::{Duplicate, Family, ObjectKey, RowRef};
 
-pub(crate) type Families = OrdMap<ParentObject, Family>;
-
-/// The duplicates of one object and of its settings.
-#[derive(Clone, Default, Debug)]
-pub(crate) struct Family {
-    /// One for each realm.
-    parents: OrdSet<ObjectKey>,
-    settings: OrdSet<ObjectKey>,
+/// Updates the families of changed duplicates. Returns all their members, because the finding
+/// of each depends on the others.
+pub(crate) fn update_families(
+    claims: &mut ClaimIndex,
+    changed: &BTreeSet<ObjectKey>,
+) -> Vec<ObjectKey> {
+    let mut touched = BTreeSet::new();
+    for key in changed {
+        let Some(parent) = ParentObject::for_claim(&key.resource_type, &key.id) else {
+            continue;
+        };
+        let family = claims.families.entry(parent.clone()).or_default();
+        let members = if key.resource_type == parent.resource_type {
+            &mut family.parents
+        } else {
+            &mut family.settings
+        };
+        if claims.duplicates.contains_key(key) {
+            members.insert(key.clone());
+        } else {
+            members.remove(key);
+        }
+        if family.parents.is_empty() && family.settings.is_empty() {
+            claims.families.remove(&parent);
+        }
+        touched.insert(parent);
+    }
+    let families = touched.iter().filter_map(|it| claims.families.get(it));
+    families
+        .flat_map(|family| family.parents.iter().chain(&family.settings))
+        .cloned()
+        .collect()
 }
 
-impl ClaimIndex {
-    /// Updates the families of changed duplicates. Returns all their members, because the finding
-    /// of each depends on the others.
-    pub(crate) fn update_families(&mut self, changed: &BTreeSet<ObjectKey>) -> Vec<ObjectKey> {
-        let mut touched = BTreeSet::new();
-        for key in changed {
-            let Some(parent) = ParentObject::for_claim(&key.resource_type, &key.id) else {
-                continue;
-            };
-            let family = self.families.entry(parent.clone()).or_default();
-            let members = if key.resource_type == parent.resource_type {
-                &mut family.parents
-            } else {
-                &mut family.settings
-            };
-            if self.duplicates.contains_key(key) {
-                members.insert(key.clone());
-            } else {
-                members.remove(key);
-            }
-            if family.parents.is_empty() && family.settings.is_empty() {
-                self.families.remove(&parent);
-            }
-            touched.insert(parent);
-        }
-        let families = touched.iter().filter_map(|it| self.families.get(it));
-        families
-            .flat_map(|family| family.parents.iter().chain(&family.settings))
-            .cloned()
-            .collect()
-    }
+/// The settings that the finding of a duplicate lists.
+pub fn listed_settings<'a>(claims: &'a ClaimIndex, parent: &Duplicate) -> Vec<&'a Duplicate> {
+    let family = find_family(claims, parent).filter(|family| family.parents.contains(&parent.key));
+    let settings = family.into_iter().flat_map(|it| &it.settings);
+    let settings = settings.map(|key| &*claims.duplicates[key]);
+    settings.filter(|setting| lists(parent, setting)).collect()
+}
 
-    /// The settings that the finding of a duplicate lists.
-    pub fn listed_settings(&self, parent: &Duplicate) -> Vec<&Duplicate> {
-        let family = self
-            .family(parent)
-            .filter(|family| family.parents.contains(&parent.key));
-        let settings = family.into_iter().flat_map(|it| &it.settings);
-        let settings = settings.map(|key| &*self.duplicates[key]);
-        settings.filter(|setting| lists(parent, setting)).collect()
-    }
+/// Whether the finding of another duplicate lists this one as a setting.
+pub fn is_listed_setting(claims: &ClaimIndex, setting: &Duplicate) -> bool {
+    let family =
+        find_family(claims, setting).filter(|family| family.settings.contains(&setting.key));
+    let mut parents = family.into_iter().flat_map(|it| &it.parents);
+    parents.any(|key| lists(&claims.duplicates[key], setting))
+}
 
-    /// Whether the finding of another duplicate lists this one as a setting.
-    pub fn is_listed_setting(&self, setting: &Duplicate) -> bool {
-        let family = self
-            .family(setting)
-            .filter(|family| family.settings.contains(&setting.key));
-        let mut parents = family.into_iter().flat_map(|it| &it.parents);
-        parents.any(|key| lists(&self.duplicates[key], setting))
-    }
-
-    fn family(&self, group: &Duplicate) -> Option<&Family> {
-        self.families.get(&ParentObject::for_claim(
-            &group.key.resource_type,
-            &group.key.id,
-        )?)
-    }
+fn find_family<'a>(claims: &'a ClaimIndex, group: &Duplicate) -> Option<&'a Family> {
+    claims.families.get(&ParentObject::for_claim(
+        &group.key.resource_type,
+        &group.key.id,
+    )?)
 }
 
 /// Whether the finding of an object can replace that of its setting: the same stacks manage both,

@@ -14,65 +14,68 @@
 
 use gantrycd_plan::Action;
 
+use crate::index::ClaimIndex;
 use crate::index::object_uses::Claimant;
-use crate::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, Timing, Victim};
+use crate::index::reach::can_reach;
+use crate::model::{Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, Timing, Victim};
 
-impl ClaimIndex {
-    pub(crate) fn ignored_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {
-        self.managers_in(key, |stack| &stack.ignored_objects)
+pub(crate) fn ignored_managers<'a>(
+    claims: &'a ClaimIndex,
+    key: &ObjectKey,
+) -> impl Iterator<Item = Claimant<'a>> {
+    claims.managers_in(key, |stack| &stack.ignored_objects)
+}
+
+/// Builds one conflict for each row that destroys or renames an object of ignored resources.
+/// `are_separate` says whether a cause and a victim may only have the same id.
+pub fn ignored_losses(
+    claims: &ClaimIndex,
+    key: &ObjectKey,
+    are_separate: impl Fn([RowRef; 2]) -> bool,
+) -> Vec<Conflict> {
+    let keepers: Vec<_> = ignored_managers(claims, key)
+        .filter(|keeper| keeper.role.action != Action::Create)
+        .collect();
+    // A duplicate reports the same loss as an error.
+    if keepers.is_empty()
+        || claims
+            .duplicates
+            .get(key)
+            .is_some_and(|group| group.is_loss())
+    {
+        return Vec::new();
     }
-
-    /// Builds one conflict for each row that destroys or renames an object of ignored resources.
-    /// `are_separate` says whether a cause and a victim may only have the same id.
-    pub fn ignored_losses(
-        &self,
-        key: &ObjectKey,
-        are_separate: impl Fn([RowRef; 2]) -> bool,
-    ) -> Vec<Conflict> {
-        let keepers: Vec<_> = self
-            .ignored_managers(key)
-            .filter(|keeper| keeper.role.action != Action::Create)
-            .collect();
-        // A duplicate reports the same loss as an error.
-        if keepers.is_empty()
-            || self
-                .duplicates
-                .get(key)
-                .is_some_and(|group| group.is_loss())
-        {
-            return Vec::new();
-        }
-        let to_conflict = |cause: &Claimant| {
-            let harm = cause.harm_for_managers().filter(|harm| harm.is_loss())?;
-            let harmed = keepers.iter().filter(|keeper| {
-                self.is_other_resource(cause, keeper) && !are_separate([cause.row(), keeper.row()])
-            });
-            let victims: Vec<_> = harmed
-                .map(|keeper| Victim {
-                    doubt: Some(HarmDoubt::Ignored),
-                    ..Victim::new(keeper.row(), !keeper.object.timing.is_recorded())
-                })
-                .collect();
-            (!victims.is_empty()).then(|| Conflict {
-                subject: ConflictSubject::IgnoredObject(key.clone()),
-                causes: [cause.row().into()].into(),
-                harm: Some(harm),
-                victims: victims.into(),
-                timing: Timing::AfterApply,
+    let to_conflict = |cause: &Claimant| {
+        let harm = cause.harm_for_managers().filter(|harm| harm.is_loss())?;
+        let harmed = keepers.iter().filter(|keeper| {
+            is_other_resource(claims, cause, keeper) && !are_separate([cause.row(), keeper.row()])
+        });
+        let victims: Vec<_> = harmed
+            .map(|keeper| Victim {
+                doubt: Some(HarmDoubt::Ignored),
+                ..Victim::new(keeper.row(), !keeper.object.timing.is_recorded())
             })
-        };
-        self.managers_of(key)
-            .iter()
-            .filter_map(to_conflict)
-            .collect()
-    }
+            .collect();
+        (!victims.is_empty()).then(|| Conflict {
+            subject: ConflictSubject::IgnoredObject(key.clone()),
+            causes: [cause.row().into()].into(),
+            harm: Some(harm),
+            victims: victims.into(),
+            timing: Timing::AfterApply,
+        })
+    };
+    claims
+        .managers_of(key)
+        .iter()
+        .filter_map(to_conflict)
+        .collect()
+}
 
-    fn is_other_resource(&self, cause: &Claimant, keeper: &Claimant) -> bool {
-        if cause.stack.id == keeper.stack.id {
-            // A deposed object has the address of its successor.
-            return cause.object.address != keeper.object.address
-                && !cause.server().is_apart_from(keeper.server());
-        }
-        self.can_reach(keeper.row().into(), cause.stack, cause.object.row)
+fn is_other_resource(claims: &ClaimIndex, cause: &Claimant, keeper: &Claimant) -> bool {
+    if cause.stack.id == keeper.stack.id {
+        // A deposed object has the address of its successor.
+        return cause.object.address != keeper.object.address
+            && !cause.server().is_apart_from(keeper.server());
     }
+    can_reach(claims, keeper.row().into(), cause.stack, cause.object.row)
 }

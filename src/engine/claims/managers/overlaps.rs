@@ -37,13 +37,12 @@ use gantrycd_inputs::project::{OtherClaim, StackId, StateIdentity};
 use gantrycd_plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use rayon::prelude::*;
 
-use crate::index::facts::{ObjectUse, UseRole};
+use crate::index::facts::{ObjectUse, StackFacts, UseRole};
 use crate::index::packed_uses::UseKey;
 use crate::index::table::{ClaimEntry, SortedEntries};
-use crate::index::{FactsChange, OptionalFacts};
-use crate::{
-    ClaimIndex, Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, StackFacts, Timing, Usage,
-    Victim, Victims, harm,
+use crate::index::{ClaimIndex, FactsChange, OptionalFacts};
+use crate::model::{
+    Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, Timing, Usage, Victim, Victims, harm,
 };
 
 /// Up to this number of users of a key, comparing their states in pairs is fastest.
@@ -146,180 +145,186 @@ impl<'a> KeyUsers<'a> {
     }
 }
 
-impl ClaimIndex {
-    /// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
-    /// the keys whose overlaps changed.
-    pub(crate) fn update_overlaps(&mut self, changes: &[FactsChange]) -> Vec<OverlapKey> {
-        let old = changes
-            .iter()
-            .flat_map(|it| differing_entries(&it.old, &it.new));
-        let new = changes
-            .par_iter()
-            .map(|it| differing_entries(&it.new, &it.old).collect::<Vec<_>>());
-        let old_entries = SortedEntries::new(old.clone().collect());
-        let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
-        self.key_entries.replace(&old_entries, &new_entries);
+/// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
+/// the keys whose overlaps changed.
+pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changes: &[FactsChange]) -> Vec<OverlapKey> {
+    let old = changes
+        .iter()
+        .flat_map(|it| differing_entries(&it.old, &it.new));
+    let new = changes
+        .par_iter()
+        .map(|it| differing_entries(&it.new, &it.old).collect::<Vec<_>>());
+    let old_entries = SortedEntries::new(old.clone().collect());
+    let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
+    claims.key_entries.replace(&old_entries, &new_entries);
 
-        // A changed key needs a search if several stacks use it, or if it had an overlap before.
-        let old_keys = old.map(|entry| entry.hash.into());
-        let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
-        let shared = shared
-            .iter()
-            .flat_map(|it| it.chunk_by(|a, b| a.hash == b.hash));
-        let shared = shared.map(|entries| entries[0].hash.into());
-        let keys: BTreeSet<_> = shared
-            .filter(|key| self.has_several_stacks(*key))
-            .chain(old_keys.filter(|key| self.overlaps.contains_key(key)))
-            .collect();
-        let changed: Vec<_> = keys
-            .into_par_iter()
-            .map(|key| (key, self.find_overlaps(key)))
-            .filter(|(key, overlaps)| self.overlaps_of_key(*key) != overlaps)
-            .collect();
-        let mut keys = Vec::new();
-        for (key, overlaps) in changed {
-            if overlaps.is_empty() {
-                self.overlaps.remove(&key);
-            } else {
-                self.overlaps.insert(key, overlaps.into());
-            }
-            keys.push(key);
+    // A changed key needs a search if several stacks use it, or if it had an overlap before.
+    let old_keys = old.map(|entry| entry.hash.into());
+    let shared = [old_entries, new_entries].map(|it| claims.key_entries.filter_shared(&it));
+    let shared = shared
+        .iter()
+        .flat_map(|it| it.chunk_by(|a, b| a.hash == b.hash));
+    let shared = shared.map(|entries| entries[0].hash.into());
+    let keys: BTreeSet<_> = shared
+        .filter(|key| has_several_stacks(claims, *key))
+        .chain(old_keys.filter(|key| claims.overlaps.contains_key(key)))
+        .collect();
+    let changed: Vec<_> = keys
+        .into_par_iter()
+        .map(|key| (key, find_overlaps(claims, key)))
+        .filter(|(key, overlaps)| overlaps_of_key(claims, *key) != overlaps)
+        .collect();
+    let mut keys = Vec::new();
+    for (key, overlaps) in changed {
+        if overlaps.is_empty() {
+            claims.overlaps.remove(&key);
+        } else {
+            claims.overlaps.insert(key, overlaps.into());
         }
-        keys
+        keys.push(key);
     }
+    keys
+}
 
-    /// The keys of a stack that have an overlap, also one between other stacks.
-    pub(crate) fn overlapping_keys(&self, facts: &StackFacts) -> impl Iterator<Item = OverlapKey> {
-        let keys = facts
-            .overlap_uses
-            .iter()
-            .chain(&*facts.ignored_overlap_uses)
-            .map(|used| used.key);
-        keys.filter(|key| self.overlaps.contains_key(key))
-    }
+/// The keys of a stack that have an overlap, also one between other stacks.
+pub(crate) fn overlapping_keys(
+    claims: &ClaimIndex,
+    facts: &StackFacts,
+) -> impl Iterator<Item = OverlapKey> {
+    let keys = facts
+        .overlap_uses
+        .iter()
+        .chain(&*facts.ignored_overlap_uses)
+        .map(|used| used.key);
+    keys.filter(|key| claims.overlaps.contains_key(key))
+}
 
-    pub(crate) fn has_several_stacks(&self, key: OverlapKey) -> bool {
-        let entries = self.key_entries.with_hash(key.into());
-        entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
-    }
+pub(crate) fn has_several_stacks(claims: &ClaimIndex, key: OverlapKey) -> bool {
+    let entries = claims.key_entries.with_hash(key.into());
+    entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
+}
 
-    pub fn overlaps_of_key(&self, key: OverlapKey) -> &[Conflict] {
-        self.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
-    }
+pub(crate) fn overlaps_of_key(claims: &ClaimIndex, key: OverlapKey) -> &[Conflict] {
+    claims.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
+}
 
-    /// Sorted by stack and row.
-    pub(crate) fn key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
-        self.users_of_entries(key, self.key_entries.with_hash(key.into()))
-    }
+/// Sorted by stack and row.
+pub(crate) fn key_users(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
+    users_of_entries(claims, key, claims.key_entries.with_hash(key.into()))
+}
 
-    /// The [users of a key](Self::key_users) in one stack.
-    pub(crate) fn key_users_in(
-        &self,
-        key: OverlapKey,
-        stack: StackId,
-    ) -> impl Iterator<Item = KeyUser<'_>> {
-        let all = self.key_entries.with_hash(key.into());
-        let rest = &all[all.partition_point(|entry| entry.stack < stack)..];
-        self.users_of_entries(
-            key,
-            &rest[..rest.partition_point(|entry| entry.stack == stack)],
-        )
-    }
+/// The [users of a key](key_users) in one stack.
+pub(crate) fn key_users_in(
+    claims: &ClaimIndex,
+    key: OverlapKey,
+    stack: StackId,
+) -> impl Iterator<Item = KeyUser<'_>> {
+    let all = claims.key_entries.with_hash(key.into());
+    let rest = &all[all.partition_point(|entry| entry.stack < stack)..];
+    users_of_entries(
+        claims,
+        key,
+        &rest[..rest.partition_point(|entry| entry.stack == stack)],
+    )
+}
 
-    /// The further users of a key, which have an ignore comment.
-    pub(crate) fn ignored_key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
-        self.key_entries
-            .with_hash(key.into())
-            .iter()
-            .flat_map(move |entry| {
-                let stack = self.facts(entry.stack);
-                overlap_uses_of_row(&stack.ignored_overlap_uses, entry.row)
-                    .iter()
-                    .filter(move |used| used.key == key)
-                    .map(move |used| KeyUser {
-                        objects: stack.ignored_objects.keys_of(used.row),
-                        is_ignored: true,
-                        ..KeyUser::new(stack, used)
-                    })
-            })
-    }
-
-    /// All users of a key, if an apply removes it and some of them have an ignore comment.
-    fn users_with_ignored<'a>(
-        &'a self,
-        key: OverlapKey,
-        users: &[KeyUser<'a>],
-    ) -> Option<KeyUsers<'a>> {
-        users.iter().find(|user| user.used.is_removal())?;
-        let ignored = self.ignored_key_users(key);
-        let mut all: Vec<_> = ignored
-            .filter(|user| user.used.action != Action::Create)
-            .collect();
-        if all.is_empty() {
-            return None;
-        }
-        all.extend(users);
-        all.sort_by_key(KeyUser::row);
-        Some(KeyUsers::new(all))
-    }
-
-    fn users_of_entries<'a>(
-        &'a self,
-        key: OverlapKey,
-        entries: &'a [ClaimEntry],
-    ) -> impl Iterator<Item = KeyUser<'a>> {
-        entries.iter().flat_map(move |entry| {
-            let stack = self.facts(entry.stack);
-            overlap_uses_of_row(&stack.overlap_uses, entry.row)
+/// The further users of a key, which have an ignore comment.
+pub(crate) fn ignored_key_users(
+    claims: &ClaimIndex,
+    key: OverlapKey,
+) -> impl Iterator<Item = KeyUser<'_>> {
+    claims
+        .key_entries
+        .with_hash(key.into())
+        .iter()
+        .flat_map(move |entry| {
+            let stack = claims.facts(entry.stack);
+            overlap_uses_of_row(&stack.ignored_overlap_uses, entry.row)
                 .iter()
                 .filter(move |used| used.key == key)
-                .map(move |used| KeyUser::new(stack, used))
+                .map(move |used| KeyUser {
+                    objects: stack.ignored_objects.keys_of(used.row),
+                    is_ignored: true,
+                    ..KeyUser::new(stack, used)
+                })
         })
-    }
+}
 
-    /// Finds all overlaps of one key, sorted by cause. Each use is tried as the cause, by the rule
-    /// for its role.
-    fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
-        let users: Vec<_> = self.key_users(key).collect();
-        let with_ignored = self.users_with_ignored(key, &users);
-        // If all rows have one identity, another check reports them.
-        if with_ignored.is_none()
-            && users
-                .iter()
-                .all(|user| user.has_only_identity_of(&users[0]))
-        {
-            return Vec::new();
-        }
-        // Thousands of subnets can share a slot, because they have one VPC.
-        if with_ignored.is_none()
-            && users
-                .iter()
-                .all(|user| user.used.has_entry_of(users[0].used))
-        {
-            return Vec::new();
-        }
-        let users = KeyUsers::new(users);
-        // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
-        let unsettled = users
-            .staying
-            .iter()
-            .filter(|at| !users.all[**at].keeps_unique_name());
-        let unsettled = LazyCell::new(|| unsettled.copied().collect::<Vec<_>>());
-        let conflicts = users.all.iter().flat_map(|cause| {
-            let conflict = match cause.used.role() {
-                OverlapRole::Slot if cause.keeps_unique_name() => {
-                    cause.slot_overlap(&users, &unsettled)
-                }
-                OverlapRole::Slot => cause.slot_overlap(&users, &users.staying),
-                OverlapRole::List => cause.list_overlap(&users),
-                OverlapRole::Parent => cause.parent_overlap(&users),
-                OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
-            };
-            let conflict = conflict.or_else(|| cause.ignored_loss(with_ignored.as_ref()?));
-            conflict.into_iter().chain(cause.read_overlap(&users))
-        });
-        conflicts.collect()
+/// All users of a key, if an apply removes it and some of them have an ignore comment.
+fn users_with_ignored<'a>(
+    claims: &'a ClaimIndex,
+    key: OverlapKey,
+    users: &[KeyUser<'a>],
+) -> Option<KeyUsers<'a>> {
+    users.iter().find(|user| user.used.is_removal())?;
+    let ignored = ignored_key_users(claims, key);
+    let mut all: Vec<_> = ignored
+        .filter(|user| user.used.action != Action::Create)
+        .collect();
+    if all.is_empty() {
+        return None;
     }
+    all.extend(users);
+    all.sort_by_key(KeyUser::row);
+    Some(KeyUsers::new(all))
+}
+
+fn users_of_entries<'a>(
+    claims: &'a ClaimIndex,
+    key: OverlapKey,
+    entries: &'a [ClaimEntry],
+) -> impl Iterator<Item = KeyUser<'a>> {
+    entries.iter().flat_map(move |entry| {
+        let stack = claims.facts(entry.stack);
+        overlap_uses_of_row(&stack.overlap_uses, entry.row)
+            .iter()
+            .filter(move |used| used.key == key)
+            .map(move |used| KeyUser::new(stack, used))
+    })
+}
+
+/// Finds all overlaps of one key, sorted by cause. Each use is tried as the cause, by the rule
+/// for its role.
+fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
+    let users: Vec<_> = key_users(claims, key).collect();
+    let with_ignored = users_with_ignored(claims, key, &users);
+    // If all rows have one identity, another check reports them.
+    if with_ignored.is_none()
+        && users
+            .iter()
+            .all(|user| user.has_only_identity_of(&users[0]))
+    {
+        return Vec::new();
+    }
+    // Thousands of subnets can share a slot, because they have one VPC.
+    if with_ignored.is_none()
+        && users
+            .iter()
+            .all(|user| user.used.has_entry_of(users[0].used))
+    {
+        return Vec::new();
+    }
+    let users = KeyUsers::new(users);
+    // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
+    let unsettled = users
+        .staying
+        .iter()
+        .filter(|at| !users.all[**at].keeps_unique_name());
+    let unsettled = LazyCell::new(|| unsettled.copied().collect::<Vec<_>>());
+    let conflicts = users.all.iter().flat_map(|cause| {
+        let conflict = match cause.used.role() {
+            OverlapRole::Slot if cause.keeps_unique_name() => {
+                cause.slot_overlap(&users, &unsettled)
+            }
+            OverlapRole::Slot => cause.slot_overlap(&users, &users.staying),
+            OverlapRole::List => cause.list_overlap(&users),
+            OverlapRole::Parent => cause.parent_overlap(&users),
+            OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
+        };
+        let conflict = conflict.or_else(|| cause.ignored_loss(with_ignored.as_ref()?));
+        conflict.into_iter().chain(cause.read_overlap(&users))
+    });
+    conflicts.collect()
 }
 
 /// The entries of the rows whose overlaps may differ between two versions of a stack.

@@ -16,28 +16,18 @@ use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::Address;
 use gantrycd_identity::stand_in::{find_unknown_part, last_name};
-use gantrycd_inputs::project::{OtherClaim, ResourceId, StackId, is_editable};
-use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
+use gantrycd_inputs::project::{OtherClaim, StackId};
+use gantrycd_plan::{ScopeKey, UniqueName};
 use rayon::prelude::*;
-use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
-use crate::index::facts::{ObjectUse, UseRole};
-use crate::{ClaimIndex, StackFacts};
+use crate::index::ClaimIndex;
+use crate::index::facts::{StackFacts, UseRole};
+use crate::index::scoped_names::short_hash;
 
 /// Of the stacks with one name, only this many are examined. A name can be in thousands of stacks.
 const MAX_CANDIDATES: usize = 4;
-
-/// A name of a new resource that lacks only its scope.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct UnscopedName {
-    pub(crate) name: UniqueName,
-    pub(crate) address: Address,
-    pub(crate) key: ScopeKey,
-    pub(crate) is_tentative: bool,
-    /// Whether the resource is in a downloaded module whose call has an ignore comment.
-    is_ignored: bool,
-}
 
 /// The scope of the other stack in a possible collision.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,66 +63,6 @@ type NameUsers<'a> = FxHashMap<&'a UniqueName, Vec<NameUser<'a>>>;
 /// The ids among the names, by their type and their last part.
 type IdsByEnd<'a> = FxHashMap<(&'a str, &'a str), Vec<&'a UniqueName>>;
 
-/// The hashes of the names that a stack has in a known scope. They are much faster to search than
-/// its rows, which matters after each pause in typing.
-#[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct ScopedNames(Box<[u32]>);
-
-impl ScopedNames {
-    pub(crate) fn new(objects: &[ObjectUse], uses: &[OverlapUse]) -> Self {
-        let ids = objects
-            .iter()
-            .map(|object| short_hash(last_name(&object.id)));
-        let slots = uses.iter().filter_map(|used| used.scope()?.unscoped_key);
-        Self(ids.chain(slots.map(short_hash)).collect())
-    }
-}
-
-fn short_hash(name: impl Hash) -> u32 {
-    FxBuildHasher.hash_one(name) as u32
-}
-
-impl UnscopedName {
-    pub(crate) fn list(stack: &Stack) -> Box<[Self]> {
-        let names = stack
-            .new_names
-            .iter()
-            .chain(&stack.tentative_names)
-            .filter(|new| new.lacks_only_scope);
-        let names = names.filter_map(|new| {
-            Some(Self {
-                key: new.missing_scope.clone()?,
-                name: new.name.clone(),
-                address: new.address.clone(),
-                is_tentative: stack.completeness.is_tentative(),
-                is_ignored: is_ignored_at_call(stack, new.block),
-            })
-        });
-        names.collect()
-    }
-}
-
-fn is_ignored_at_call(stack: &Stack, block: ResourceId) -> bool {
-    let nodes = stack
-        .tree
-        .iter()
-        .flat_map(|tree| tree.with_callers(block.module_node));
-    nodes
-        .filter(|node| !is_editable(&node.module.directory))
-        .filter_map(|node| node.caller.as_ref())
-        .any(|(_, call)| call.base().is_opted_out())
-}
-
-impl StackFacts {
-    /// Whether an identity or a key of the stack contains the id of a scope.
-    pub fn may_use_scope(&self, id: &str) -> bool {
-        let id = id.to_ascii_lowercase();
-        let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());
-        let mut ids = self.objects.keys().iter().map(|key| self.objects.id(key));
-        ids.any(|own| own.contains(&id)) || keys.any(|it| it.scope == id)
-    }
-}
-
 /// The names that lack only their scope, each with all stacks that have it.
 pub struct UnscopedNames<'a> {
     claims: &'a ClaimIndex,
@@ -143,7 +73,7 @@ impl<'a> UnscopedNames<'a> {
     pub fn new(claims: &'a ClaimIndex) -> Self {
         Self {
             claims,
-            users: claims.find_name_users(),
+            users: find_name_users(claims),
         }
     }
 
@@ -184,78 +114,76 @@ impl<'a> UnscopedNames<'a> {
     }
 }
 
-impl ClaimIndex {
-    /// Finds the resource in stack `other` that the resource at `address` may collide with.
-    pub fn find_same_name(
-        &self,
-        stack: StackId,
-        address: &Address,
-        other: StackId,
-    ) -> Option<&Address> {
-        let other = self.facts(other);
-        let names = self.facts(stack).unscoped_names.iter();
-        names.filter(|it| it.address == *address).find_map(|own| {
-            if let Some(unscoped) = other.unscoped_names.iter().find(|it| it.name == own.name) {
-                return Some(&unscoped.address);
-            }
-            let UniqueName::Id { id, .. } = &own.name else {
-                return None;
-            };
-            let mut scoped = other.objects.select(|key| {
-                !key.is_reader && find_unknown_part(id, other.objects.id(key)).is_some()
-            });
-            Some(&scoped.next()?.address)
-        })
-    }
+/// Finds the resource in stack `other` that the resource at `address` may collide with.
+pub fn find_same_name<'a>(
+    claims: &'a ClaimIndex,
+    stack: StackId,
+    address: &Address,
+    other: StackId,
+) -> Option<&'a Address> {
+    let other = claims.facts(other);
+    let names = claims.facts(stack).unscoped_names.iter();
+    names.filter(|it| it.address == *address).find_map(|own| {
+        if let Some(unscoped) = other.unscoped_names.iter().find(|it| it.name == own.name) {
+            return Some(&unscoped.address);
+        }
+        let UniqueName::Id { id, .. } = &own.name else {
+            return None;
+        };
+        let mut scoped = other
+            .objects
+            .select(|key| !key.is_reader && find_unknown_part(id, other.objects.id(key)).is_some());
+        Some(&scoped.next()?.address)
+    })
+}
 
-    fn find_name_users(&self) -> NameUsers<'_> {
-        let mut users = NameUsers::default();
-        for facts in self.all_facts() {
-            for unscoped in facts.unscoped_names.iter().filter(|it| !it.is_ignored) {
-                users.entry(&unscoped.name).or_default().push(NameUser {
-                    is_unknown: true,
-                    stack: facts.id,
-                    scope: OtherScope::Unknown(&unscoped.key),
-                });
-            }
-        }
-        let mut ids = IdsByEnd::default();
-        for &name in users.keys() {
-            if let UniqueName::Id {
-                id, resource_type, ..
-            } = name
-            {
-                let end = (resource_type.as_str(), last_name(id));
-                ids.entry(end).or_default().push(name);
-            }
-        }
-        let hashes: FxHashSet<_> = users
-            .keys()
-            .map(|name| match name {
-                UniqueName::Id { id, .. } => short_hash(last_name(id)),
-                UniqueName::Slot(key) => short_hash(key),
-            })
-            .collect();
-        let known = self
-            .all_facts()
-            .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
-        let known = known.into_iter().collect::<Vec<_>>().into_par_iter();
-        let known = known.flat_map_iter(|facts| {
-            let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
-            names
-                .map(|(name, scope)| (name, facts.id, scope))
-                .collect::<Vec<_>>()
-        });
-        for (name, stack, scope) in known.collect::<Vec<_>>() {
-            users.entry(name).or_default().push(NameUser {
-                is_unknown: false,
-                stack,
-                scope: OtherScope::Known(scope),
+fn find_name_users(claims: &ClaimIndex) -> NameUsers<'_> {
+    let mut users = NameUsers::default();
+    for facts in claims.all_facts() {
+        for unscoped in facts.unscoped_names.iter().filter(|it| !it.is_ignored) {
+            users.entry(&unscoped.name).or_default().push(NameUser {
+                is_unknown: true,
+                stack: facts.id,
+                scope: OtherScope::Unknown(&unscoped.key),
             });
         }
-        users.values_mut().for_each(|users| users.sort_unstable());
-        users
     }
+    let mut ids = IdsByEnd::default();
+    for &name in users.keys() {
+        if let UniqueName::Id {
+            id, resource_type, ..
+        } = name
+        {
+            let end = (resource_type.as_str(), last_name(id));
+            ids.entry(end).or_default().push(name);
+        }
+    }
+    let hashes: FxHashSet<_> = users
+        .keys()
+        .map(|name| match name {
+            UniqueName::Id { id, .. } => short_hash(last_name(id)),
+            UniqueName::Slot(key) => short_hash(key),
+        })
+        .collect();
+    let known = claims
+        .all_facts()
+        .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
+    let known = known.into_iter().collect::<Vec<_>>().into_par_iter();
+    let known = known.flat_map_iter(|facts| {
+        let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
+        names
+            .map(|(name, scope)| (name, facts.id, scope))
+            .collect::<Vec<_>>()
+    });
+    for (name, stack, scope) in known.collect::<Vec<_>>() {
+        users.entry(name).or_default().push(NameUser {
+            is_unknown: false,
+            stack,
+            scope: OtherScope::Known(scope),
+        });
+    }
+    users.values_mut().for_each(|users| users.sort_unstable());
+    users
 }
 
 /// The wanted ids that a stack has after its next apply, each with its scope.

@@ -16,10 +16,13 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Doubt, OverlapUse};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    Grade, Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, Uncertainty, Victims,
-    WaitReason,
-};
+use crate::model::grade::{Grade, Uncertainty};
+use crate::model::harm::Harm;
+use crate::model::keys::{ObjectKey, RowOrStack, RowRef};
+use crate::model::missing_output::MissingOutput;
+use crate::model::timing::Timing;
+use crate::model::victims::Victims;
+use crate::model::wait_reason::WaitReason;
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

@@ -11,7 +11,8 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smallvec::SmallVec;
 
-use crate::{RowOrStack, Victim};
+use crate::model::conflict::Victim;
+use crate::model::keys::RowOrStack;
 
 /// A smaller selection gets its own list, so that no work is spent on the victims outside of it.
 const MIN_SHARED: usize = 32;

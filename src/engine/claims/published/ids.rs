@@ -13,9 +13,8 @@ use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage};
 use gantrycd_plan::uses::{ObjectName, OwnedIds, RowMention, StackIds};
 use gantrycd_plan::{Action, Place, PlaceScope};
 
-use crate::StackFacts;
-
 use super::IndexSubject;
+use crate::index::facts::StackFacts;
 
 /// An id or a name, with everything that must be equal for two stacks to mean one object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

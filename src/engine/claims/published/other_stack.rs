@@ -15,15 +15,16 @@ use gantrycd_inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
 use gantrycd_plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
 
-use crate::index::facts::{Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole};
-use crate::index::packed_uses::PackedUses;
-use crate::index::short_ids::ShortIds;
-use crate::reads::outputs::OutputUse;
-use crate::reads::searches::SearchFacts;
-use crate::{ObjectKey, StackFacts, Timing};
-
 use super::IndexSubject;
 use super::ids::IdsBuilder;
+use crate::index::facts::{
+    Manager, ObjectReader, ObjectUse, StackFacts, StatePresence, StateRead, UseRole,
+};
+use crate::index::output_uses::OutputUse;
+use crate::index::packed_uses::PackedUses;
+use crate::index::search_results::SearchFacts;
+use crate::index::short_ids::ShortIds;
+use crate::model::{ObjectKey, Timing};
 
 /// The stacks of other repositories that share something with this checkout.
 #[derive(PartialEq, Eq, Default, Debug)]

@@ -14,60 +14,63 @@ use gantrycd_identity::ResourceType;
 use gantrycd_plan::LookupName;
 use rustc_hash::FxHashSet;
 
-use crate::index::facts::{ObjectReader, ObjectUse, UseRole};
-use crate::{ClaimIndex, ObjectKey, Reader, RowRef, SharedKey, StackFacts};
+use crate::index::ClaimIndex;
+use crate::index::facts::{ObjectReader, ObjectUse, StackFacts, UseRole};
+use crate::model::{ObjectKey, RowRef, SharedKey};
+use crate::reads::readers::Reader;
 
-impl ClaimIndex {
-    /// The removed aliases that a data source of a stack may ask for.
-    pub(crate) fn aliases_for(&self, facts: &StackFacts) -> impl Iterator<Item = SharedKey> {
+/// The removed aliases that a data source of a stack may ask for.
+pub(crate) fn aliases_for(
+    claims: &ClaimIndex,
+    facts: &StackFacts,
+) -> impl Iterator<Item = SharedKey> {
+    let readers = facts.objects.select(|key| key.is_reader);
+    let types: FxHashSet<_> = readers
+        .map(|it| it.address.resource_type.as_str())
+        .collect();
+    let aliases = claims.removed_objects.iter().filter(move |key| {
+        let object_type = ResourceType::find(&key.resource_type).alias_of;
+        object_type.is_some_and(|it| types.contains(it))
+    });
+    aliases.cloned().map(SharedKey::Object)
+}
+
+/// The data sources that need an alias. Leaves out those whose object is removed, because that has
+/// its own conflict.
+pub(crate) fn alias_readers<'a>(claims: &'a ClaimIndex, alias: &ObjectKey) -> Vec<Reader<'a>> {
+    let Some(object_type) = ResourceType::find(&alias.resource_type).alias_of else {
+        return Vec::new();
+    };
+    let uses = claims.all_facts().flat_map(|facts| {
         let readers = facts.objects.select(|key| key.is_reader);
-        let types: FxHashSet<_> = readers
-            .map(|it| it.address.resource_type.as_str())
-            .collect();
-        let aliases = self.removed_objects.iter().filter(move |key| {
-            let object_type = ResourceType::find(&key.resource_type).alias_of;
-            object_type.is_some_and(|it| types.contains(it))
-        });
-        aliases.cloned().map(SharedKey::Object)
-    }
-
-    /// The data sources that need an alias. Leaves out those whose object is removed, because that has
-    /// its own conflict.
-    pub(crate) fn alias_readers(&self, alias: &ObjectKey) -> Vec<Reader<'_>> {
-        let Some(object_type) = ResourceType::find(&alias.resource_type).alias_of else {
-            return Vec::new();
+        readers.map(move |used| (facts.id, used))
+    });
+    let is_needed = |used: &ObjectUse| {
+        let UseRole::Reader(ObjectReader {
+            name: Some(name), ..
+        }) = &used.role
+        else {
+            return false;
         };
-        let uses = self.all_facts().flat_map(|facts| {
-            let readers = facts.objects.select(|key| key.is_reader);
-            readers.map(move |used| (facts.id, used))
-        });
-        let is_needed = |used: &ObjectUse| {
-            let UseRole::Reader(ObjectReader {
-                name: Some(name), ..
-            }) = &used.role
-            else {
-                return false;
-            };
-            used.address.resource_type == object_type
-                && used.realm == alias.realm
-                && name.doubt.is_none()
-                && is_alias(&alias.id, &name.text, &used.id)
-                && !self.removed_objects.contains(&used.key())
-        };
-        let readers = uses.filter(|(_, used)| is_needed(used));
-        readers
-            .map(|(stack, used)| Reader {
-                party: RowRef {
-                    stack,
-                    row: used.row,
-                }
-                .into(),
-                is_new: !used.timing.is_recorded(),
-                new_read: None,
-                name: Some(LookupName::certain(alias.id.clone())),
-            })
-            .collect()
-    }
+        used.address.resource_type == object_type
+            && used.realm == alias.realm
+            && name.doubt.is_none()
+            && is_alias(&alias.id, &name.text, &used.id)
+            && !claims.removed_objects.contains(&used.key())
+    };
+    let readers = uses.filter(|(_, used)| is_needed(used));
+    readers
+        .map(|(stack, used)| Reader {
+            party: RowRef {
+                stack,
+                row: used.row,
+            }
+            .into(),
+            is_new: !used.timing.is_recorded(),
+            new_read: None,
+            name: Some(LookupName::certain(alias.id.clone())),
+        })
+        .collect()
 }
 
 /// Whether a name is the id of an alias, or refers to that alias in the account and region of the

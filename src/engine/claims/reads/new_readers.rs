@@ -17,91 +17,94 @@ use gantrycd_identity::ResourceType;
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::{LookupName, NewRead};
 
-use crate::index::FactsChange;
-use crate::index::facts::ObjectReader;
+use crate::index::facts::{ObjectReader, StackFacts};
 use crate::index::object_uses::ObjectUser;
 use crate::index::table::{ClaimEntry, SortedEntries, object_hash};
-use crate::{ClaimIndex, ObjectKey, Reader, SharedKey, StackFacts, Victim};
+use crate::index::{ClaimIndex, FactsChange};
+use crate::model::{ObjectKey, SharedKey, Victim};
+use crate::reads::readers::Reader;
 
-impl ClaimIndex {
-    pub(crate) fn update_new_reads(&mut self, changes: &[FactsChange]) {
-        let old = changes.iter().filter_map(|change| change.old.as_deref());
-        let new = changes.iter().filter_map(|change| change.new.as_deref());
-        self.read_entries.replace(
-            &SortedEntries::new(old.flat_map(read_entries).collect()),
-            &SortedEntries::new(new.flat_map(read_entries).collect()),
-        );
-    }
+pub(crate) fn update_new_reads(claims: &mut ClaimIndex, changes: &[FactsChange]) {
+    let old = changes.iter().filter_map(|change| change.old.as_deref());
+    let new = changes.iter().filter_map(|change| change.new.as_deref());
+    claims.read_entries.replace(
+        &SortedEntries::new(old.flat_map(read_entries).collect()),
+        &SortedEntries::new(new.flat_map(read_entries).collect()),
+    );
+}
 
-    /// The removed objects that the new reads of some stacks ask for.
-    pub(crate) fn objects_of_new_reads(&self, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
-        // Few stacks have a new read, but there can be thousands of removed objects.
-        let mut known = stacks.iter().filter(|stack| self.has_stack(**stack));
-        if known.all(|stack| self.facts(*stack).new_reads.is_empty()) {
-            return Vec::new();
-        }
-        let objects = self.removed_objects.iter().filter(|key| {
-            self.new_reads_of(key)
-                .any(|(stack, _)| stacks.contains(&stack.id))
-        });
-        objects.cloned().map(SharedKey::Object).collect()
+/// The removed objects that the new reads of some stacks ask for.
+pub(crate) fn objects_of_new_reads(
+    claims: &ClaimIndex,
+    stacks: &BTreeSet<StackId>,
+) -> Vec<SharedKey> {
+    // Few stacks have a new read, but there can be thousands of removed objects.
+    let mut known = stacks.iter().filter(|stack| claims.has_stack(**stack));
+    if known.all(|stack| claims.facts(*stack).new_reads.is_empty()) {
+        return Vec::new();
     }
+    let objects = claims
+        .removed_objects
+        .iter()
+        .filter(|key| new_reads_of(claims, key).any(|(stack, _)| stacks.contains(&stack.id)));
+    objects.cloned().map(SharedKey::Object).collect()
+}
 
-    /// The readers of an object that are not among its `rows`.
-    pub(crate) fn new_readers(
-        &self,
-        key: &ObjectKey,
-        rows: &[ObjectUser<&ObjectReader>],
-    ) -> Vec<Reader<'_>> {
-        let with_rows: BTreeSet<_> = rows
-            .iter()
-            .filter(|it| it.role.name.is_some())
-            .map(|it| (it.stack.id, &it.object.address))
-            .collect();
-        let reads = self
-            .new_reads_of(key)
-            .filter(|(stack, read)| !with_rows.contains(&(stack.id, &read.address)));
-        let readers = reads.map(|(stack, read)| Reader {
-            party: stack.id.into(),
-            is_new: true,
-            new_read: Some(read),
-            name: Some(LookupName {
-                doubt: read.doubt.clone(),
-                ..LookupName::certain(read.name.clone())
-            }),
-        });
-        readers.collect()
-    }
+/// The readers of an object that are not among its `rows`.
+pub(crate) fn new_readers<'a>(
+    claims: &'a ClaimIndex,
+    key: &ObjectKey,
+    rows: &[ObjectUser<&ObjectReader>],
+) -> Vec<Reader<'a>> {
+    let with_rows: BTreeSet<_> = rows
+        .iter()
+        .filter(|it| it.role.name.is_some())
+        .map(|it| (it.stack.id, &it.object.address))
+        .collect();
+    let reads = new_reads_of(claims, key)
+        .filter(|(stack, read)| !with_rows.contains(&(stack.id, &read.address)));
+    let readers = reads.map(|(stack, read)| Reader {
+        party: stack.id.into(),
+        is_new: true,
+        new_read: Some(read),
+        name: Some(LookupName {
+            doubt: read.doubt.clone(),
+            ..LookupName::certain(read.name.clone())
+        }),
+    });
+    readers.collect()
+}
 
-    /// The read behind a victim of [`Self::new_readers`].
-    pub fn find_new_read(&self, victim: &Victim) -> Option<&NewRead> {
-        let (None, Some(part), true) = (
-            victim.party.row,
-            &victim.part,
-            self.has_stack(victim.party.stack),
-        ) else {
-            return None;
-        };
-        self.facts(victim.party.stack)
-            .new_reads
-            .iter()
-            .find(|read| {
-                part.contains(read.address.name.as_str()) && read.to_string() == part.as_str()
-            })
-    }
+/// The read behind a victim of [`new_readers`].
+pub fn find_new_read<'a>(claims: &'a ClaimIndex, victim: &Victim) -> Option<&'a NewRead> {
+    let (None, Some(part), true) = (
+        victim.party.row,
+        &victim.part,
+        claims.has_stack(victim.party.stack),
+    ) else {
+        return None;
+    };
+    claims
+        .facts(victim.party.stack)
+        .new_reads
+        .iter()
+        .find(|read| part.contains(read.address.name.as_str()) && read.to_string() == part.as_str())
+}
 
-    pub fn new_reads_of(&self, key: &ObjectKey) -> impl Iterator<Item = (&StackFacts, &NewRead)> {
-        let entries = self
-            .read_entries
-            .with_hash(lookup_hash(&key.resource_type, &key.id));
-        let reads = entries.iter().map(|entry| {
-            let stack = self.facts(entry.stack);
-            (stack, &stack.new_reads[entry.row.index()])
-        });
-        reads.filter(|(stack, read)| {
-            read.asks_for(&key.resource_type, &key.id) && stack.has_realm(key.realm.as_ref())
-        })
-    }
+pub fn new_reads_of<'a>(
+    claims: &'a ClaimIndex,
+    key: &ObjectKey,
+) -> impl Iterator<Item = (&'a StackFacts, &'a NewRead)> {
+    let entries = claims
+        .read_entries
+        .with_hash(lookup_hash(&key.resource_type, &key.id));
+    let reads = entries.iter().map(|entry| {
+        let stack = claims.facts(entry.stack);
+        (stack, &stack.new_reads[entry.row.index()])
+    });
+    reads.filter(|(stack, read)| {
+        read.asks_for(&key.resource_type, &key.id) && stack.has_realm(key.realm.as_ref())
+    })
 }
 
 fn lookup_hash(resource_type: &str, id: &str) -> u64 {

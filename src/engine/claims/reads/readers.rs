@@ -17,12 +17,17 @@ use gantrycd_identity::stand_in::has_stand_in;
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::{Action, LookupName, NewRead, Successor};
 
-use crate::index::facts::{ObjectUse, UseRole};
+use crate::index::ClaimIndex;
+use crate::index::facts::{ObjectUse, StackFacts, UseRole};
+use crate::index::losses::removed_object;
 use crate::index::object_uses::Claimant;
-use crate::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, OwnedObject, RowOrStack, RowRef,
-    StackDependency, StackFacts, Timing, Usage, Victim, harm,
+use crate::index::reach::can_reach;
+use crate::model::{
+    Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowOrStack, RowRef, StackDependency, Timing,
+    Usage, Victim, harm,
 };
+use crate::reads::aliases::alias_readers;
+use crate::reads::new_readers::new_readers;
 
 /// A `data` or `ephemeral` block that has read an object, or that asks for it.
 pub struct Reader<'a> {
@@ -55,135 +60,142 @@ impl Succession {
     }
 }
 
-impl ClaimIndex {
-    /// The readers of one identity of an object in other stacks.
-    pub fn readers_of(&self, object: &OwnedObject, key: &ObjectKey) -> Vec<Reader<'_>> {
-        let rows = self.object_uses(key).readers;
-        let mut readers: Vec<_> = rows
-            .iter()
-            .map(|reader| Reader {
-                party: reader.row().into(),
-                is_new: !reader.object.timing.is_recorded(),
-                new_read: None,
-                name: reader.role.name.as_deref().cloned(),
-            })
-            .collect();
-        readers.extend(self.alias_readers(key));
-        readers.extend(self.new_readers(key, &rows));
-        readers.retain(|reader| self.can_reach(reader.party, object.owner, object.row));
-        readers
-    }
+/// The readers of one identity of an object in other stacks.
+pub fn readers_of<'a>(
+    claims: &'a ClaimIndex,
+    owner: &StackFacts,
+    row: RowId,
+    key: &ObjectKey,
+) -> Vec<Reader<'a>> {
+    let rows = claims.object_uses(key).readers;
+    let mut readers: Vec<_> = rows
+        .iter()
+        .map(|reader| Reader {
+            party: reader.row().into(),
+            is_new: !reader.object.timing.is_recorded(),
+            new_read: None,
+            name: reader.role.name.as_deref().cloned(),
+        })
+        .collect();
+    readers.extend(alias_readers(claims, key));
+    readers.extend(new_readers(claims, key, &rows));
+    readers.retain(|reader| can_reach(claims, reader.party, owner, row));
+    readers
+}
 
-    /// The conflict of a row whose next apply takes its object away from its `readers`.
-    pub fn broken_readers(&self, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
-        let key = self.removed_object(owner)?;
-        let managers = self.managers_of(&key);
-        let claimant = managers.iter().find(|manager| manager.row() == owner)?;
-        if claimant.has_equal_successor(&managers) {
-            return None;
-        }
-        let victims = readers
-            .iter()
-            .filter_map(|reader| self.as_victim(claimant, reader));
-        Conflict::with_readers(
-            ConflictSubject::ReadObject(key),
-            owner.into(),
-            harm(claimant.role.action, Usage::Reads),
-            victims.collect(),
-        )
+/// The conflict of a row whose next apply takes its object away from its `readers`.
+pub fn broken_readers(claims: &ClaimIndex, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
+    let key = removed_object(claims, owner)?;
+    let managers = claims.managers_of(&key);
+    let claimant = managers.iter().find(|manager| manager.row() == owner)?;
+    if claimant.has_equal_successor(&managers) {
+        return None;
     }
+    let victims = readers
+        .iter()
+        .filter_map(|reader| as_victim(claims, claimant, reader));
+    Conflict::with_readers(
+        ConflictSubject::ReadObject(key),
+        owner.into(),
+        harm(claimant.role.action, Usage::Reads),
+        victims.collect(),
+    )
+}
 
-    /// The data sources of a stack whose dependency [is broken](Self::is_broken).
-    pub fn broken_reads_of(&self, stack: StackId) -> impl Iterator<Item = RowOrStack> {
-        let dependencies = self
-            .dependencies
-            .get(&stack)
-            .into_iter()
-            .flat_map(|it| it.iter());
-        dependencies
-            .filter(|it| self.is_broken(it))
-            .map(|it| it.reader)
+/// The data sources of a stack whose dependency [is broken](is_broken).
+pub fn broken_reads_of(claims: &ClaimIndex, stack: StackId) -> impl Iterator<Item = RowOrStack> {
+    let dependencies = claims
+        .dependencies
+        .get(&stack)
+        .into_iter()
+        .flat_map(|it| it.iter());
+    dependencies
+        .filter(|it| is_broken(claims, it))
+        .map(|it| it.reader)
+}
+
+/// Whether the next apply of the owner ends a dependency by removing the object.
+pub fn is_broken(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
+    if dependency.timing != Timing::UntilApply {
+        return false;
     }
+    let Some(owner) = dependency.owner.row() else {
+        return false;
+    };
+    let Some(key) = removed_object(claims, owner) else {
+        return false;
+    };
+    let conflict = broken_readers(
+        claims,
+        owner,
+        &readers_of(claims, claims.facts(owner.stack), owner.row, &key),
+    );
+    conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
+}
 
-    /// Whether the next apply of the owner ends a dependency by removing the object.
-    pub fn is_broken(&self, dependency: &StackDependency) -> bool {
-        if dependency.timing != Timing::UntilApply {
-            return false;
-        }
-        let Some(owner) = dependency.owner.row() else {
-            return false;
-        };
-        let Some(key) = self.removed_object(owner) else {
-            return false;
-        };
-        let conflict = self.broken_readers(owner, &self.readers_of(&self.object_of(owner), &key));
-        conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
-    }
-
-    /// The recorded data sources whose object no row manages.
-    pub fn list_ownerless_readers(&self) -> Vec<OwnerlessReader<'_>> {
-        let mut readers = Vec::new();
-        for facts in self.all_facts() {
-            for used in facts
-                .objects
-                .select(|key| key.is_reader && key.timing.is_recorded())
+/// The recorded data sources whose object no row manages.
+pub fn list_ownerless_readers(claims: &ClaimIndex) -> Vec<OwnerlessReader<'_>> {
+    let mut readers = Vec::new();
+    for facts in claims.all_facts() {
+        for used in facts
+            .objects
+            .select(|key| key.is_reader && key.timing.is_recorded())
+        {
+            if let UseRole::Reader(reader) = &used.role
+                && let Some(name) = &reader.name
+                && used.realm.is_none()
+                && claims.managers_of(&used.key()).is_empty()
             {
-                if let UseRole::Reader(reader) = &used.role
-                    && let Some(name) = &reader.name
-                    && used.realm.is_none()
-                    && self.managers_of(&used.key()).is_empty()
-                {
-                    readers.push((
-                        RowRef {
-                            stack: facts.id,
-                            row: used.row,
-                        },
-                        &*used.address.resource_type,
-                        &**name,
-                    ));
-                }
+                readers.push((
+                    RowRef {
+                        stack: facts.id,
+                        row: used.row,
+                    },
+                    &*used.address.resource_type,
+                    &**name,
+                ));
             }
         }
-        readers
     }
+    readers
+}
 
-    /// Whether a row destroys an object that holds data, and a new object certainly gets its id.
-    pub fn empties_object(&self, owner: RowRef) -> bool {
-        let Some(key) = self.removed_object(owner) else {
-            return false;
-        };
-        let managers = self.managers_of(&key);
-        let claimant = managers.iter().find(|manager| manager.row() == owner);
-        claimant.is_some_and(|claimant| {
-            let id = LookupName::certain(key.id.clone());
-            claimant.loses_data()
-                && (claimant.is_created_again(&managers)
-                    || claimant.stack.succession(owner.row, &key, &id) == Succession::Certain)
-        })
-    }
+/// Whether a row destroys an object that holds data, and a new object certainly gets its id.
+pub fn empties_object(claims: &ClaimIndex, owner: RowRef) -> bool {
+    let Some(key) = removed_object(claims, owner) else {
+        return false;
+    };
+    let managers = claims.managers_of(&key);
+    let claimant = managers.iter().find(|manager| manager.row() == owner);
+    claimant.is_some_and(|claimant| {
+        let id = LookupName::certain(key.id.clone());
+        claimant.loses_data()
+            && (claimant.is_created_again(&managers)
+                || claimant.stack.succession(owner.row, &key, &id) == Succession::Certain)
+    })
+}
 
-    /// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
-    /// certainly finds a successor.
-    fn as_victim(&self, owner: &Claimant, reader: &Reader) -> Option<Victim> {
-        let stack = self.facts(reader.party.stack);
-        let wanted = reader.name.as_ref()?;
-        let succession = if self.empties_object(owner.row()) {
-            Succession::Impossible
-        } else {
-            owner
-                .stack
-                .succession(owner.object.row, &owner.object.key(), wanted)
-        };
-        if succession == Succession::Certain {
-            return None;
-        }
-        let doubt = stack.reader_doubt(wanted.doubt.as_ref());
-        Some(Victim {
-            doubt: doubt.or(succession.into_doubt()),
-            part: reader.new_read.map(|read| read.to_string().into()),
-            ..Victim::new(reader.party, reader.is_new)
-        })
+/// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
+/// certainly finds a successor.
+fn as_victim(claims: &ClaimIndex, owner: &Claimant, reader: &Reader) -> Option<Victim> {
+    let stack = claims.facts(reader.party.stack);
+    let wanted = reader.name.as_ref()?;
+    let succession = if empties_object(claims, owner.row()) {
+        Succession::Impossible
+    } else {
+        owner
+            .stack
+            .succession(owner.object.row, &owner.object.key(), wanted)
+    };
+    if succession == Succession::Certain {
+        return None;
     }
+    let doubt = stack.reader_doubt(wanted.doubt.as_ref());
+    Some(Victim {
+        doubt: doubt.or(succession.into_doubt()),
+        part: reader.new_read.map(|read| read.to_string().into()),
+        ..Victim::new(reader.party, reader.is_new)
+    })
 }
 
 impl Claimant<'_> {

@@ -11,7 +11,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ArgumentIds, CarriedObject, DeclaredName, IdArgument, Reference};
 use rustc_hash::FxHashMap;
 
-use crate::RowOrStack;
+use crate::model::RowOrStack;
 use crate::uses::common_names::KnownMeanings;
 use crate::uses::references::{CarriedUse, join_references};
 

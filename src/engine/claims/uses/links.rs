@@ -20,9 +20,15 @@ use gantrycd_plan::Action;
 use gantrycd_plan::uses::{IdArgument, LinkedBlock, RowMention};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::uses::names::{NameOwner, NameUse};
-use crate::uses::users::{grade_id_argument, grade_id_mention};
-use crate::{ClaimIndex, ConfiguredUses, Grade, RowOrStack, RowRef, Timing, Uncertainty, User};
+use crate::index::ClaimIndex;
+use crate::index::reach::{can_use_id, may_share_objects};
+use crate::model::{Grade, RowOrStack, RowRef, Timing, Uncertainty};
+use crate::uses::configured::ConfiguredUses;
+use crate::uses::names::{NameOwner, NameUse, find_named_objects};
+use crate::uses::references::as_user;
+use crate::uses::users::{
+    User, grade_id_argument, grade_id_mention, object_of, users_of, users_of_name,
+};
 
 /// An attribute has an id or a name of another stack's object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -79,286 +85,318 @@ enum Source<'a> {
     Argument(&'a IdArgument),
 }
 
-impl ClaimIndex {
-    /// The links to the object of a row, sorted by user.
-    pub fn links_to_row(&self, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
-        let users = self.users_of(&self.object_of(owner), configured);
-        let mut links = self.to_links(users, &owner.into(), false);
-        let declared = configured.names_of(owner.stack).iter();
-        for name in declared.filter(|name| name.row == Some(owner.row)) {
-            links.extend(self.links_to_name(
-                NameOwner::declared(self.facts(owner.stack), name),
-                configured,
-            ));
-        }
-        self.merge(links)
-    }
-
-    /// The links to all objects of a stack, sorted by user.
-    pub fn links_to_stack(&self, stack: StackId, configured: &ConfiguredUses) -> Vec<Link> {
-        let facts = self.facts(stack);
-        let ids = facts.ids.owned.ids.iter().map(|(row, _)| *row);
-        let names = facts.ids.owned.names.iter().map(|(row, _)| *row);
-        let mut links = Vec::new();
-        for row in ids.chain(names).collect::<FxHashSet<_>>() {
-            let owner = facts.row(row);
-            links.extend(self.to_links(
-                self.users_of(&self.object_of(owner), configured),
-                &owner.into(),
-                false,
-            ));
-        }
-        for name in configured.names_of(stack) {
-            links.extend(self.links_to_name(NameOwner::declared(facts, name), configured));
-        }
-        self.merge(links)
-    }
-
-    /// The links to the blocks of a stack that have no row, and that `is_wanted` accepts.
-    pub fn links_to_blocks(
-        &self,
-        stack: StackId,
-        configured: &ConfiguredUses,
-        is_wanted: impl Fn(&LinkedBlock) -> bool,
-    ) -> Vec<Link> {
-        let declared = configured
-            .names_of(stack)
-            .iter()
-            .filter(|name| name.row.is_none() && is_wanted(&name.block));
-        let owners = declared.map(|name| NameOwner::declared(self.facts(stack), name));
-        let mut links: Vec<_> = owners
-            .flat_map(|it| self.links_to_name(it, configured))
-            .collect();
-        for used in configured.carried_from(stack.into()) {
-            if is_wanted(&used.block) && self.may_share_objects(stack, used.user.stack) {
-                let owner = LinkEnd::new(used.owner, Some(&used.block));
-                let source = Source::Argument(&used.argument);
-                links.extend(self.to_link(used.user.stack, source, owner, (used.grade, true)));
-            }
-        }
-        self.merge(links)
-    }
-
-    fn links_to_name(&self, owner: NameOwner, configured: &ConfiguredUses) -> Vec<Link> {
-        self.to_links(self.users_of_name(owner, configured), &to_end(&owner), true)
-    }
-
-    #[deny(clippy::wildcard_enum_match_arm)]
-    fn to_links(&self, users: Vec<User>, owner: &LinkEnd, is_declared: bool) -> Vec<Link> {
-        let links = users.into_iter().filter_map(|user| {
-            let (stack, source, grade) = match user {
-                User::Mention(row, used, grade) => (row.stack, Source::Row(used), grade),
-                User::Argument(party, it, grade) => (party.stack, Source::Argument(it), grade),
-                // These are duplicates, dependencies and overlaps.
-                User::Manager(_)
-                | User::IgnoredManager(_)
-                | User::Reader(_)
-                | User::Search(_)
-                | User::Content(..) => {
-                    return None;
-                }
-            };
-            self.to_link(stack, source, owner.clone(), (grade, is_declared))
-        });
-        links.collect()
-    }
-
-    /// All links of the workspace, sorted by user.
-    pub fn all_links(&self, configured: &ConfiguredUses) -> Vec<Link> {
-        self.links_from(
-            &self.all_facts().map(|it| it.id).collect::<Vec<_>>(),
+/// The links to the object of a row, sorted by user.
+pub fn links_to_row(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
+    let users = users_of(claims, &object_of(claims, owner), configured);
+    let mut links = to_links(claims, users, &owner.into(), false);
+    let declared = configured.names_of(owner.stack).iter();
+    for name in declared.filter(|name| name.row == Some(owner.row)) {
+        links.extend(links_to_name(
+            claims,
+            NameOwner::declared(claims.facts(owner.stack), name),
             configured,
-        )
+        ));
     }
+    merge_links(claims, links)
+}
 
-    /// The links from some stacks to others, sorted by user. It visits all owned ids.
-    pub fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
-        self.find_links(stacks, configured, |_| true)
+/// The links to all objects of a stack, sorted by user.
+pub fn links_to_stack(
+    claims: &ClaimIndex,
+    stack: StackId,
+    configured: &ConfiguredUses,
+) -> Vec<Link> {
+    let facts = claims.facts(stack);
+    let ids = facts.ids.owned.ids.iter().map(|(row, _)| *row);
+    let names = facts.ids.owned.names.iter().map(|(row, _)| *row);
+    let mut links = Vec::new();
+    for row in ids.chain(names).collect::<FxHashSet<_>>() {
+        let owner = facts.row(row);
+        links.extend(to_links(
+            claims,
+            users_of(claims, &object_of(claims, owner), configured),
+            &owner.into(),
+            false,
+        ));
     }
+    for name in configured.names_of(stack) {
+        links.extend(links_to_name(
+            claims,
+            NameOwner::declared(facts, name),
+            configured,
+        ));
+    }
+    merge_links(claims, links)
+}
 
-    /// The links from some stacks to the wanted objects of others. It ranks the namesakes of no
-    /// further name.
-    pub fn links_between(
-        &self,
-        users: &[StackId],
-        owners: &[StackId],
-        configured: &ConfiguredUses,
-        is_wanted: impl Fn(&LinkEnd) -> bool,
-    ) -> Vec<Link> {
-        let mut wanted = FxHashSet::default();
-        for facts in owners.iter().map(|stack| self.facts(*stack)) {
-            let names = facts
-                .ids
-                .owned
-                .names
-                .iter()
-                .map(|(row, name)| (*row, name.id));
-            let recorded = names.chain(facts.ids.owned.ids.iter().copied());
-            let recorded = recorded.map(|(row, id)| (LinkEnd::from(facts.row(row)), id));
-            let declared = configured.names_of(facts.id).iter();
-            let declared = declared.map(|it| (to_end(&NameOwner::declared(facts, it)), it.name.id));
-            wanted.extend(
-                recorded
-                    .chain(declared)
-                    .filter_map(|(owner, id)| is_wanted(&owner).then_some(id)),
-            );
+/// The links to the blocks of a stack that have no row, and that `is_wanted` accepts.
+pub fn links_to_blocks(
+    claims: &ClaimIndex,
+    stack: StackId,
+    configured: &ConfiguredUses,
+    is_wanted: impl Fn(&LinkedBlock) -> bool,
+) -> Vec<Link> {
+    let declared = configured
+        .names_of(stack)
+        .iter()
+        .filter(|name| name.row.is_none() && is_wanted(&name.block));
+    let owners = declared.map(|name| NameOwner::declared(claims.facts(stack), name));
+    let mut links: Vec<_> = owners
+        .flat_map(|it| links_to_name(claims, it, configured))
+        .collect();
+    for used in configured.carried_from(stack.into()) {
+        if is_wanted(&used.block) && may_share_objects(claims, stack, used.user.stack) {
+            let owner = LinkEnd::new(used.owner, Some(&used.block));
+            let source = Source::Argument(&used.argument);
+            links.extend(to_link(
+                claims,
+                used.user.stack,
+                source,
+                owner,
+                (used.grade, true),
+            ));
         }
-        let mut links = self.find_links(users, configured, |id| wanted.contains(&id));
-        links.retain(|link| owners.contains(&link.owner.stack()) && is_wanted(&link.owner));
-        links
     }
+    merge_links(claims, links)
+}
 
-    fn find_links(
-        &self,
-        stacks: &[StackId],
-        configured: &ConfiguredUses,
-        is_wanted: impl Fn(IdHash) -> bool,
-    ) -> Vec<Link> {
-        let mut links = self.links_by_ids(stacks, configured, is_wanted);
-        let users: FxHashSet<_> = stacks.iter().collect();
-        for used in configured
-            .carried
-            .iter()
-            .filter(|it| users.contains(&it.user.stack))
-        {
-            if let Some(owner) = used.owner.row().filter(|it| self.has_stack(it.stack))
-                && let Some(user) = self.as_user(used, self.facts(owner.stack), owner.row)
-            {
-                links.extend(self.to_links(vec![user], &owner.into(), false));
+fn links_to_name(claims: &ClaimIndex, owner: NameOwner, configured: &ConfiguredUses) -> Vec<Link> {
+    to_links(
+        claims,
+        users_of_name(claims, owner, configured),
+        &to_end(&owner),
+        true,
+    )
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn to_links(
+    claims: &ClaimIndex,
+    users: Vec<User>,
+    owner: &LinkEnd,
+    is_declared: bool,
+) -> Vec<Link> {
+    let links = users.into_iter().filter_map(|user| {
+        let (stack, source, grade) = match user {
+            User::Mention(row, used, grade) => (row.stack, Source::Row(used), grade),
+            User::Argument(party, it, grade) => (party.stack, Source::Argument(it), grade),
+            // These are duplicates, dependencies and overlaps.
+            User::Manager(_)
+            | User::IgnoredManager(_)
+            | User::Reader(_)
+            | User::Search(_)
+            | User::Content(..) => {
+                return None;
             }
-        }
-        self.merge(links)
-    }
-
-    /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order.
-    /// They can repeat each other, or a dependency.
-    pub fn links_by_ids(
-        &self,
-        stacks: &[StackId],
-        configured: &ConfiguredUses,
-        is_wanted: impl Fn(IdHash) -> bool,
-    ) -> Vec<Link> {
-        let mut wanted: FxHashMap<IdHash, Vec<(NameUse, Source)>> = FxHashMap::default();
-        let mut links = Vec::new();
-        for &stack in stacks {
-            let rows = self
-                .facts(stack)
-                .ids
-                .mentions
-                .iter()
-                .map(|used| (NameUse::in_row(stack, used), Source::Row(used)));
-            let arguments = configured.arguments_of(stack).iter();
-            let arguments =
-                arguments.map(|it| (NameUse::in_argument(stack, it), Source::Argument(it)));
-            for (used, source) in rows
-                .chain(arguments)
-                .filter(|(used, _)| is_wanted(used.mention.id))
-            {
-                for (owner, grade) in self.find_named_objects(&used, configured, None) {
-                    let evidence = (grade, owner.block.is_some());
-                    links.extend(self.to_link(stack, source, to_end(&owner), evidence));
-                }
-                if used.mention.is_id() {
-                    wanted
-                        .entry(used.mention.id)
-                        .or_default()
-                        .push((used, source));
-                }
-            }
-        }
-        for facts in self.all_facts().take_while(|_| !wanted.is_empty()) {
-            for &(row, id) in &facts.ids.owned.ids {
-                for (used, source) in wanted.get(&id).into_iter().flatten() {
-                    let grade = match source {
-                        Source::Row(used) => grade_id_mention(used),
-                        Source::Argument(argument) => grade_id_argument(argument),
-                    };
-                    if self.can_use_id(used.user, facts, row, id) {
-                        let owner = facts.row(row).into();
-                        links.extend(self.to_link(used.user.stack, *source, owner, (grade, false)));
-                    }
-                }
-            }
-        }
-        links
-    }
-
-    /// Builds the link from a row or an argument to its owner. Returns `None` if the id is only one
-    /// of several values that the argument may get.
-    fn to_link(
-        &self,
-        stack: StackId,
-        source: Source,
-        owner: LinkEnd,
-        (grade, is_declared): (Grade, bool),
-    ) -> Option<Link> {
-        // Without a state, the code is the best evidence for the present.
-        let is_new = |stack| self.facts(stack).state.is_known();
-        let (user, mention, is_read, is_recorded, is_planned) = match source {
-            Source::Row(used) => (
-                self.facts(stack).row(used.row).into(),
-                &used.mention,
-                used.is_read,
-                used.action != Action::Create,
-                used.action != Action::Destroy,
-            ),
-            Source::Argument(argument) if argument.gap.is_some() => return None,
-            Source::Argument(it) => (
-                LinkEnd::new(RowOrStack { stack, row: it.row }, Some(&it.block)),
-                &it.mention,
-                it.is_read,
-                !is_new(stack) || it.is_carried || it.row.is_none() && !it.is_new,
-                true,
-            ),
         };
-        let is_recorded = is_recorded && !(is_declared && is_new(owner.stack()));
-        (is_recorded || is_planned).then(|| Link {
-            user,
-            attribute: mention.attribute.clone(),
-            owner,
-            grade,
-            kind: mention.kind,
-            timing: Timing::new(is_recorded, is_planned),
-            is_read,
-            is_declared,
-        })
-    }
+        to_link(claims, stack, source, owner.clone(), (grade, is_declared))
+    });
+    links.collect()
+}
 
-    /// Sorts the links, and keeps the strongest one for each attribute and object.
-    fn merge(&self, mut links: Vec<Link>) -> Vec<Link> {
-        links.sort_unstable();
-        links.dedup_by(|a, b| {
-            (&a.user, &a.attribute, &a.owner) == (&b.user, &b.attribute, &b.owner)
-        });
-        // A guess adds nothing to an attribute whose object is known.
-        let known = links.iter().filter(|link| link.grade == Grade::Proven);
-        let known: FxHashSet<_> = known
-            .map(|it| (it.user.clone(), it.attribute.clone()))
-            .collect();
-        links.retain(|link| {
-            let is_needless = link.grade == Grade::Possible(Uncertainty::UnknownValues)
-                && known.contains(&(link.user.clone(), link.attribute.clone()));
-            !(is_needless || link.is_read && self.is_dependency(link))
-        });
-        links
-    }
+/// All links of the workspace, sorted by user.
+pub fn all_links(claims: &ClaimIndex, configured: &ConfiguredUses) -> Vec<Link> {
+    links_from(
+        claims,
+        &claims.all_facts().map(|it| it.id).collect::<Vec<_>>(),
+        configured,
+    )
+}
 
-    /// Whether a rule shows the same read.
-    fn is_dependency(&self, link: &Link) -> bool {
-        self.dependencies_of(link.user.stack()).iter().any(|it| {
-            let has_address = |block: &Arc<LinkedBlock>| {
-                let address = it.reader.row().and_then(|row| self.address(row));
-                address.is_some_and(|address| address.to_string() == *block.address)
-            };
-            it.owner == link.owner.party
-                && it.owner.row.is_some()
-                && link
-                    .user
-                    .block
-                    .as_ref()
-                    .map_or(it.reader == link.user.party, has_address)
-        })
+/// The links from some stacks to others, sorted by user. It visits all owned ids.
+pub fn links_from(
+    claims: &ClaimIndex,
+    stacks: &[StackId],
+    configured: &ConfiguredUses,
+) -> Vec<Link> {
+    find_links(claims, stacks, configured, |_| true)
+}
+
+/// The links from some stacks to the wanted objects of others. It ranks the namesakes of no
+/// further name.
+pub fn links_between(
+    claims: &ClaimIndex,
+    users: &[StackId],
+    owners: &[StackId],
+    configured: &ConfiguredUses,
+    is_wanted: impl Fn(&LinkEnd) -> bool,
+) -> Vec<Link> {
+    let mut wanted = FxHashSet::default();
+    for facts in owners.iter().map(|stack| claims.facts(*stack)) {
+        let names = facts
+            .ids
+            .owned
+            .names
+            .iter()
+            .map(|(row, name)| (*row, name.id));
+        let recorded = names.chain(facts.ids.owned.ids.iter().copied());
+        let recorded = recorded.map(|(row, id)| (LinkEnd::from(facts.row(row)), id));
+        let declared = configured.names_of(facts.id).iter();
+        let declared = declared.map(|it| (to_end(&NameOwner::declared(facts, it)), it.name.id));
+        wanted.extend(
+            recorded
+                .chain(declared)
+                .filter_map(|(owner, id)| is_wanted(&owner).then_some(id)),
+        );
     }
+    let mut links = find_links(claims, users, configured, |id| wanted.contains(&id));
+    links.retain(|link| owners.contains(&link.owner.stack()) && is_wanted(&link.owner));
+    links
+}
+
+fn find_links(
+    claims: &ClaimIndex,
+    stacks: &[StackId],
+    configured: &ConfiguredUses,
+    is_wanted: impl Fn(IdHash) -> bool,
+) -> Vec<Link> {
+    let mut links = links_by_ids(claims, stacks, configured, is_wanted);
+    let users: FxHashSet<_> = stacks.iter().collect();
+    for used in configured
+        .carried
+        .iter()
+        .filter(|it| users.contains(&it.user.stack))
+    {
+        if let Some(owner) = used.owner.row().filter(|it| claims.has_stack(it.stack))
+            && let Some(user) = as_user(claims, used, claims.facts(owner.stack), owner.row)
+        {
+            links.extend(to_links(claims, vec![user], &owner.into(), false));
+        }
+    }
+    merge_links(claims, links)
+}
+
+/// The links from some stacks through the ids and names that `is_wanted` accepts, in any order.
+/// They can repeat each other, or a dependency.
+pub fn links_by_ids(
+    claims: &ClaimIndex,
+    stacks: &[StackId],
+    configured: &ConfiguredUses,
+    is_wanted: impl Fn(IdHash) -> bool,
+) -> Vec<Link> {
+    let mut wanted: FxHashMap<IdHash, Vec<(NameUse, Source)>> = FxHashMap::default();
+    let mut links = Vec::new();
+    for &stack in stacks {
+        let rows = claims
+            .facts(stack)
+            .ids
+            .mentions
+            .iter()
+            .map(|used| (NameUse::in_row(stack, used), Source::Row(used)));
+        let arguments = configured.arguments_of(stack).iter();
+        let arguments = arguments.map(|it| (NameUse::in_argument(stack, it), Source::Argument(it)));
+        for (used, source) in rows
+            .chain(arguments)
+            .filter(|(used, _)| is_wanted(used.mention.id))
+        {
+            for (owner, grade) in find_named_objects(claims, &used, configured, None) {
+                let evidence = (grade, owner.block.is_some());
+                links.extend(to_link(claims, stack, source, to_end(&owner), evidence));
+            }
+            if used.mention.is_id() {
+                wanted
+                    .entry(used.mention.id)
+                    .or_default()
+                    .push((used, source));
+            }
+        }
+    }
+    for facts in claims.all_facts().take_while(|_| !wanted.is_empty()) {
+        for &(row, id) in &facts.ids.owned.ids {
+            for (used, source) in wanted.get(&id).into_iter().flatten() {
+                let grade = match source {
+                    Source::Row(used) => grade_id_mention(used),
+                    Source::Argument(argument) => grade_id_argument(argument),
+                };
+                if can_use_id(claims, used.user, facts, row, id) {
+                    let owner = facts.row(row).into();
+                    links.extend(to_link(
+                        claims,
+                        used.user.stack,
+                        *source,
+                        owner,
+                        (grade, false),
+                    ));
+                }
+            }
+        }
+    }
+    links
+}
+
+/// Builds the link from a row or an argument to its owner. Returns `None` if the id is only one
+/// of several values that the argument may get.
+fn to_link(
+    claims: &ClaimIndex,
+    stack: StackId,
+    source: Source,
+    owner: LinkEnd,
+    (grade, is_declared): (Grade, bool),
+) -> Option<Link> {
+    // Without a state, the code is the best evidence for the present.
+    let is_new = |stack| claims.facts(stack).state.is_known();
+    let (user, mention, is_read, is_recorded, is_planned) = match source {
+        Source::Row(used) => (
+            claims.facts(stack).row(used.row).into(),
+            &used.mention,
+            used.is_read,
+            used.action != Action::Create,
+            used.action != Action::Destroy,
+        ),
+        Source::Argument(argument) if argument.gap.is_some() => return None,
+        Source::Argument(it) => (
+            LinkEnd::new(RowOrStack { stack, row: it.row }, Some(&it.block)),
+            &it.mention,
+            it.is_read,
+            !is_new(stack) || it.is_carried || it.row.is_none() && !it.is_new,
+            true,
+        ),
+    };
+    let is_recorded = is_recorded && !(is_declared && is_new(owner.stack()));
+    (is_recorded || is_planned).then(|| Link {
+        user,
+        attribute: mention.attribute.clone(),
+        owner,
+        grade,
+        kind: mention.kind,
+        timing: Timing::new(is_recorded, is_planned),
+        is_read,
+        is_declared,
+    })
+}
+
+/// Sorts the links, and keeps the strongest one for each attribute and object.
+fn merge_links(claims: &ClaimIndex, mut links: Vec<Link>) -> Vec<Link> {
+    links.sort_unstable();
+    links.dedup_by(|a, b| (&a.user, &a.attribute, &a.owner) == (&b.user, &b.attribute, &b.owner));
+    // A guess adds nothing to an attribute whose object is known.
+    let known = links.iter().filter(|link| link.grade == Grade::Proven);
+    let known: FxHashSet<_> = known
+        .map(|it| (it.user.clone(), it.attribute.clone()))
+        .collect();
+    links.retain(|link| {
+        let is_needless = link.grade == Grade::Possible(Uncertainty::UnknownValues)
+            && known.contains(&(link.user.clone(), link.attribute.clone()));
+        !(is_needless || link.is_read && is_dependency(claims, link))
+    });
+    links
+}
+
+/// Whether a rule shows the same read.
+fn is_dependency(claims: &ClaimIndex, link: &Link) -> bool {
+    claims.dependencies_of(link.user.stack()).iter().any(|it| {
+        let has_address = |block: &Arc<LinkedBlock>| {
+            let address = it.reader.row().and_then(|row| claims.address(row));
+            address.is_some_and(|address| address.to_string() == *block.address)
+        };
+        it.owner == link.owner.party
+            && it.owner.row.is_some()
+            && link
+                .user
+                .block
+                .as_ref()
+                .map_or(it.reader == link.user.party, has_address)
+    })
 }
 
 fn to_end(owner: &NameOwner) -> LinkEnd {

@@ -23,81 +23,16 @@ use gantrycd_identity::{IdHash, Mention};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
 use gantrycd_plan::{Action, Place, PlaceMatch};
-use serde::{Deserialize, Serialize};
 
-use crate::index::FactsChange;
-use crate::index::facts::ObjectUse;
+use crate::index::facts::{ObjectUse, StackFacts};
 use crate::index::table::{ClaimEntry, SortedEntries};
-use crate::{ClaimIndex, ConfiguredUses, RowOrStack, StackDependency, StackFacts};
+use crate::index::{ClaimIndex, FactsChange};
+use crate::model::{Grade, RowOrStack, StackDependency, Uncertainty};
+use crate::uses::common_names::{find_grade_among_many, has_many_namesakes};
+use crate::uses::configured::ConfiguredUses;
 
 /// A name of more recorded objects than this is no generated id, and an equal text says nothing.
 const MAX_NAMESAKES: usize = 64;
-
-/// The evidence that a stack needs an object.
-#[derive(
-    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
-)]
-pub enum Grade {
-    /// It has the id of the object, or a rule shows the use.
-    #[default]
-    Proven,
-    /// It has the name of the object, in an attribute that points to its type.
-    Named,
-    Possible(Uncertainty),
-}
-
-/// The reason why an equal name may mean another object.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Uncertainty {
-    UnknownScope,
-    /// The name is unique only within a parent, which the user does not name.
-    OtherParent,
-    SeveralObjects,
-    /// Both have the same expression of unknown values.
-    UnknownValues,
-    /// The attribute does not point to the type of the object.
-    OnlyText,
-}
-
-impl Grade {
-    /// The stable name in JSON output.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Proven => "proven",
-            Self::Named => "named",
-            Self::Possible(_) => "possible",
-        }
-    }
-
-    pub fn is_possible(self) -> bool {
-        matches!(self, Self::Possible(_))
-    }
-
-    /// Whether the text is equal, but its attribute or its parent does not fit the object.
-    fn is_only_equal(self) -> bool {
-        matches!(
-            self,
-            Self::Possible(Uncertainty::OnlyText | Uncertainty::OtherParent)
-        )
-    }
-
-    pub fn verb(self) -> &'static str {
-        if self.is_possible() {
-            "may use"
-        } else {
-            "uses"
-        }
-    }
-
-    /// The end of a sentence about a use, such as `in vpc_id`.
-    pub fn describe_place(self, attribute: &str) -> String {
-        match self {
-            Self::Named if attribute.trim_matches('`') == "name" => "by name".to_owned(),
-            Self::Named => format!("by name in {attribute}"),
-            Self::Proven | Self::Possible(_) => format!("in {attribute}"),
-        }
-    }
-}
 
 /// A block has a name or an id.
 #[derive(Clone, Copy)]
@@ -189,286 +124,295 @@ pub(crate) struct Rank {
     is_in_place: bool,
 }
 
-impl ClaimIndex {
-    /// Updates the table of the names that states own.
-    pub(crate) fn update_names(&mut self, changes: &[FactsChange]) {
-        let changes: Vec<_> = changes
-            .iter()
-            .filter(|change| {
-                let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
-                old != new
-            })
-            .collect();
-        let old = changes.iter().filter_map(|change| change.old.as_deref());
-        let new = changes.iter().filter_map(|change| change.new.as_deref());
-        self.name_entries.replace(
-            &SortedEntries::new(old.flat_map(name_entries).collect()),
-            &SortedEntries::new(new.flat_map(name_entries).collect()),
-        );
-    }
+/// Updates the table of the names that states own.
+pub(crate) fn update_names(claims: &mut ClaimIndex, changes: &[FactsChange]) {
+    let changes: Vec<_> = changes
+        .iter()
+        .filter(|change| {
+            let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
+            old != new
+        })
+        .collect();
+    let old = changes.iter().filter_map(|change| change.old.as_deref());
+    let new = changes.iter().filter_map(|change| change.new.as_deref());
+    claims.name_entries.replace(
+        &SortedEntries::new(old.flat_map(name_entries).collect()),
+        &SortedEntries::new(new.flat_map(name_entries).collect()),
+    );
+}
 
-    /// The objects of other stacks that a mention means. `also` is a further candidate, which this
-    /// index may lack. For an id, only new objects count.
-    pub(crate) fn find_named_objects<'a>(
-        &'a self,
-        used: &NameUse,
-        configured: &'a ConfiguredUses,
-        also: Option<NameOwner<'a>>,
-    ) -> Vec<(NameOwner<'a>, Grade)> {
-        let mut best = None;
-        let mut winners = Vec::new();
-        let known = self.list_candidates(used.mention.id, configured);
-        let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
-        let is_crowded = self.is_crowded(used.mention.id);
-        for owner in others
-            .chain(also)
-            .filter(|it| !is_crowded || it.name.form != NameForm::Generated)
-        {
-            let Some((rank, grade)) = self.rank(used, &owner, configured) else {
-                continue;
-            };
-            if Some(rank) > best {
-                (best, winners) = (Some(rank), Vec::new());
-            }
-            if Some(rank) == best {
-                winners.push((owner, grade));
-            }
-        }
-        if winners.iter().any(|(owner, _)| self.is_own(used, owner)) {
-            return Vec::new();
-        }
-        break_ties(used.user.stack, &mut winners);
-        winners.retain(|(owner, grade)| {
-            // The index shows too little of another repository to judge an equal text there.
-            let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
-            self.compares(owner.facts.id, used.user.stack)
-                && !(is_far && grade.is_possible())
-                && !(is_crowded && grade.is_only_equal())
-        });
-        winners
-    }
-
-    /// Whether an heir exists: an object with a name or an id that an object of `stack` had in an
-    /// older revision.
-    pub fn has_heir(&self, stack: StackId, name: &ObjectName, configured: &ConfiguredUses) -> bool {
-        let mut ids = self.facts(stack).ids.owned.ids.iter();
-        let mut namesakes = self.list_candidates(name.id, configured);
-        ids.any(|(_, id)| *id == name.id)
-            || namesakes.any(|heir| {
-                // The objects of an unread module can have any type.
-                let may_have_type = !name.words.is_known() || !heir.name.words.is_known();
-                name.is_served_by(&heir.name) || heir.facts.id == stack && may_have_type
-            })
-    }
-
-    /// Whether the name is a generated id of too many objects to mean this one.
-    pub(crate) fn is_meaningless(&self, name: &ObjectName) -> bool {
-        name.form == NameForm::Generated && self.is_crowded(name.id)
-    }
-
-    pub(crate) fn is_crowded(&self, id: IdHash) -> bool {
-        self.name_entries.with_hash(id.into()).len() > MAX_NAMESAKES
-    }
-
-    /// The grade with which a mention means one object. Thousands of stacks can have one name, so it
-    /// compares all candidates only if neither the object itself nor the user's own ones decide.
-    pub(crate) fn find_grade_for(
-        &self,
-        used: &NameUse,
-        owner: NameOwner,
-        configured: &ConfiguredUses,
-    ) -> Option<Grade> {
-        let id = used.mention.id;
-        let user = self.facts(used.user.stack);
-        let (rank, grade) = self.rank(used, &owner, configured)?;
-        if self.is_own(used, &owner) || grade.is_only_equal() && self.is_crowded(id) {
-            return None;
-        }
-        let recorded = self
-            .name_entries
-            .of_stack(id.into(), false, user.id)
-            .iter()
-            .flat_map(|entry| NameOwner::recorded(user, entry.row));
-        let declared = configured
-            .names_in(user.id, id)
-            .map(|name| NameOwner::declared(user, name));
-        let own = recorded
-            .chain(declared)
-            .filter(|it| it.name.id == id && !self.is_meaningless(&it.name));
-        if own
-            .filter_map(|it| self.rank(used, &it, configured))
-            .any(|(own, _)| own >= rank)
-        {
-            return None;
-        }
-        if self.has_many_namesakes(&owner, configured) {
-            return self.find_grade_among_many(used, &owner, configured);
-        }
-        let mut meant = self
-            .find_named_objects(used, configured, Some(owner))
-            .into_iter();
-        Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
-    }
-
-    /// Ranks an object as a candidate for a mention. Returns `None` if the mention does not mean
-    /// this object, even if no other has the name.
-    fn rank(
-        &self,
-        used: &NameUse,
-        owner: &NameOwner,
-        configured: &ConfiguredUses,
-    ) -> Option<(Rank, Grade)> {
-        // This comes first, because it refuses most candidates without a search.
-        let (rank, grade) = self.judge(used, owner, configured)?;
-        // A machine with a public address may mean its reservation, but no machine.
-        let own_names = used
-            .user
-            .row
-            .into_iter()
-            .flat_map(|row| self.facts(used.user.stack).ids.names_of_row(row));
-        let mut generated = own_names.filter(|name| name.form == NameForm::Generated);
-        let own_type = generated
-            .find(|name| name.id == used.mention.id)
-            .map(|name| name.words);
-        let is_own = self.is_own(used, owner);
-        // A state cannot mean an object that its stack has not created yet.
-        if is_own && used.is_recorded && owner.block.is_some()
-            || Some(owner.name.words) == own_type
-            || !is_own && !self.can_mean(used, owner)
-        {
-            return None;
-        }
-        // The user knows its own object better than its account.
-        let rank = Rank {
-            can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
-            is_in_place: rank.is_in_place || is_own,
-            ..rank
+/// The objects of other stacks that a mention means. `also` is a further candidate, which this
+/// index may lack. For an id, only new objects count.
+pub(crate) fn find_named_objects<'a>(
+    claims: &'a ClaimIndex,
+    used: &NameUse,
+    configured: &'a ConfiguredUses,
+    also: Option<NameOwner<'a>>,
+) -> Vec<(NameOwner<'a>, Grade)> {
+    let mut best = None;
+    let mut winners = Vec::new();
+    let known = list_candidates(claims, used.mention.id, configured);
+    let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
+    let is_crowded = is_crowded(claims, used.mention.id);
+    for owner in others
+        .chain(also)
+        .filter(|it| !is_crowded || it.name.form != NameForm::Generated)
+    {
+        let Some((rank, grade)) = rank_candidate(claims, used, &owner, configured) else {
+            continue;
         };
-        Some((rank, grade))
+        if Some(rank) > best {
+            (best, winners) = (Some(rank), Vec::new());
+        }
+        if Some(rank) == best {
+            winners.push((owner, grade));
+        }
     }
-
-    pub(crate) fn list_candidates<'a>(
-        &'a self,
-        id: IdHash,
-        configured: &'a ConfiguredUses,
-    ) -> impl Iterator<Item = NameOwner<'a>> {
-        let recorded = self
-            .name_entries
-            .with_hash(id.into())
-            .iter()
-            .flat_map(|it| NameOwner::recorded(self.facts(it.stack), it.row));
-        let declared = configured
-            .names_with(id)
-            .filter(|(stack, _)| self.has_stack(*stack));
-        let declared = declared.map(|(stack, name)| NameOwner::declared(self.facts(stack), name));
-        recorded
-            .filter(move |owner| owner.name.id == id)
-            .chain(declared)
+    if winners.iter().any(|(owner, _)| is_own(claims, used, owner)) {
+        return Vec::new();
     }
+    break_ties(used.user.stack, &mut winners);
+    winners.retain(|(owner, grade)| {
+        // The index shows too little of another repository to judge an equal text there.
+        let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
+        claims.compares(owner.facts.id, used.user.stack)
+            && !(is_far && grade.is_possible())
+            && !(is_crowded && grade.is_only_equal())
+    });
+    winners
+}
 
-    fn is_own(&self, used: &NameUse, owner: &NameOwner) -> bool {
-        owner.facts.id == used.user.stack
-            || self
-                .facts(used.user.stack)
-                .state
-                .is_same(&owner.facts.state)
+/// Whether an heir exists: an object with a name or an id that an object of `stack` had in an
+/// older revision.
+pub fn has_heir(
+    claims: &ClaimIndex,
+    stack: StackId,
+    name: &ObjectName,
+    configured: &ConfiguredUses,
+) -> bool {
+    let mut ids = claims.facts(stack).ids.owned.ids.iter();
+    let mut namesakes = list_candidates(claims, name.id, configured);
+    ids.any(|(_, id)| *id == name.id)
+        || namesakes.any(|heir| {
+            // The objects of an unread module can have any type.
+            let may_have_type = !name.words.is_known() || !heir.name.words.is_known();
+            name.is_served_by(&heir.name) || heir.facts.id == stack && may_have_type
+        })
+}
+
+/// Whether the name is a generated id of too many objects to mean this one.
+pub(crate) fn is_meaningless(claims: &ClaimIndex, name: &ObjectName) -> bool {
+    name.form == NameForm::Generated && is_crowded(claims, name.id)
+}
+
+pub(crate) fn is_crowded(claims: &ClaimIndex, id: IdHash) -> bool {
+    claims.name_entries.with_hash(id.into()).len() > MAX_NAMESAKES
+}
+
+/// The grade with which a mention means one object. Thousands of stacks can have one name, so it
+/// compares all candidates only if neither the object itself nor the user's own ones decide.
+pub(crate) fn find_grade_for(
+    claims: &ClaimIndex,
+    used: &NameUse,
+    owner: NameOwner,
+    configured: &ConfiguredUses,
+) -> Option<Grade> {
+    let id = used.mention.id;
+    let user = claims.facts(used.user.stack);
+    let (rank, grade) = rank_candidate(claims, used, &owner, configured)?;
+    if is_own(claims, used, &owner) || grade.is_only_equal() && is_crowded(claims, id) {
+        return None;
     }
-
-    /// Whether the servers, the realms and the result of a data source allow a link.
-    pub(crate) fn can_mean(&self, used: &NameUse, owner: &NameOwner) -> bool {
-        let user = self.facts(used.user.stack);
-        let rows = used.user.row.zip(owner.row);
-        let is_excluded = |(own, other)| {
-            user.is_apart(own, owner.facts, other)
-                || used.has_result
-                    && has_found_other_object(user.uses_of_row(own), owner.facts.uses_of_row(other))
-        };
-        !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
+    let recorded = claims
+        .name_entries
+        .of_stack(id.into(), false, user.id)
+        .iter()
+        .flat_map(|entry| NameOwner::recorded(user, entry.row));
+    let declared = configured
+        .names_in(user.id, id)
+        .map(|name| NameOwner::declared(user, name));
+    let own = recorded
+        .chain(declared)
+        .filter(|it| it.name.id == id && !is_meaningless(claims, &it.name));
+    if own
+        .filter_map(|it| rank_candidate(claims, used, &it, configured))
+        .any(|(own, _)| own >= rank)
+    {
+        return None;
     }
-
-    /// Compares the type, the place and the parent of an object with a mention. Returns `None` if
-    /// the mention does not mean this object.
-    pub(crate) fn judge(
-        &self,
-        used: &NameUse,
-        owner: &NameOwner,
-        configured: &ConfiguredUses,
-    ) -> Option<(Rank, Grade)> {
-        let name = &owner.name;
-        let fit = used
-            .mention
-            .pointer
-            .map_or(Fit::Type, |it| it.fit(name.words));
-        let place = match used.place.compare(name.place) {
-            _ if name.is_global
-                && (used.place.provider == name.place.provider || fit == Fit::Type) =>
-            {
-                PlaceMatch::Same
-            }
-            place => place,
-        };
-        // The search for the parent is slow, and knowing it refuses no candidate.
-        find_grade(used, name, place, fit, true)?;
-        let has_parent = match name.parent {
-            None => true,
-            Some(parent) if used.place.parent.is_none() => {
-                self.is_own(used, owner) || self.knows_parent(used.user.stack, parent, configured)
-            }
-            Some(parent) if self.is_same_parent(used.place.parent, parent, configured) => true,
-            Some(_) => return None,
-        };
-        let grade = find_grade(used, name, place, fit, has_parent)?;
-        let rank = Rank {
-            can_warn: !grade.is_possible(),
-            // An object in an unread module may have the right type.
-            fit: if name.words.is_known() {
-                fit
-            } else {
-                Fit::LastWord
-            },
-            has_parent,
-            is_in_place: place == PlaceMatch::Same,
-        };
-        Some((rank, grade))
+    if has_many_namesakes(claims, &owner, configured) {
+        return find_grade_among_many(claims, used, &owner, configured);
     }
+    let mut meant = find_named_objects(claims, used, configured, Some(owner)).into_iter();
+    Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
+}
 
-    /// Whether the parent in which a data source asks is the parent of an object. One block can
-    /// know a parent by its name, and the other by its generated id.
-    fn is_same_parent(&self, asked: WordHash, parent: IdHash, configured: &ConfiguredUses) -> bool {
-        asked == parent.into()
-            || self.list_candidates(parent, configured).any(|owner| {
-                let mut names = owner
-                    .row
-                    .into_iter()
-                    .flat_map(|row| owner.facts.ids.names_of_row(row));
-                names.any(|name| asked == name.id.into())
-            })
+/// Ranks an object as a candidate for a mention. Returns `None` if the mention does not mean
+/// this object, even if no other has the name.
+fn rank_candidate(
+    claims: &ClaimIndex,
+    used: &NameUse,
+    owner: &NameOwner,
+    configured: &ConfiguredUses,
+) -> Option<(Rank, Grade)> {
+    // This comes first, because it refuses most candidates without a search.
+    let (rank, grade) = judge(claims, used, owner, configured)?;
+    // A machine with a public address may mean its reservation, but no machine.
+    let own_names = used
+        .user
+        .row
+        .into_iter()
+        .flat_map(|row| claims.facts(used.user.stack).ids.names_of_row(row));
+    let mut generated = own_names.filter(|name| name.form == NameForm::Generated);
+    let own_type = generated
+        .find(|name| name.id == used.mention.id)
+        .map(|name| name.words);
+    let is_own = is_own(claims, used, owner);
+    // A state cannot mean an object that its stack has not created yet.
+    if is_own && used.is_recorded && owner.block.is_some()
+        || Some(owner.name.words) == own_type
+        || !is_own && !can_mean(claims, used, owner)
+    {
+        return None;
     }
+    // The user knows its own object better than its account.
+    let rank = Rank {
+        can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
+        is_in_place: rank.is_in_place || is_own,
+        ..rank
+    };
+    Some((rank, grade))
+}
 
-    /// Whether a stack has the name of a parent or its id, or reads it or the outputs of its stack.
-    fn knows_parent(&self, user: StackId, name: IdHash, configured: &ConfiguredUses) -> bool {
-        let is_known = |parent: NameOwner| {
-            let is_read = |it: &StackDependency| {
-                it.owner.stack == parent.facts.id
-                    && (it.owner.row.is_none() || it.owner.row == parent.row)
-            };
-            let mut ids = parent
+pub(crate) fn list_candidates<'a>(
+    claims: &'a ClaimIndex,
+    id: IdHash,
+    configured: &'a ConfiguredUses,
+) -> impl Iterator<Item = NameOwner<'a>> {
+    let recorded = claims
+        .name_entries
+        .with_hash(id.into())
+        .iter()
+        .flat_map(|it| NameOwner::recorded(claims.facts(it.stack), it.row));
+    let declared = configured
+        .names_with(id)
+        .filter(|(stack, _)| claims.has_stack(*stack));
+    let declared = declared.map(|(stack, name)| NameOwner::declared(claims.facts(stack), name));
+    recorded
+        .filter(move |owner| owner.name.id == id)
+        .chain(declared)
+}
+
+fn is_own(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
+    owner.facts.id == used.user.stack
+        || claims
+            .facts(used.user.stack)
+            .state
+            .is_same(&owner.facts.state)
+}
+
+/// Whether the servers, the realms and the result of a data source allow a link.
+pub(crate) fn can_mean(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
+    let user = claims.facts(used.user.stack);
+    let rows = used.user.row.zip(owner.row);
+    let is_excluded = |(own, other)| {
+        user.is_apart(own, owner.facts, other)
+            || used.has_result
+                && has_found_other_object(user.uses_of_row(own), owner.facts.uses_of_row(other))
+    };
+    !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
+}
+
+/// Compares the type, the place and the parent of an object with a mention. Returns `None` if
+/// the mention does not mean this object.
+pub(crate) fn judge(
+    claims: &ClaimIndex,
+    used: &NameUse,
+    owner: &NameOwner,
+    configured: &ConfiguredUses,
+) -> Option<(Rank, Grade)> {
+    let name = &owner.name;
+    let fit = used
+        .mention
+        .pointer
+        .map_or(Fit::Type, |it| it.fit(name.words));
+    let place = match used.place.compare(name.place) {
+        _ if name.is_global && (used.place.provider == name.place.provider || fit == Fit::Type) => {
+            PlaceMatch::Same
+        }
+        place => place,
+    };
+    // The search for the parent is slow, and knowing it refuses no candidate.
+    find_grade(used, name, place, fit, true)?;
+    let has_parent = match name.parent {
+        None => true,
+        Some(parent) if used.place.parent.is_none() => {
+            is_own(claims, used, owner) || knows_parent(claims, used.user.stack, parent, configured)
+        }
+        Some(parent) if is_same_parent(claims, used.place.parent, parent, configured) => true,
+        Some(_) => return None,
+    };
+    let grade = find_grade(used, name, place, fit, has_parent)?;
+    let rank = Rank {
+        can_warn: !grade.is_possible(),
+        // An object in an unread module may have the right type.
+        fit: if name.words.is_known() {
+            fit
+        } else {
+            Fit::LastWord
+        },
+        has_parent,
+        is_in_place: place == PlaceMatch::Same,
+    };
+    Some((rank, grade))
+}
+
+/// Whether the parent in which a data source asks is the parent of an object. One block can
+/// know a parent by its name, and the other by its generated id.
+fn is_same_parent(
+    claims: &ClaimIndex,
+    asked: WordHash,
+    parent: IdHash,
+    configured: &ConfiguredUses,
+) -> bool {
+    asked == parent.into()
+        || list_candidates(claims, parent, configured).any(|owner| {
+            let mut names = owner
                 .row
                 .into_iter()
-                .flat_map(|row| parent.facts.ids.owned.ids_of_row(row));
-            self.dependencies_of(user).iter().any(is_read)
-                || ids.any(|id| self.has_name(user, id, configured))
-        };
-        self.has_name(user, name, configured)
-            || self.list_candidates(name, configured).any(is_known)
-    }
+                .flat_map(|row| owner.facts.ids.names_of_row(row));
+            names.any(|name| asked == name.id.into())
+        })
+}
 
-    /// Whether a stack mentions or owns a name.
-    fn has_name(&self, stack: StackId, id: IdHash, configured: &ConfiguredUses) -> bool {
-        self.id_entries.has(id.into(), true, stack)
-            || self.name_entries.has(id.into(), false, stack)
-            || configured.has_name(stack, id)
-    }
+/// Whether a stack has the name of a parent or its id, or reads it or the outputs of its stack.
+fn knows_parent(
+    claims: &ClaimIndex,
+    user: StackId,
+    name: IdHash,
+    configured: &ConfiguredUses,
+) -> bool {
+    let is_known = |parent: NameOwner| {
+        let is_read = |it: &StackDependency| {
+            it.owner.stack == parent.facts.id
+                && (it.owner.row.is_none() || it.owner.row == parent.row)
+        };
+        let mut ids = parent
+            .row
+            .into_iter()
+            .flat_map(|row| parent.facts.ids.owned.ids_of_row(row));
+        claims.dependencies_of(user).iter().any(is_read)
+            || ids.any(|id| has_name(claims, user, id, configured))
+    };
+    has_name(claims, user, name, configured)
+        || list_candidates(claims, name, configured).any(is_known)
+}
+
+/// Whether a stack mentions or owns a name.
+fn has_name(claims: &ClaimIndex, stack: StackId, id: IdHash, configured: &ConfiguredUses) -> bool {
+    claims.id_entries.has(id.into(), true, stack)
+        || claims.name_entries.has(id.into(), false, stack)
+        || configured.has_name(stack, id)
 }
 
 /// Whether a data source has found another object of the owner's type, such as the public zone with

@@ -21,7 +21,11 @@ use gantrycd_plan::Place;
 use gantrycd_plan::uses::{ArgumentIds, CarriedObject, IdArgument, LinkedBlock, Reference};
 use rustc_hash::FxHashMap;
 
-use crate::{ClaimIndex, Grade, RowOrStack, StackFacts, Uncertainty, User};
+use crate::index::ClaimIndex;
+use crate::index::facts::StackFacts;
+use crate::index::reach::can_use_id;
+use crate::model::{Grade, RowOrStack, Uncertainty};
+use crate::uses::users::User;
 
 /// An argument gets the id or the name of an object through an output or a parameter.
 pub struct CarriedUse {
@@ -137,42 +141,40 @@ fn to_argument(
     (argument, grade)
 }
 
-impl ClaimIndex {
-    /// `None` also if the state of the user knows more than the reference.
-    pub(crate) fn as_user<'a>(
-        &self,
-        used: &'a CarriedUse,
-        owner: &StackFacts,
-        row: RowId,
-    ) -> Option<User<'a>> {
-        let CarriedUse {
-            argument, grade, ..
-        } = used;
-        let wanted = &argument.mention;
-        if !self.has_stack(used.user.stack) || !self.can_use_id(used.user, owner, row, wanted.id) {
-            return None;
-        }
-        let recorded = used.user.row.map_or(&[][..], |row| {
-            self.facts(used.user.stack).ids.mentions_of_row(row)
-        });
-        let mut ids = recorded
-            .iter()
-            .map(|it| &it.mention)
-            .filter(|it| it.is_id() && it.attribute == wanted.attribute);
-        // The state shows which entry an argument has selected, and what a policy says of an id.
-        let is_decided = if used.is_former && owner.state.is_known() {
-            // The user may have got another value since.
-            recorded
-                .iter()
-                .any(|it| it.mention.attribute == wanted.attribute)
-        } else if grade.is_possible() || wanted.kind == MentionKind::Permission {
-            ids.next().is_some()
-        } else {
-            ids.any(|it| {
-                it.kind == MentionKind::Permission
-                    && owner.ids.owned.ids_of_row(row).any(|id| id == it.id)
-            })
-        };
-        (!is_decided).then_some(User::Argument(used.user, argument, *grade))
+/// `None` also if the state of the user knows more than the reference.
+pub(crate) fn as_user<'a>(
+    claims: &ClaimIndex,
+    used: &'a CarriedUse,
+    owner: &StackFacts,
+    row: RowId,
+) -> Option<User<'a>> {
+    let CarriedUse {
+        argument, grade, ..
+    } = used;
+    let wanted = &argument.mention;
+    if !claims.has_stack(used.user.stack) || !can_use_id(claims, used.user, owner, row, wanted.id) {
+        return None;
     }
+    let recorded = used.user.row.map_or(&[][..], |row| {
+        claims.facts(used.user.stack).ids.mentions_of_row(row)
+    });
+    let mut ids = recorded
+        .iter()
+        .map(|it| &it.mention)
+        .filter(|it| it.is_id() && it.attribute == wanted.attribute);
+    // The state shows which entry an argument has selected, and what a policy says of an id.
+    let is_decided = if used.is_former && owner.state.is_known() {
+        // The user may have got another value since.
+        recorded
+            .iter()
+            .any(|it| it.mention.attribute == wanted.attribute)
+    } else if grade.is_possible() || wanted.kind == MentionKind::Permission {
+        ids.next().is_some()
+    } else {
+        ids.any(|it| {
+            it.kind == MentionKind::Permission
+                && owner.ids.owned.ids_of_row(row).any(|id| id == it.id)
+        })
+    };
+    (!is_decided).then_some(User::Argument(used.user, argument, *grade))
 }

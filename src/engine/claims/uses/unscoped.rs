@@ -6,8 +6,11 @@
 use gantrycd_plan::Place;
 use gantrycd_plan::uses::{LinkedBlock, ObjectName};
 
-use crate::uses::names::{Grade, NameOwner, NameUse, Uncertainty};
-use crate::{ClaimIndex, ConfiguredUses, RowOrStack};
+use crate::index::ClaimIndex;
+use crate::model::{Grade, RowOrStack, Uncertainty};
+use crate::uses::configured::ConfiguredUses;
+use crate::uses::mentions::rows_mentioning;
+use crate::uses::names::{NameOwner, NameUse, can_mean, judge, list_candidates};
 
 /// A block that declares or mentions a name.
 pub struct NamingBlock<'a> {
@@ -27,8 +30,7 @@ pub fn list_blocks_declaring<'a>(
         place: Place::default(),
         ..*name
     };
-    claims
-        .list_candidates(name.id, configured)
+    list_candidates(claims, name.id, configured)
         // An object in an unread module can have any type.
         .filter(move |it| anywhere.is_served_by(&it.name) || !it.name.words.is_known())
         .map(|it| NamingBlock {
@@ -49,8 +51,7 @@ pub fn list_blocks_mentioning<'a>(
 ) -> Vec<NamingBlock<'a>> {
     use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
     owner.name.place.scope = None;
-    let recorded = claims
-        .rows_mentioning(owner.name.id)
+    let recorded = rows_mentioning(claims, owner.name.id)
         .map(|(row, used)| (NameUse::in_row(row.stack, used), None));
     let written = configured
         .arguments_with(owner.name.id)
@@ -65,12 +66,12 @@ pub fn list_blocks_mentioning<'a>(
         .chain(written)
         .filter(|(used, _)| {
             matches!(
-                claims.judge(used, &owner, configured),
+                judge(claims, used, &owner, configured),
                 Some((
                     _,
                     Grade::Possible(UnknownScope | UnknownValues | OtherParent)
                 ))
-            ) && claims.can_mean(used, &owner)
+            ) && can_mean(claims, used, &owner)
         })
         .map(|(used, block)| NamingBlock {
             party: used.user,

@@ -8,20 +8,28 @@
 //! resource "aws_subnet" "content" { vpc_id = "vpc-0a1b2c3d4e5f60718" }
 //! ```
 //!
-//! [`ClaimIndex::users_of`] is the only list of the kinds of users. A caller that treats them
+//! [`users_of`] is the only list of the kinds of users. A caller that treats them
 //! differently must `match` them without a wildcard, so that a new kind is a compile error there.
 
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{IdHash, find_ids};
-use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_inputs::project::RowId;
 use gantrycd_plan::uses::{IdArgument, RowMention};
 use gantrycd_plan::{OverlapUse, overlap_uses_of_row};
 
-use crate::reads::readers::Reader;
-use crate::uses::names::{NameOwner, NameUse};
-use crate::{
-    ClaimIndex, ConfiguredUses, Grade, ObjectKey, RowOrStack, RowRef, StackFacts, Uncertainty,
-};
+use crate::index::ClaimIndex;
+use crate::index::facts::StackFacts;
+use crate::index::reach::{can_reach, can_use_id};
+use crate::managers::ignored_managers::ignored_managers;
+use crate::managers::overlaps::key_users;
+use crate::model::{Grade, ObjectKey, RowOrStack, RowRef, Uncertainty};
+use crate::reads::readers::{Reader, readers_of};
+use crate::reads::searches::searches_with_id;
+use crate::uses::common_names::rows_pointing_to;
+use crate::uses::configured::ConfiguredUses;
+use crate::uses::mentions::{mentions_of_id, rows_mentioning};
+use crate::uses::names::{NameOwner, NameUse, find_grade_for, is_crowded, is_meaningless};
+use crate::uses::references::as_user;
 
 /// A part of another stack that needs an object.
 pub enum User<'a> {
@@ -81,120 +89,99 @@ impl User<'_> {
     }
 }
 
-impl ClaimIndex {
-    pub fn object_of(&self, owner: RowRef) -> OwnedObject<'_> {
-        let facts = self.facts(owner.stack);
-        OwnedObject {
-            owner: facts,
-            row: owner.row,
-            keys: self.object_keys(owner).collect(),
-            ids: facts.ids.owned.ids_of_row(owner.row).collect(),
-            names: NameOwner::recorded(facts, owner.row).collect(),
-        }
+pub fn object_of(claims: &ClaimIndex, owner: RowRef) -> OwnedObject<'_> {
+    let facts = claims.facts(owner.stack);
+    OwnedObject {
+        owner: facts,
+        row: owner.row,
+        keys: claims.object_keys(owner).collect(),
+        ids: facts.ids.owned.ids_of_row(owner.row).collect(),
+        names: NameOwner::recorded(facts, owner.row).collect(),
     }
+}
 
-    /// All users of an object in other stacks. One block can be several kinds of user.
-    pub fn users_of<'a>(
-        &'a self,
-        object: &OwnedObject,
-        configured: &'a ConfiguredUses,
-    ) -> Vec<User<'a>> {
-        let mut users = Vec::new();
-        for key in &object.keys {
-            let managers = self.managers_of(key).into_iter().map(|it| it.row());
-            let others =
-                managers.filter(|row| self.can_reach((*row).into(), object.owner, object.row));
-            users.extend(others.map(User::Manager));
-            let ignored = self.ignored_managers(key).map(|manager| manager.row());
-            let ignored =
-                ignored.filter(|row| self.can_reach((*row).into(), object.owner, object.row));
-            users.extend(ignored.map(User::IgnoredManager));
-            users.extend(self.readers_of(object, key).into_iter().map(User::Reader));
-        }
-        for &id in &object.ids {
-            users.extend(
-                self.searches_with_id(object.owner, object.row, id)
-                    .map(User::Search),
-            );
-            let mentions = self.mentions_of_id(object.owner, object.row, id);
-            users.extend(
-                mentions.map(|(row, used)| User::Mention(row, used, grade_id_mention(used))),
-            );
-            for (stack, argument) in configured.arguments_with(id) {
-                let party = RowOrStack {
-                    stack,
-                    row: argument.row,
-                };
-                if self.has_stack(stack) && self.can_use_id(party, object.owner, object.row, id) {
-                    users.push(User::Argument(party, argument, grade_id_argument(argument)));
-                }
+/// All users of an object in other stacks. One block can be several kinds of user.
+pub fn users_of<'a>(
+    claims: &'a ClaimIndex,
+    object: &OwnedObject,
+    configured: &'a ConfiguredUses,
+) -> Vec<User<'a>> {
+    let mut users = Vec::new();
+    for key in &object.keys {
+        let managers = claims.managers_of(key).into_iter().map(|it| it.row());
+        let others =
+            managers.filter(|row| can_reach(claims, (*row).into(), object.owner, object.row));
+        users.extend(others.map(User::Manager));
+        let ignored = ignored_managers(claims, key).map(|manager| manager.row());
+        let ignored =
+            ignored.filter(|row| can_reach(claims, (*row).into(), object.owner, object.row));
+        users.extend(ignored.map(User::IgnoredManager));
+        users.extend(
+            readers_of(claims, object.owner, object.row, key)
+                .into_iter()
+                .map(User::Reader),
+        );
+    }
+    for &id in &object.ids {
+        users.extend(searches_with_id(claims, object.owner, object.row, id).map(User::Search));
+        let mentions = mentions_of_id(claims, object.owner, object.row, id);
+        users.extend(mentions.map(|(row, used)| User::Mention(row, used, grade_id_mention(used))));
+        for (stack, argument) in configured.arguments_with(id) {
+            let party = RowOrStack {
+                stack,
+                row: argument.row,
+            };
+            if claims.has_stack(stack) && can_use_id(claims, party, object.owner, object.row, id) {
+                users.push(User::Argument(party, argument, grade_id_argument(argument)));
             }
         }
-        for name in &object.names {
-            users.extend(self.users_of_name(*name, configured));
-        }
-        let carried = configured
-            .carried_from(object.owner.row(object.row).into())
-            .iter();
-        users.extend(carried.filter_map(|used| self.as_user(used, object.owner, object.row)));
-        let uses = overlap_uses_of_row(&object.owner.overlap_uses, object.row).iter();
-        for parent in uses.filter(|used| used.role() == OverlapRole::Parent) {
-            for user in self.key_users(parent.key) {
-                if user.used.role() == OverlapRole::Content
-                    && self.can_reach(user.row().into(), object.owner, object.row)
-                {
-                    users.push(User::Content(user.row(), user.used));
-                }
+    }
+    for name in &object.names {
+        users.extend(users_of_name(claims, *name, configured));
+    }
+    let carried = configured
+        .carried_from(object.owner.row(object.row).into())
+        .iter();
+    users.extend(carried.filter_map(|used| as_user(claims, used, object.owner, object.row)));
+    let uses = overlap_uses_of_row(&object.owner.overlap_uses, object.row).iter();
+    for parent in uses.filter(|used| used.role() == OverlapRole::Parent) {
+        for user in key_users(claims, parent.key) {
+            if user.used.role() == OverlapRole::Content
+                && can_reach(claims, user.row().into(), object.owner, object.row)
+            {
+                users.push(User::Content(user.row(), user.used));
             }
         }
-        users
     }
+    users
+}
 
-    /// The part of [`Self::users_of`] for one name.
-    pub fn users_of_name<'a>(
-        &'a self,
-        owner: NameOwner,
-        configured: &'a ConfiguredUses,
-    ) -> Vec<User<'a>> {
-        if self.is_meaningless(&owner.name) {
-            return Vec::new();
-        }
-        let find_grade = |used: NameUse| self.find_grade_for(&used, owner, configured);
-        let mut users = Vec::new();
-        let mentions = if self.is_crowded(owner.name.id) {
-            self.rows_pointing_to(&owner.name)
-        } else {
-            self.rows_mentioning(owner.name.id).collect::<Vec<_>>()
-        };
-        for (row, used) in mentions {
-            let grade = find_grade(NameUse::in_row(row.stack, used));
-            users.extend(grade.map(|grade| User::Mention(row, used, grade)));
-        }
-        let arguments = configured.arguments_with(owner.name.id);
-        for (stack, argument) in arguments.filter(|(stack, _)| self.has_stack(*stack)) {
-            let used = NameUse::in_argument(stack, argument);
-            users.extend(find_grade(used).map(|grade| User::Argument(used.user, argument, grade)));
-        }
-        users
+/// The part of [`users_of`] for one name.
+pub fn users_of_name<'a>(
+    claims: &'a ClaimIndex,
+    owner: NameOwner,
+    configured: &'a ConfiguredUses,
+) -> Vec<User<'a>> {
+    if is_meaningless(claims, &owner.name) {
+        return Vec::new();
     }
-
-    /// Whether two stacks have different states and a common realm.
-    pub fn may_share_objects(&self, owner: StackId, user: StackId) -> bool {
-        let owner = self.facts(owner);
-        let user = self.facts(user);
-        owner.id != user.id
-            && !user.state.is_same(&owner.state)
-            && owner.may_be_in_realm_of(None, user)
+    let find_grade = |used: NameUse| find_grade_for(claims, &used, owner, configured);
+    let mut users = Vec::new();
+    let mentions = if is_crowded(claims, owner.name.id) {
+        rows_pointing_to(claims, &owner.name)
+    } else {
+        rows_mentioning(claims, owner.name.id).collect::<Vec<_>>()
+    };
+    for (row, used) in mentions {
+        let grade = find_grade(NameUse::in_row(row.stack, used));
+        users.extend(grade.map(|grade| User::Mention(row, used, grade)));
     }
-
-    /// Whether a party has another state than an owner, and may use the same server.
-    pub(crate) fn can_reach(&self, user: RowOrStack, owner: &StackFacts, row: RowId) -> bool {
-        let facts = self.facts(user.stack);
-        self.compares(owner.id, user.stack)
-            && owner.id != user.stack
-            && !facts.state.is_same(&owner.state)
-            && !user.row.is_some_and(|own| facts.is_apart(own, owner, row))
+    let arguments = configured.arguments_with(owner.name.id);
+    for (stack, argument) in arguments.filter(|(stack, _)| claims.has_stack(*stack)) {
+        let used = NameUse::in_argument(stack, argument);
+        users.extend(find_grade(used).map(|grade| User::Argument(used.user, argument, grade)));
     }
+    users
 }
 
 /// The evidence of an argument with the id of a recorded object.

@@ -2,27 +2,22 @@
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::count_noun;
-use gantrycd_claims::Link;
+use gantrycd_claims::{Link, links_from, links_to_stack};
 use gantrycd_inputs::project::StackId;
 
+use super::{TreeLine, TreeLineKind, TreeNode};
 use crate::report::timing_prefix;
 use crate::report::uses::{describe_link, describe_use, end_name, locate_end};
 
-use super::{TreeLine, TreeLineKind, TreeNode};
-
 /// One line for each stack whose objects `user` uses.
 pub(super) fn lines_of_owners(snapshot: &Snapshot, user: StackId) -> Vec<TreeLine> {
-    let links = snapshot
-        .claims
-        .links_from(&[user], configured_uses(snapshot));
+    let links = links_from(&snapshot.claims, &[user], configured_uses(snapshot));
     group_by_stack(links, TreeLineKind::ReadsFrom, |link| link.owner.stack())
 }
 
 /// One line for each stack that uses objects of `owner`.
 pub(super) fn lines_of_users(snapshot: &Snapshot, owner: StackId) -> Vec<TreeLine> {
-    let links = snapshot
-        .claims
-        .links_to_stack(owner, configured_uses(snapshot));
+    let links = links_to_stack(&snapshot.claims, owner, configured_uses(snapshot));
     group_by_stack(links, TreeLineKind::ReadBy, |link| link.user.stack())
 }
 
@@ -50,9 +45,7 @@ fn group_by_stack(
 }
 
 pub(super) fn lines_between(snapshot: &Snapshot, user: StackId, owner: StackId) -> Vec<TreeLine> {
-    let mut links = snapshot
-        .claims
-        .links_from(&[user], configured_uses(snapshot));
+    let mut links = links_from(&snapshot.claims, &[user], configured_uses(snapshot));
     links.retain(|link| link.owner.stack() == owner);
     let lines = links.iter().map(|link| TreeLine {
         description: timing_prefix(link.timing).to_owned() + &describe_use(link, snapshot),

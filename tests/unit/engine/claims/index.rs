@@ -1,6 +1,6 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_claims::{ClaimIndex, Harm};
+use gantrycd_claims::{ClaimIndex, Harm, broken_readers, readers_of, update_index};
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;
 
@@ -27,27 +27,26 @@ fn stored_facts_give_the_same_harm_without_their_stacks() {
     for stack in snapshot.stacks.plan_all().rev() {
         let stored = postcard::to_allocvec(snapshot.claims.facts(stack.id)).unwrap();
         assert!(!String::from_utf8_lossy(&stored).contains("hunter2"));
-        index.update(vec![(
-            stack.id,
-            Some(postcard::from_bytes(&stored).unwrap()),
-        )]);
+        update_index(
+            &mut index,
+            vec![(stack.id, Some(postcard::from_bytes(&stored).unwrap()))],
+        );
     }
     assert_eq!(index.duplicates, snapshot.claims.duplicates);
     assert!(index.dependencies().eq(snapshot.dependencies()));
     let (key, group) = index.duplicates.get_min().unwrap();
     assert_eq!(group.harm(), Some(Harm::Destroys));
     let owner = index.managers_of(key)[0].row();
-    let readers = index.readers_of(&index.object_of(owner), key);
+    let readers = readers_of(&index, index.facts(owner.stack), owner.row, key);
     assert_eq!(
-        index
-            .broken_readers(owner, &readers)
+        broken_readers(&index, owner, &readers)
             .unwrap()
             .victim_stacks()[0]
             .name(),
         "d"
     );
 
-    index.update(vec![(StackId::new("b"), None)]);
+    update_index(&mut index, vec![(StackId::new("b"), None)]);
     assert!(index.duplicates.is_empty() && index.removed_objects.is_empty());
     assert_eq!(index.dependencies().count(), 1);
 }

@@ -11,7 +11,10 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{ConfiguredUses, RowRef, SharedKey, User};
+use gantrycd_claims::{
+    ConfiguredUses, RowRef, SharedKey, User, can_use, list_losses, losing_rows, loss_key,
+    loss_keys_of_id, lost_ids, object_of, rows_losing, users_of,
+};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, reports_unknown_ids};
 use rayon::prelude::*;
@@ -84,7 +87,7 @@ fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> boo
 pub fn prepare_users(snapshot: &Snapshot, keys: &[SharedKey]) {
     if keys
         .iter()
-        .any(|key| !snapshot.claims.losing_rows(key).is_empty())
+        .any(|key| !losing_rows(&snapshot.claims, key).is_empty())
     {
         configured_uses(snapshot);
     }
@@ -96,10 +99,10 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
         return Vec::new();
     }
     // Checking all losses again is then faster than evaluating these stacks one by one.
-    if snapshot.claims.losses().nth(FEW_LOSSES).is_none() || stacks.len() > MAX_ACTIVE_STACKS {
-        let losses = snapshot.claims.losses();
+    if list_losses(&snapshot.claims).nth(FEW_LOSSES).is_none() || stacks.len() > MAX_ACTIVE_STACKS {
+        let losses = list_losses(&snapshot.claims);
         return losses
-            .map(|(owner, _)| snapshot.claims.loss_key(owner))
+            .map(|(owner, _)| loss_key(&snapshot.claims, owner))
             .collect();
     }
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
@@ -122,7 +125,7 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
     let claims = &snapshot.claims;
     let mut keys: Vec<_> = ids
         .hashes()
-        .flat_map(|id| claims.loss_keys_of_id(id))
+        .flat_map(|id| loss_keys_of_id(claims, id))
         .collect();
     let read: BTreeSet<_> = ids.references.iter().map(|it| &it.carrier.state).collect();
     if read.is_empty() && ids.carried.is_empty() {
@@ -139,10 +142,13 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
             .filter(|it| std::ptr::eq(owner, ids) || read.contains(&it.carrier.state));
         for (row, _) in objects.filter_map(|it| it.recorded) {
             if claims.has_stack(stack.id) && claims.facts(stack.id).ids.lost_by_row(row).is_some() {
-                keys.push(claims.loss_key(RowRef {
-                    stack: stack.id,
-                    row,
-                }));
+                keys.push(loss_key(
+                    claims,
+                    RowRef {
+                        stack: stack.id,
+                        row,
+                    },
+                ));
             }
         }
     }
@@ -153,25 +159,26 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
 pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
     let stack = snapshot.stacks.lazy(user);
     let claims = &snapshot.claims;
-    if claims.losses().next().is_none() || !claims.has_stack(user) || !reports_unknown_ids(stack) {
+    if list_losses(claims).next().is_none()
+        || !claims.has_stack(user)
+        || !reports_unknown_ids(stack)
+    {
         return Vec::new();
     }
     let ids = stack.argument_ids();
     let mut found = Vec::new();
     let is_loss =
-        |owner, id| claims.can_use(user.into(), owner, id) && claims.lost_ids(owner).is_some();
+        |owner, id| can_use(claims, user.into(), owner, id) && lost_ids(claims, owner).is_some();
     for argument in ids.known.iter() {
         let id = argument.mention.id;
         let is_meant = |owner| {
-            let users = claims.users_of(&claims.object_of(owner), configured_uses(snapshot));
+            let users = users_of(claims, &object_of(claims, owner), configured_uses(snapshot));
             users.iter().any(|user| {
                 matches!(user, User::Argument(_, it, grade) if std::ptr::eq(*it, argument) && !grade.is_possible())
             })
         };
         if let Some(name) = &argument.gap
-            && claims
-                .rows_losing(id)
-                .any(|owner| is_loss(owner, id) && is_meant(owner))
+            && rows_losing(claims, id).any(|owner| is_loss(owner, id) && is_meant(owner))
         {
             found.push(name.as_str());
         }
@@ -179,7 +186,7 @@ pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
     if ids.unknown.is_empty() {
         return found;
     }
-    let mut losses: Vec<_> = claims.losses().collect();
+    let mut losses: Vec<_> = list_losses(claims).collect();
     losses.retain(|(owner, lost)| lost.ids.iter().any(|id| is_loss(*owner, *id)));
     for unknown in &ids.unknown {
         if losses

@@ -19,7 +19,9 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, Reader, RowRef, Timing, User, Victim, WeakUse,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, Reader, RowRef, Timing, User, Victim,
+    WeakUse, broken_readers, empties_object, endangered_searches, harmed_users, lost_ids,
+    object_of, removed_object, users_of,
 };
 use gantrycd_identity::mention::{NameForm, ReferringType};
 use gantrycd_identity::{IdHash, Mention, Mode, ResourceType};
@@ -27,13 +29,12 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::ObjectName;
 use gantrycd_plan::{Action, Doubt};
 
-use crate::Snapshot;
-use crate::harm::outputs::unstable_output_owners;
-
 use super::configured_ids::configured_uses;
 use super::id_users::IdUsers;
 use super::result_users::list_result_users;
 use super::searches::add_broken_searches;
+use crate::Snapshot;
+use crate::harm::outputs::unstable_output_owners;
 
 /// The conflicts between a row and its users: within the workspace, and with other repositories.
 pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Conflict> {
@@ -49,11 +50,9 @@ pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Confl
 /// searches and users of an id, and decides the harm for each kind.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec<Conflict> {
-    let object = claims
-        .object_of(owner)
-        .with_key(claims.removed_object(owner));
+    let object = object_of(claims, owner).with_key(removed_object(claims, owner));
     let configured = configured_uses(snapshot);
-    let users = claims.users_of(&object, configured);
+    let users = users_of(claims, &object, configured);
     let former = list_former_users(snapshot, claims, owner, &users);
     // Most objects have none, and their row then stays packed.
     if users.is_empty() && former.is_empty() {
@@ -64,7 +63,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     let is_lost = |mention: &Mention, is_new: bool| {
         lost.contains(&mention.id) || !is_new && emptied.contains(&mention.id)
     };
-    let full_id = claims.lost_ids(owner).and_then(|it| it.full_id.as_deref());
+    let full_id = lost_ids(claims, owner).and_then(|it| it.full_id.as_deref());
     let resource_type = &snapshot.address(owner).resource_type;
     let mut ids = IdUsers::new(
         snapshot,
@@ -113,7 +112,9 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
             ids.add_argument(party, argument, grade);
         }
     }
-    let mut conflicts: Vec<_> = claims.broken_readers(owner, &readers).into_iter().collect();
+    let mut conflicts: Vec<_> = broken_readers(claims, owner, &readers)
+        .into_iter()
+        .collect();
     for conflict in &mut conflicts {
         doubt_names_from_outputs(snapshot, conflict);
     }
@@ -134,7 +135,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     add_broken_searches(
         snapshot,
         owner,
-        claims.endangered_searches(owner, searches),
+        endangered_searches(claims, owner, searches),
         &mut conflicts,
     );
     conflicts
@@ -143,7 +144,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
 /// The ids and names that no longer serve the users of a row's object after its apply. The second
 /// list has the names that a new object gets, but without the data.
 fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> [Vec<IdHash>; 2] {
-    let Some(lost) = claims.lost_ids(owner) else {
+    let Some(lost) = lost_ids(claims, owner) else {
         return Default::default();
     };
     let mut gone = lost.ids.to_vec();
@@ -151,7 +152,7 @@ fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> 
     if may_copy_ids(snapshot, owner) {
         gone.retain(|id| !has_other_owner(snapshot, *id));
     }
-    let is_emptied = claims.empties_object(owner);
+    let is_emptied = empties_object(claims, owner);
     let names = || claims.facts(owner.stack).ids.names_of_row(owner.row);
     let has_heir = |name: ObjectName| {
         let mut new = configured_uses(snapshot).names_with(name.id);
@@ -235,8 +236,8 @@ fn find_harmed_ids(
     owner: RowRef,
     ids: IdUsers,
 ) -> [Vec<Victim>; 2] {
-    let [mut staying, mut leaving] = ids.finish().map(|users| claims.harmed_users(owner, users));
-    if claims.empties_object(owner) {
+    let [mut staying, mut leaving] = ids.finish().map(|users| harmed_users(claims, owner, users));
+    if empties_object(claims, owner) {
         // The permission stays valid, but the data that it gave access to is gone.
         for user in &mut staying {
             user.doubt

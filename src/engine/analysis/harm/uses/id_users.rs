@@ -15,16 +15,17 @@
 use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
-use gantrycd_claims::{Grade, HarmDoubt, RowOrStack, RowRef, User, Victim, WeakUse};
+use gantrycd_claims::{
+    Grade, HarmDoubt, RowOrStack, RowRef, User, Victim, WeakUse, object_of, rows_losing, users_of,
+};
 use gantrycd_identity::{MentionKind, is_echo};
 use gantrycd_plan::uses::{
     FutureUse, IdArgument, Question, RowMention, UseEdit, find_use_edit, future_use, selects_entry,
 };
 use gantrycd_plan::{Action, Doubt};
 
-use crate::Snapshot;
-
 use super::configured_ids::configured_uses;
+use crate::Snapshot;
 
 /// The users of the ids of one object.
 pub(crate) struct IdUsers<'a> {
@@ -121,7 +122,11 @@ impl<'a> IdUsers<'a> {
         {
             return false;
         }
-        let users = claims.users_of(&claims.object_of(row), configured_uses(self.snapshot));
+        let users = users_of(
+            claims,
+            &object_of(claims, row),
+            configured_uses(self.snapshot),
+        );
         self.snapshot.row(row).has_unread_block()
             && users.iter().any(|user| {
                 let User::Mention(attachment, ..) = user else {
@@ -151,7 +156,7 @@ impl<'a> IdUsers<'a> {
         let mut entries = claims.facts(row.stack).ids.mentions_of_row(row.row).iter();
         entries.any(|it| {
             it.mention.attribute == used.mention.attribute
-                && claims.rows_losing(it.mention.id).next().is_none()
+                && rows_losing(claims, it.mention.id).next().is_none()
         }) && !selects_entry(self.snapshot.stack(row), row.row, self.full_id)
     }
 

@@ -14,12 +14,11 @@
 //! The facts of a stack know no other stack, so each row has its doubt. Such doubts are so common
 //! that this filter must follow.
 
-use gantrycd_claims::{RowRef, User};
+use gantrycd_claims::{RowRef, User, holds_object, object_of};
 use gantrycd_plan::{GapReason, ResourceCoverage};
 
-use crate::Snapshot;
-
 use super::configured_ids::configured_uses;
+use crate::Snapshot;
 
 pub fn row_coverage(snapshot: &Snapshot, row: RowRef) -> ResourceCoverage {
     let is_in_doubt = snapshot.row(row).extras.replacement_doubt.is_some();
@@ -47,7 +46,7 @@ pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
         .into_iter()
         .find_map(|user| match user {
             User::Mention(row, used, grade)
-                if !grade.is_possible() && snapshot.claims.holds_object(owner, used) =>
+                if !grade.is_possible() && holds_object(&snapshot.claims, owner, used) =>
             {
                 Some(row)
             }
@@ -70,7 +69,11 @@ pub(crate) fn users_of(snapshot: &Snapshot, owner: RowRef) -> Vec<User<'_>> {
         .claim_indexes()
         .filter(|it| it.has_stack(owner.stack))
     {
-        users.extend(claims.users_of(&claims.object_of(owner), configured_uses(snapshot)));
+        users.extend(gantrycd_claims::users_of(
+            claims,
+            &object_of(claims, owner),
+            configured_uses(snapshot),
+        ));
     }
     users
 }

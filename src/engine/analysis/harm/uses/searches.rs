@@ -14,7 +14,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
-use gantrycd_claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim, WaitReason};
+use gantrycd_claims::{
+    Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim, WaitReason,
+    examine_searched_stacks, is_searched, searches_of, unexamined_searched_stacks,
+};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
 use gantrycd_inputs::project::StackId;
@@ -39,12 +42,12 @@ struct SearchQuestion {
 /// Gives the index the changed rows of each stack in which a search has found an object. Returns
 /// the keys of their findings.
 pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
-    let stacks = snapshot.claims.unexamined_searched_stacks().into_par_iter();
+    let stacks = unexamined_searched_stacks(&snapshot.claims).into_par_iter();
     let rows = stacks.map(|stack| {
         let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
         (stack, leaving.found.clone())
     });
-    snapshot.claims.examine_searched_stacks(rows.collect())
+    examine_searched_stacks(&mut snapshot.claims, rows.collect())
 }
 
 /// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.
@@ -215,7 +218,7 @@ fn was_passed_over(
 /// The edited searches that find their object only after its owner's apply.
 pub(crate) fn waiting_for_tags(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Conflict> {
     let mut conflicts = Vec::new();
-    if !snapshot.claims.is_searched(stack.id) {
+    if !is_searched(&snapshot.claims, stack.id) {
         return conflicts;
     }
     for &row in stack.search_changes().leaving.found.iter() {
@@ -223,7 +226,7 @@ pub(crate) fn waiting_for_tags(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Co
             stack: stack.id,
             row,
         };
-        for reader in snapshot.claims.searches_of(owner).collect::<BTreeSet<_>>() {
+        for reader in searches_of(&snapshot.claims, owner).collect::<BTreeSet<_>>() {
             let mut objects = searchable_objects(stack.force()).all.iter();
             let mut searches = snapshot.stacks.lazy(reader.stack).written_searches().iter();
             if let Some(after) = objects.find(|object| object.row == Some(row))

@@ -13,7 +13,9 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{Grade, Link, LinkEnd, RowRef, Timing};
+use gantrycd_claims::{
+    Grade, Link, LinkEnd, RowRef, Timing, may_share_objects, owners_found_by, single_searches,
+};
 use gantrycd_identity::MentionKind;
 use gantrycd_identity::search::FILTER_BLOCK;
 use gantrycd_inputs::project::StackId;
@@ -21,14 +23,13 @@ use gantrycd_plan::LazyStack;
 use gantrycd_plan::uses::{ExactSearch, GainedObject, searchable_objects};
 use rayon::prelude::*;
 
-use crate::{CutSearches, Snapshot};
-
 use super::searches::{differs_in_scope, has_blocks_of_type};
+use crate::{CutSearches, Snapshot};
 
 /// Finds the searches that get a second result. Returns one link from each of them to each object
 /// that starts to meet it, sorted by that object.
 pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<Link> {
-    let (readers, types): (BTreeSet<_>, BTreeSet<_>) = snapshot.claims.single_searches().unzip();
+    let (readers, types): (BTreeSet<_>, BTreeSet<_>) = single_searches(&snapshot.claims).unzip();
     let gained = list_gains(snapshot, &types, cuts);
     // Most runs end here, before any search is evaluated.
     if gained.is_empty() {
@@ -86,7 +87,7 @@ fn link_search(
         stack,
         row: search.row,
     };
-    let owners = snapshot.claims.owners_found_by(reader);
+    let owners = owners_found_by(&snapshot.claims, reader);
     let mut found = Vec::new();
     for &(creator, object) in gained {
         // Environments repeat their tags, so only the stack of the first result may lack a scope.
@@ -98,7 +99,7 @@ fn link_search(
         if object.object_type == search.object_type
             && is_in_scope
             && search.gains(object)
-            && snapshot.claims.may_share_objects(creator, stack)
+            && may_share_objects(&snapshot.claims, creator, stack)
         {
             found.push(Link {
                 user: reader.into(),

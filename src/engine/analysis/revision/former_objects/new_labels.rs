@@ -8,7 +8,7 @@
 //!
 //! The apply destroys and creates the topic at the same time. Only luck leaves it to its readers.
 
-use gantrycd_claims::{RowRef, User, Victim, WeakUse};
+use gantrycd_claims::{RowRef, User, Victim, WeakUse, broken_readers};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{NewAddress, new_addresses};
 
@@ -59,7 +59,7 @@ fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
             _ => {}
         }
     }
-    if snapshot.claims.broken_readers(owner, &readers).is_some() {
+    if broken_readers(&snapshot.claims, owner, &readers).is_some() {
         return Vec::new();
     }
     readers

@@ -15,7 +15,7 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{RowRef, WeakUse};
+use gantrycd_claims::{RowRef, WeakUse, rows_losing};
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_plan::PlaceMatch;
 
@@ -59,7 +59,7 @@ impl StackEdit<'_> {
                     && recorded.all(|it| {
                         // The loss of an old object that still exists has a finding already.
                         !own.contains(&it.mention.id)
-                            && claims.rows_losing(it.mention.id).next().is_none()
+                            && rows_losing(claims, it.mention.id).next().is_none()
                     })
                 {
                     let victim = weaken(

@@ -14,6 +14,7 @@
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot};
 use gantrycd_base::text::{Source, Span};
+use gantrycd_claims::is_searched;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Mode, TagScheme};
 use gantrycd_inputs::config::{BlockRef, ConfigFile, ReferencedPart};
@@ -179,7 +180,7 @@ impl<'a> EditedBlock<'a> {
                 ReferencedPart::Attribute(name) => name.contains(argument),
                 ReferencedPart::Everything => true,
             });
-            if is_read || can_be_found && self.snapshot.claims.is_searched(at.stack) {
+            if is_read || can_be_found && is_searched(&self.snapshot.claims, at.stack) {
                 return None;
             }
         }

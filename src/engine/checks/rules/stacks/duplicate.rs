@@ -16,12 +16,14 @@ pub(super) mod ignored_loss;
 pub(crate) mod realm_advice;
 mod wording;
 
-use crate::remedies::shared_object::offer_to_read;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::join_briefly;
-use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
+use gantrycd_claims::{
+    ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing, is_listed, is_listed_setting,
+    listed_settings, own_contents, slot_overlaps,
+};
 use gantrycd_identity::Identity;
 use gantrycd_identity::stand_in::readable_id;
 use gantrycd_language::eval::Location;
@@ -33,6 +35,7 @@ use crate::fixes::ignore_fixes;
 use crate::fixes::opt_out::has_correct_caller;
 use crate::model::{Check, Command, Finding, Fix, Phrase, RelatedLocation, limit_related};
 use crate::remedies::kept_object::offer_to_keep;
+use crate::remedies::shared_object::offer_to_read;
 use realm_advice::RealmAdvice;
 use wording::{DuplicateWording, NamedRows, find_newcomer, find_owners};
 
@@ -87,7 +90,7 @@ fn report_group(
     check: &Check,
     texts: &DuplicateTexts,
 ) -> Vec<Finding> {
-    if is_reported_in_planned_realm(snapshot, group) || index.is_listed_setting(group) {
+    if is_reported_in_planned_realm(snapshot, group) || is_listed_setting(index, group) {
         return Vec::new();
     }
 
@@ -339,7 +342,7 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<P
 /// A note with the settings of the object that are duplicates too.
 fn describe_settings(snapshot: &Snapshot, index: &ClaimIndex, group: &Duplicate) -> Option<String> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for setting in index.listed_settings(group) {
+    for setting in listed_settings(index, group) {
         *counts.entry(&setting.key.resource_type).or_default() += 1;
     }
     for setting in listed_slots(index, group) {
@@ -372,9 +375,8 @@ fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
         .filter(|it| !it.stack.is_elsewhere())
         .map(|parent| {
             let is_listed =
-                |row: &RowRef| claims.slot_overlaps(*row).any(|it| claims.is_listed(it));
-            claims
-                .own_contents(*parent)
+                |row: &RowRef| slot_overlaps(claims, *row).any(|it| is_listed(claims, it));
+            own_contents(claims, *parent)
                 .into_iter()
                 .filter(is_listed)
                 .collect::<Vec<_>>()

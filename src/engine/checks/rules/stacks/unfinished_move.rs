@@ -59,18 +59,18 @@ mod harmful_imports;
 mod import_harm;
 mod problem;
 
-use crate::remedies::moves::Handover;
 use std::cmp::Reverse;
 
 use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations};
 use gantrycd_base::text::join_briefly;
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim, slot_overlaps};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 use gantrycd_plan::moves::{Arrival, MovedObject};
 
 use super::harm_wording::describe_change;
 use crate::model::{Check, CheckScope, Finding, Fix, Severity};
+use crate::remedies::moves::Handover;
 use problem::MoveProblem;
 
 pub(crate) const CHECK: Check = Check {
@@ -133,7 +133,7 @@ fn has_other_finding(snapshot: &Snapshot, found: &StackMove, object: &MovedObjec
         .claims
         .duplicates_of_row(row)
         .flat_map(|(it, _)| &it.conflicts);
-    let mut conflicts = duplicates.chain(snapshot.claims.slot_overlaps(row));
+    let mut conflicts = duplicates.chain(slot_overlaps(&snapshot.claims, row));
     object.arrival == Arrival::Imported && conflicts.any(|it| it.harm == Some(Harm::Destroys))
 }
 

@@ -15,7 +15,10 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
-use gantrycd_claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse};
+use gantrycd_claims::{
+    Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse, empties_object, find_new_read,
+    has_successor, is_bound_to, is_held_by,
+};
 use gantrycd_identity::stand_in::readable_id;
 use gantrycd_plan::Action;
 
@@ -36,10 +39,10 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let victims = worst_of_each_stack(snapshot, conflict);
     let first = *victims.first()?;
     let claims = snapshot.claims_of(conflict);
-    let is_emptied = claims.empties_object(owner);
-    let has_successor = action.removes_object() && claims.has_successor(owner);
-    let is_held = claims.is_held_by(owner, first);
-    let is_unbound = has_successor && !is_held && claims.is_bound_to(owner, first);
+    let is_emptied = empties_object(claims, owner);
+    let has_successor = action.removes_object() && has_successor(claims, owner);
+    let is_held = is_held_by(claims, owner, first);
+    let is_unbound = has_successor && !is_held && is_bound_to(claims, owner, first);
     let argument = harmed_argument(snapshot, first);
     let is_asked_for = argument.is_none() || is_search(snapshot, first);
     let is_read = is_asked_for || first.is_read;
@@ -192,7 +195,7 @@ fn worst_of_each_stack<'a>(snapshot: &Snapshot, conflict: &'a Conflict) -> Vec<&
 /// The argument in which a victim has the id or name of the object. Returns `None` for a block that
 /// asks for the object by its name or id.
 fn harmed_argument<'a>(snapshot: &Snapshot, victim: &'a Victim) -> Option<&'a str> {
-    match snapshot.claims.find_new_read(victim) {
+    match find_new_read(&snapshot.claims, victim) {
         Some(_) => None,
         None => victim.part.as_deref(),
     }

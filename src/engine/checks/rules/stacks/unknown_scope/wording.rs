@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::join_briefly;
-use gantrycd_claims::{OtherScope, PossibleCollision};
+use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
 use gantrycd_identity::stand_in::stand_in;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules};
 use gantrycd_inputs::project::{StackId, is_editable};
@@ -100,7 +100,7 @@ impl<'a> ScopeWording<'a> {
             let rest = join_briefly(addresses.len() - 1, rest.map(|it| format!("`{it}`")));
             finding = finding.with_detail(format!("the same applies to {rest}"));
         }
-        let counterpart = self.snapshot.claims.find_same_name(*stack, address, *other);
+        let counterpart = find_same_name(&self.snapshot.claims, *stack, address, *other);
         let location = counterpart.and_then(|it| locate_in_stack(other_stack, it));
         if let Some(location) = location.or_else(|| other_stack.location()) {
             finding =

@@ -6,7 +6,7 @@ use gantrycd_analysis::{Analyzer, find_conflicts};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Finding};
-use gantrycd_claims::{ConflictSubject, RowRef};
+use gantrycd_claims::{ConflictSubject, RowRef, all_links, links_from, links_to_row, shared_keys};
 use gantrycd_identity::find_ids;
 use gantrycd_support::fixture::Fixture;
 
@@ -41,7 +41,7 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
 /// The titles, or [`WAITS`] if the harm depends on the order of the applies.
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
-    let conflicts = snapshot.claims.shared_keys();
+    let conflicts = shared_keys(&snapshot.claims);
     let mut conflicts = conflicts.flat_map(|key| find_conflicts(&snapshot, &key));
     let waits = conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
     titles(&checks::run(&snapshot, &Default::default())) + if waits { WAITS } else { "" }
@@ -450,14 +450,14 @@ fn uses_are_found_from_both_sides() {
         &snapshot.claims,
         gantrycd_analysis::configured_uses(&snapshot),
     );
-    let links = claims.all_links(configured);
+    let links = all_links(claims, configured);
     assert_eq!(
         Vec::from_iter(links.iter().map(|it| (it.owner.row(), it.user.row()))),
         [(Some(owner), Some(user))]
     );
-    assert_eq!(claims.links_to_row(owner, configured), links);
-    assert_eq!(claims.links_from(&[user.stack], configured), links);
-    assert_eq!(claims.links_from(&[owner.stack], configured), []);
+    assert_eq!(links_to_row(claims, owner, configured), links);
+    assert_eq!(links_from(claims, &[user.stack], configured), links);
+    assert_eq!(links_from(claims, &[owner.stack], configured), []);
 }
 
 #[test]

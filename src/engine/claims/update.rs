@@ -1,0 +1,280 @@
+//! Which results does an edit outdate? Updates the index after some stacks are planned again.
+//!
+//! Only the objects whose uses differ are examined again.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use gantrycd_inputs::project::StackId;
+use rayon::prelude::*;
+
+use crate::index::facts::{ObjectUse, StackFacts};
+use crate::index::losses::{list_losses, loss_key};
+use crate::index::object_uses::ObjectUses;
+use crate::index::packed_uses::UseKey;
+use crate::index::short_ids::update_short_ids;
+use crate::index::table::{ClaimEntry, SortedEntries};
+use crate::index::{ClaimIndex, FactsChange, OptionalFacts};
+use crate::managers::families::update_families;
+use crate::managers::ignored_managers::ignored_managers;
+use crate::managers::overlaps::{overlapping_keys, update_overlaps};
+use crate::model::{Duplicate, ObjectKey, SharedKey};
+use crate::reads::dependencies::update_dependencies;
+use crate::reads::new_readers::{objects_of_new_reads, update_new_reads};
+use crate::reads::outputs::states_that_lose_outputs;
+use crate::reads::searches::{search_keys, update_searches};
+use crate::uses::mentions::{loss_keys_of, update_mentions};
+use crate::uses::names::update_names;
+
+/// Fewer objects are not worth another thread.
+const OBJECTS_PER_TASK: usize = 64;
+
+/// All objects and states that can have a finding.
+pub fn shared_keys(claims: &ClaimIndex) -> impl Iterator<Item = SharedKey> {
+    let objects = claims.duplicates.keys().chain(&claims.removed_objects);
+    let states = claims.states.addresses().cloned().map(SharedKey::State);
+    let overlaps = claims.overlaps.keys().copied().map(SharedKey::Overlap);
+    objects
+        .cloned()
+        .map(SharedKey::Object)
+        .chain(overlaps)
+        .chain(states)
+        .chain(search_keys(claims))
+        .chain(list_losses(claims).map(|(owner, _)| loss_key(claims, owner)))
+}
+
+/// Sets the facts of some stacks. `None` removes a stack. Returns the objects and states whose
+/// findings may have changed or moved.
+pub fn update_index(
+    claims: &mut ClaimIndex,
+    stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
+) -> BTreeSet<SharedKey> {
+    let mut shared = BTreeSet::new();
+    let mut changes = Vec::new();
+    let mut has_possible_reads = false;
+    shared.extend(search_keys(claims));
+    let ids: BTreeSet<_> = stacks.iter().map(|(stack, _)| *stack).collect();
+    shared.extend(objects_of_new_reads(claims, &ids));
+    for (stack, new) in stacks {
+        claims.searched_stacks.forget_rows(stack, new.is_none());
+        let old = claims.stacks.get(&stack).cloned();
+        // The blocks of the stack may have moved, also if its facts are equal.
+        let watched = claims.watched_objects.get(&stack).into_iter().flatten();
+        shared.extend(watched.cloned().map(SharedKey::Object));
+        shared.extend(loss_keys_of(claims, stack));
+        let is_changed = old != new;
+        for facts in old.iter().chain(new.iter().filter(|_| is_changed)) {
+            has_possible_reads |= !facts.possible_reads.is_empty();
+            let states = facts.state.addresses().chain(facts.read_states());
+            shared.extend(states.cloned().map(SharedKey::State));
+            shared.extend(overlapping_keys(claims, facts).map(SharedKey::Overlap));
+        }
+        if is_changed {
+            changes.push(FactsChange { stack, old, new });
+        }
+    }
+    if !changes.is_empty() {
+        apply_changes(claims, &changes, &mut shared);
+        shared.extend(objects_of_new_reads(claims, &ids));
+    }
+    if has_possible_reads {
+        let states = states_that_lose_outputs(claims).cloned();
+        shared.extend(states.map(SharedKey::State));
+    }
+    shared
+}
+
+/// Stores the changed facts, and recomputes all results that depend on them. Adds the keys of
+/// these results to `shared`.
+fn apply_changes(
+    claims: &mut ClaimIndex,
+    changes: &[FactsChange],
+    shared: &mut BTreeSet<SharedKey>,
+) {
+    let old = DifferingUses::new(changes, |change| (&change.old, &change.new));
+    let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
+    let before = claims.clone();
+    claims.entries.replace(&old.entries, &new.entries);
+    update_new_reads(claims, changes);
+    let mut readers = BTreeSet::new();
+    for change in changes {
+        match &change.new {
+            Some(facts) => claims.stacks.insert(change.stack, facts.clone()),
+            None => claims.stacks.remove(&change.stack),
+        };
+        readers.insert(change.stack);
+        readers.extend(claims.states.update(change));
+    }
+    let mut objects = relevant_objects(&before, old);
+    objects.append(&mut relevant_objects(claims, new));
+    let updates = objects
+        .iter()
+        .collect::<Vec<_>>()
+        .into_par_iter()
+        .with_min_len(OBJECTS_PER_TASK);
+    let updates = updates.map(|key| (key, examine_object(claims, key)));
+    for (key, update) in updates.collect::<Vec<_>>() {
+        readers.extend(&update.readers);
+        update_object(claims, &before, key, update);
+    }
+    objects.retain(|key| is_watched(&before, key) || is_watched(claims, key));
+    let relatives = update_families(claims, &objects);
+    shared.extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
+    let keys = update_overlaps(claims, changes);
+    shared.extend(keys.into_iter().map(SharedKey::Overlap));
+    readers.extend(update_searches(claims, changes));
+    update_short_ids(claims, changes);
+    update_dependencies(claims, &readers);
+    update_names(claims, changes);
+    update_mentions(claims, changes);
+    // If all stacks change, listing all losses is faster than a search for each stack.
+    if changes.len() == claims.stacks.len() {
+        shared.extend(list_losses(claims).map(|(owner, _)| loss_key(claims, owner)));
+    } else {
+        shared.extend(
+            changes
+                .iter()
+                .flat_map(|change| loss_keys_of(claims, change.stack)),
+        );
+    }
+}
+
+/// Lists the objects of some uses that must be examined again. It leaves out the objects that
+/// have only one use and stay, which are nearly all.
+fn relevant_objects(claims: &ClaimIndex, uses: DifferingUses) -> BTreeSet<ObjectKey> {
+    let shared = claims.entries.filter_shared(&uses.entries).into_par_iter();
+    let shared = shared
+        .with_min_len(OBJECTS_PER_TASK)
+        .flat_map_iter(|entry| {
+            claims
+                .facts(entry.stack)
+                .indexed_objects()
+                .into_iter()
+                .flat_map(move |objects| objects.of_row(entry.row))
+                .map(ObjectUse::key)
+        });
+    let mut keys: Vec<_> = shared.collect();
+    keys.extend(uses.removed);
+    keys.dedup();
+    keys.into_iter().collect()
+}
+
+fn examine_object(claims: &ClaimIndex, key: &ObjectKey) -> ObjectUpdate {
+    let ObjectUses { managers, readers } = claims.object_uses(key);
+    let tentative: Vec<_> = claims.tentative_managers(key).collect();
+    ObjectUpdate {
+        duplicate: Duplicate::new(key, &managers, &tentative).map(Arc::new),
+        is_removed: managers.iter().any(|it| it.object.removes_object()),
+        readers: readers.iter().map(|reader| reader.stack.id).collect(),
+    }
+}
+
+fn update_object(
+    claims: &mut ClaimIndex,
+    before: &ClaimIndex,
+    key: &ObjectKey,
+    update: ObjectUpdate,
+) {
+    match update.duplicate {
+        Some(group) => claims.duplicates.insert(key.clone(), group),
+        None => claims.duplicates.remove(key),
+    };
+    if update.is_removed {
+        claims.removed_objects.insert(key.clone());
+    } else {
+        claims.removed_objects.remove(key);
+    }
+    for stack in watching_stacks(before, key) {
+        claims.watched_objects.entry(stack).or_default().remove(key);
+    }
+    for stack in watching_stacks(claims, key) {
+        claims
+            .watched_objects
+            .entry(stack)
+            .or_default()
+            .insert(key.clone());
+    }
+}
+
+/// Whether an object can have a finding: it is a duplicate, or an apply removes it.
+fn is_watched(claims: &ClaimIndex, key: &ObjectKey) -> bool {
+    claims.duplicates.contains_key(key) || claims.removed_objects.contains(key)
+}
+
+/// The stacks in which an edit can change or move a finding about the object.
+fn watching_stacks(claims: &ClaimIndex, key: &ObjectKey) -> Vec<StackId> {
+    if !is_watched(claims, key) {
+        return Vec::new();
+    }
+    let uses = claims.object_uses(key);
+    let mut stacks: Vec<_> = uses
+        .managers
+        .into_iter()
+        .chain(claims.tentative_managers(key))
+        .map(|manager| manager.stack.id)
+        .collect();
+    if claims.removed_objects.contains(key) {
+        stacks.extend(uses.readers.iter().map(|reader| reader.stack.id));
+        stacks.extend(ignored_managers(claims, key).map(|manager| manager.stack.id));
+    }
+    stacks
+}
+
+/// The new results for one object.
+struct ObjectUpdate {
+    duplicate: Option<Arc<Duplicate>>,
+    is_removed: bool,
+    readers: Vec<StackId>,
+}
+
+/// The object uses of the rows that an update changes. One value has the old uses or the new ones.
+struct DifferingUses {
+    entries: SortedEntries,
+    /// The objects that these uses remove.
+    removed: Vec<ObjectKey>,
+}
+
+impl DifferingUses {
+    /// Collects the uses that one version of each stack has, and the other lacks. `select` returns
+    /// the facts to collect uses from, then the facts to compare them with.
+    fn new(
+        changes: &[FactsChange],
+        select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),
+    ) -> Self {
+        let by_stack = changes.par_iter().map(select).filter_map(|(facts, other)| {
+            let facts = facts.as_deref()?;
+            let mut entries = Vec::new();
+            let mut removed = Vec::new();
+            for key in differing_keys(facts, other.as_deref()) {
+                entries.push(ClaimEntry {
+                    hash: key.hash,
+                    is_reader: key.is_reader,
+                    stack: facts.id,
+                    row: key.row,
+                });
+                if key.removes_object {
+                    removed.push(facts.objects.unpack(key).key());
+                }
+            }
+            Some((entries, removed))
+        });
+        let (entries, removed): (Vec<_>, Vec<_>) = by_stack.unzip();
+        Self {
+            entries: SortedEntries::new(entries.concat()),
+            removed: removed.concat(),
+        }
+    }
+}
+
+fn differing_keys<'a>(
+    facts: &'a StackFacts,
+    other: Option<&'a StackFacts>,
+) -> impl Iterator<Item = &'a UseKey> {
+    let other = other.filter(|other| other.has_same_state_and_servers(facts));
+    let lists = facts.indexed_objects().into_iter().enumerate();
+    lists.flat_map(move |(position, objects)| {
+        let others = other.map(|it| it.indexed_objects()[position]);
+        let keys = objects.keys().iter();
+        keys.filter(move |key| others.is_none_or(|it| !it.has_same_uses(objects, key.row)))
+    })
+}
