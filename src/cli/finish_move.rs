@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use gantrycd_analysis::{Snapshot, StackMove, find_absorbed_stacks, find_data_losses};
+use gantrycd_analysis::{Snapshot, StackMove, find_absorbed_stacks, find_data_losses, stack_moves};
 use gantrycd_base::text::{Span, join_briefly, shell_word, with_unix_line_ends};
 use gantrycd_checks::{
     DirectoryMove, Edit, UnsoundState, advise_on_stale_state, describe_old_state, finish_together,
@@ -116,7 +116,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
 fn list_moves<'a>(snapshot: &'a Snapshot, path: &Path) -> Vec<&'a StackMove> {
     let directory = directory_at(path);
     let is_below = |id| snapshot.stacks.lazy(id).directory.starts_with(directory);
-    let unfinished = snapshot.stack_moves().iter().filter(|it| !it.is_finished());
+    let unfinished = stack_moves(snapshot).iter().filter(|it| !it.is_finished());
     unfinished
         .filter(|it| is_below(it.from) || is_below(it.to))
         .collect()

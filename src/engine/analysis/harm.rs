@@ -1,4 +1,4 @@
-//! Searches a snapshot for harm between stacks, and counts what these searches could not compare.
+//! Does the next apply of one stack break another?
 //!
 //! For example, `network` destroys a subnet whose id `app` still uses. The index of claims joins
 //! the two by that id. The searches here also have the configurations, so they can evaluate whether
@@ -9,12 +9,12 @@ pub(crate) mod address_arguments;
 pub(crate) mod changed_values;
 mod configuration_digest;
 pub(crate) mod conflicts;
-pub(crate) mod coverage;
 pub(crate) mod cut_searches;
 pub(crate) mod data_losses;
-pub(crate) mod elsewhere;
 pub(crate) mod order;
+pub(crate) mod origins;
 pub(crate) mod outputs;
+pub(crate) mod overview;
 pub(crate) mod separate_objects;
 pub(crate) mod stack_moves;
 mod state_conflicts;

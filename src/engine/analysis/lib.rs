@@ -1,34 +1,42 @@
 //! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
 //! edit, and the difference between two of them.
 //!
-//! | folder | job |
+//! Each module only uses those above it. Queries are functions that take a `&Snapshot`.
+//!
+//! | module | job |
 //! |---|---|
+//! | `model` | defines the results that a snapshot keeps about an older revision |
+//! | `scopes` | decides whether two stacks share an account that their code doesn't name |
 //! | `snapshot` | keeps the snapshot current while the user edits `.tf` files, and while states change |
-//! | `merge` | adds the commits of `main` that a branch lacks |
-//! | `revision` | compares the snapshot with an older revision, which replaces missing states |
 //! | `harm` | searches for an apply that breaks another stack |
+//! | `revision` | compares the snapshot with an older revision, which replaces missing states |
+//! | `merge` | adds the commits of `main` that a branch lacks |
+//! | `coverage` | counts what could not be compared |
 
+mod coverage;
 mod harm;
-mod interrupt;
 mod merge;
+mod model;
 mod revision;
 mod scopes;
 mod snapshot;
 
+pub use coverage::{Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage};
 pub use harm::abandoned_states::{
-    AbandonedState, StateContent, find_abandoned_copy, find_abandoned_states, find_heirs_of_copy,
-    is_state_written,
+    StateContent, find_abandoned_copy, find_abandoned_states, find_heirs_of_copy, is_state_written,
 };
 pub use harm::address_arguments::locate_new_address;
 pub use harm::changed_values::{OutputRef, ValueEffect, ValueHarm, ValueSource};
 pub use harm::conflicts::find_conflicts;
-pub use harm::coverage::{
-    Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
-};
-pub use harm::cut_searches::{CutSearches, find_cut_links};
+pub use harm::cut_searches::find_cut_links;
 pub use harm::data_losses::{find_data_losses, list_named_moves};
 pub use harm::order::find_order_conflicts;
+pub use harm::origins::{
+    adds_resource, has_newly_unread_code, has_stale_state, is_added_by_change, is_import_added,
+    is_in_foreign_state, is_removed_in_base, list_applied_edits,
+};
 pub use harm::outputs::unstable_output_owners;
+pub use harm::overview::{cut_searches, may_have_harm, second_matches, stack_moves, value_harms};
 pub use harm::separate_objects::ClaimedObjects;
 pub use harm::stack_moves::{
     StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,
@@ -38,18 +46,20 @@ pub use harm::uses::{
     configured_uses, find_configured_losses, find_holder, is_needed_by_others,
     known_configured_losses, prepare_users, row_coverage,
 };
-pub use interrupt::Interrupt;
-pub use merge::{Branch, Merge};
-pub use revision::bases::{BaseRevision, BaseRevisions};
-pub use revision::deployments::DeploymentDifference;
-pub use revision::former_objects::{Fate, FormerObject};
+pub use merge::Branch;
+pub use model::{AbandonedState, CutSearches, DeploymentDifference};
+pub use revision::former_objects::{Fate, FormerObject, former_objects};
+pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks};
 pub use scopes::{has_same_login, may_share_scope};
+pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};
+pub use snapshot::interrupt::Interrupt;
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
+pub use snapshot::merge::Merge;
 pub use snapshot::skipped_files::is_skipped;
 pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};
 pub use snapshot::update::{Analyzer, Draft, EditedFiles, MAX_ACTIVE_STACKS, analyze};

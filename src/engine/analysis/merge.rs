@@ -1,4 +1,4 @@
-//! Analyses a branch that is behind as if it had merged the tip of its base.
+//! What would the workspace look like after merging the commits that its branch lacks?
 //!
 //! ```hcl
 //! # events: the user's branch deletes this block.
@@ -17,18 +17,22 @@
 //! Locations return to the user's text only when they are printed.
 
 mod files;
-mod locations;
 mod texts;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use gantrycd_base::files::Overlay;
-use gantrycd_inputs::project::{FileVersions, StackId, WORKSPACE_FILE, Workspace};
+use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 
-use crate::revision::missing_modules::loses_module;
-use crate::{Analyzer, BaseRevisions, Snapshot, SnapshotDiff};
+use crate::revision::outdate_readers;
+use crate::snapshot::Snapshot;
+use crate::snapshot::bases::BaseRevisions;
+use crate::snapshot::diff::SnapshotDiff;
+use crate::snapshot::merge::Merge;
+use crate::snapshot::missing_modules::loses_module;
+use crate::snapshot::update::Analyzer;
 
 /// A checkout, and the two commits with which it is compared.
 #[derive(Clone, Copy)]
@@ -40,27 +44,6 @@ pub struct Branch<'a> {
     pub older: &'a FileVersions,
     /// The version in the tip of each file that differs from the merge base.
     pub newer: &'a FileVersions,
-}
-
-/// The result of merging the tip into the checkout. It exists only in memory.
-pub struct Merge {
-    pub(crate) bases: BaseRevisions,
-    /// The repositories whose tips have newer files.
-    pub(crate) roots_behind: BTreeSet<PathBuf>,
-    checkout: Snapshot,
-    /// The merged version of each file that differs from the checkout.
-    pub(crate) files: FileVersions,
-    /// The version in the tip of each file that differs from the merge.
-    pub older: FileVersions,
-    /// The new path of each file that the user edits and the tip moves.
-    pub renamed: BTreeMap<Arc<Path>, Arc<Path>>,
-    /// The files in which some edits of the tip are left out, because the user has edited the same
-    /// text.
-    pub conflicts: BTreeSet<PathBuf>,
-    /// The files in which the user edits a block that the tip no longer has there.
-    displaced: BTreeSet<PathBuf>,
-    /// The files of the tip that are left out, because their stacks would lose an installed module.
-    pub upgrades: BTreeSet<PathBuf>,
 }
 
 impl Analyzer {
@@ -112,7 +95,7 @@ fn use_files(workspace: &mut Workspace, previous: &Snapshot, merge: &Merge) {
             changed.remove(path);
         }
     }
-    previous.outdate_readers(workspace, &Overlay::new(changed));
+    outdate_readers(previous, workspace, &Overlay::new(changed));
     workspace.use_merged_files(merge.files.clone());
 }
 
@@ -130,44 +113,4 @@ fn find_upgrades(branch: Branch, merged: &Snapshot, diff: &SnapshotDiff) -> Vec<
         }
     }
     upgrades
-}
-
-impl Merge {
-    /// Selects the stacks of the checkout that the tip changes.
-    pub fn select_changed(&self, stacks: impl Iterator<Item = StackId>) -> BTreeSet<StackId> {
-        let paths = self
-            .files
-            .keys()
-            .chain(&self.conflicts)
-            .chain(&self.upgrades);
-        self.select_users(stacks, &paths.cloned().collect())
-    }
-
-    /// Whether the merge lacks edits of the tip for one of some stacks.
-    pub fn is_partial_for(&self, stacks: impl Iterator<Item = StackId>) -> bool {
-        let left_out = &self.conflicts | &self.upgrades;
-        !left_out.is_empty() && !self.select_users(stacks, &left_out).is_empty()
-    }
-
-    fn select_users(
-        &self,
-        stacks: impl Iterator<Item = StackId>,
-        paths: &BTreeSet<PathBuf>,
-    ) -> BTreeSet<StackId> {
-        let mut users: BTreeSet<_> = stacks.into_iter().collect();
-        users.retain(|id| {
-            let stack = self.checkout.stacks.get_lazy(*id);
-            stack.is_some_and(|it| !it.used_paths(paths).is_empty())
-        });
-        users
-    }
-}
-
-impl Snapshot {
-    pub(crate) fn merged_files(&self) -> FileVersions {
-        self.merge
-            .as_ref()
-            .map(|it| it.files.clone())
-            .unwrap_or_default()
-    }
 }

@@ -1,4 +1,4 @@
-//! Compares the workspace with an older revision of itself.
+//! What does a change do, compared with an older revision of the workspace?
 //!
 //! ```hcl
 //! # events: the change deletes this block. No state is available.
@@ -19,8 +19,8 @@
 //! branch has the older stacks.
 
 mod absorbed_stacks;
+pub(crate) mod applied_edits;
 mod assumptions;
-pub(crate) mod bases;
 mod changed_files;
 mod collisions;
 mod defaults;
@@ -30,13 +30,13 @@ pub(crate) mod former_objects;
 mod former_outputs;
 mod heirs;
 pub(crate) mod missing_modules;
-mod origins;
 mod orphans;
 mod pasted_blocks;
 mod possible_consumers;
 pub(crate) mod retirements;
 mod searches;
 mod shared_objects;
+pub(crate) mod stack_edit;
 mod successors;
 pub(crate) mod touched;
 pub(crate) mod unchecked_edits;
@@ -48,62 +48,32 @@ use std::sync::Arc;
 use gantrycd_base::files::Overlay;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{RowRef, SharedKey, list_losses, loss_key};
-use gantrycd_identity::Address;
 use gantrycd_inputs::project::{
     Assumptions, StackId, StackInput, StateAddress, Workspace, locating_arguments,
 };
 use gantrycd_plan::assumed::ChangeEffect;
-use gantrycd_plan::moves::MoveSign;
-use gantrycd_plan::{Action, LazyStack, PendingImport};
+use gantrycd_plan::{Action, LazyStack};
 
 use crate::harm::outputs::{find_reviewed_reads, review_reads};
+use crate::model::{CutSearches, Retirements};
+use crate::snapshot::Snapshot;
+use crate::snapshot::bases::BaseRevisions;
+use crate::snapshot::diff::SnapshotDiff;
 use crate::snapshot::edited_texts::EditedTexts;
-use crate::snapshot::overview::Overview;
-use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
+use crate::snapshot::revision::Revision;
+use crate::snapshot::update::Analyzer;
 use assumptions::AssumedStacks;
-use bases::BaseRevisions;
 use defaults::confirm_older_defaults;
-use equal_blocks::{PastedBlocks, find_pasted_blocks};
-use former_objects::{FormerObject, find_former_objects};
+use equal_blocks::find_pasted_blocks;
+use former_objects::find_former_objects;
 use heirs::find_inherited_states;
-use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
-use pasted_blocks::{AddedSigns, find_added_signs};
+use orphans::{find_orphaned_uses, find_stacks_without_ids};
+use pasted_blocks::find_added_signs;
 use possible_consumers::find_assumed_scopes;
 use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
 
 pub use absorbed_stacks::{AbsorbedStack, find_absorbed_stacks};
-
-/// The differences between the stacks of an older revision and those of the workspace.
-#[derive(Clone)]
-pub struct Revision {
-    pub bases: BaseRevisions,
-    /// Today's id of each older stack that may differ. `None` if it was deleted.
-    successors: BTreeMap<StackId, Option<StackId>>,
-    /// The older version of each stack whose configuration or variables have changed, by today's
-    /// id.
-    pub(super) edited: BTreeMap<StackId, Arc<LazyStack>>,
-    /// The older stacks without a successor.
-    deleted: BTreeMap<StackId, Arc<LazyStack>>,
-    /// The stacks that the revision lacks.
-    pub(super) added_stacks: Vec<StackId>,
-    pub(crate) edited_files: EditedTexts,
-    /// The older version of each changed file.
-    overlay: Overlay,
-    /// The stacks whose state location was edited, and is incomplete in one of the versions.
-    unresolved_backends: Vec<StackId>,
-    /// The state addresses that stacks have certainly given up, each with the older id.
-    abandoned_states: BTreeMap<StateAddress, StackId>,
-    /// Those of these states whose configuration lives on at another address.
-    pub(super) inherited_states: Vec<AbandonedState>,
-    added: AddedSigns,
-    pub(super) pasted: PastedBlocks,
-    /// The stacks whose blocks `pasted` may lack.
-    pub(crate) cut_pastes: CutSearches,
-    pub orphaned_uses: Vec<OrphanedUse>,
-    /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
-    pub(super) deleted_without_ids: Vec<StackId>,
-}
 
 /// The workspace with the files of an older revision.
 #[derive(Clone)]
@@ -133,7 +103,7 @@ impl Analyzer {
         let (current, _) = self.update(workspace);
         self.start_review();
         let mut workspace = workspace.clone();
-        current.outdate_readers(&mut workspace, &overlay);
+        outdate_readers(&current, &mut workspace, &overlay);
         workspace.use_overlay(&overlay);
         let mut analyzer = self.clone();
         let (mut snapshot, mut diff) = analyzer.update(&mut workspace);
@@ -214,19 +184,25 @@ impl Analyzer {
         workspace.set_assumptions(assumed.all);
         let (mut snapshot, mut diff) = self.update(workspace);
         diff.add_replanned(&older.rescoped);
-        snapshot.revision = Some(older.revision.clone());
-        let retirements =
-            find_retirements(&older.revision, &older.snapshot, &older.current, &snapshot);
-        snapshot.overview = Overview::for_revision(older.find_cuts(), retirements).into();
+        snapshot.revision = Some(Arc::new(Revision {
+            cut_assumptions: older.find_cuts(),
+            retirements: find_retirements(
+                &older.revision,
+                &older.snapshot,
+                &older.current,
+                &snapshot,
+            ),
+            ..Revision::clone(&older.revision)
+        }));
+        snapshot.answers = Arc::default();
         review_reads(
             &mut snapshot,
             older.snapshot.outputs.reviewed.clone(),
             &mut diff,
         );
-        _ = snapshot
-            .overview
-            .former_objects
-            .set(find_former_objects(older, &snapshot));
+        snapshot
+            .answers
+            .get_or_compute(|| find_former_objects(older, &snapshot));
         // The harm of a loss depends on the revision.
         let losses = list_losses(&snapshot.claims);
         diff.shared
@@ -299,6 +275,8 @@ impl Revision {
             added: find_added_signs(older, current, &diff.stacks, &successors),
             pasted: find_pasted_blocks(older, current, &diff.stacks, &successors, &mut cut_pastes),
             cut_pastes,
+            cut_assumptions: CutSearches::default(),
+            retirements: Retirements::default(),
             successors,
             edited,
             deleted,
@@ -312,83 +290,19 @@ impl Revision {
         revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
         revision
     }
-
-    /// Today's id of an older stack. `None` if it was deleted.
-    pub fn successor(&self, older: StackId) -> Option<StackId> {
-        self.successors.get(&older).copied().unwrap_or(Some(older))
-    }
-
-    /// The older version of a stack that the change deletes.
-    pub fn find_deleted(&self, id: StackId) -> Option<&Arc<LazyStack>> {
-        self.deleted.get(&id)
-    }
-
-    /// Whether the change edits the configuration or the variables of a stack, or adds it.
-    pub fn edits(&self, stack: StackId) -> bool {
-        self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)
-    }
-
-    /// The older stacks that have no successor.
-    pub fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
-        self.deleted.keys().copied()
-    }
-
-    /// The stacks that have the configuration of an older stack now.
-    pub fn heirs(&self, older: StackId) -> Vec<StackId> {
-        match self.inherited_states.iter().find(|it| it.former == older) {
-            Some(state) => state.heirs.clone(),
-            None => self.successor(older).into_iter().collect(),
-        }
-    }
-
-    /// Today's id of a stack that had this name, if the change has touched it.
-    pub fn successor_by_name(&self, name: &str) -> Option<StackId> {
-        *self.successors.get(&StackId::new(name))?
-    }
-
-    /// Whether the change adds a resource with this sign, such as the hash of its id, to a stack.
-    pub(super) fn adds(&self, stack: StackId, sign: &MoveSign) -> bool {
-        self.added.get(sign).is_some_and(|it| it.contains(&stack))
-    }
-
-    /// The older stack that had a state address, and has certainly given it up.
-    pub fn former_owner(&self, address: &StateAddress) -> Option<StackId> {
-        self.abandoned_states.get(address).copied()
-    }
 }
 
-impl Snapshot {
-    /// Marks the stacks that read a file of the overlay as changed. A stack notices by itself only
-    /// if the disk changes a file that it reads.
-    pub(crate) fn outdate_readers(&self, workspace: &mut Workspace, overlay: &Overlay) {
-        let readers = self.stacks.iter_lazy().filter(|it| it.reads_from(overlay));
-        workspace
-            .pending_changes
-            .stacks
-            .extend(readers.map(|it| it.id));
-    }
-
-    /// The objects of the older revision whose users are harmed, although no plan shows it. The
-    /// list is empty without a revision.
-    pub fn former_objects(&self) -> &[FormerObject] {
-        self.overview
-            .former_objects
-            .get()
-            .map_or(&[], Vec::as_slice)
-    }
-
-    /// Whether the change since the revision adds an import or its resource.
-    pub fn is_import_added(
-        &self,
-        stack: StackId,
-        address: &Address,
-        import: &PendingImport,
-    ) -> bool {
-        let by_id = import.id.iter().map(|id| MoveSign::for_import(address, id));
-        let mut signs = by_id.chain([MoveSign::for_block(address)]);
-        let revision = self.revision.as_ref();
-        revision.is_some_and(|revision| signs.any(|sign| revision.adds(stack, &sign)))
-    }
+/// Marks the stacks that read a file of the overlay as changed. A stack notices by itself only
+/// if the disk changes a file that it reads.
+pub(crate) fn outdate_readers(snapshot: &Snapshot, workspace: &mut Workspace, overlay: &Overlay) {
+    let readers = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.reads_from(overlay));
+    workspace
+        .pending_changes
+        .stacks
+        .extend(readers.map(|it| it.id));
 }
 
 impl OlderSnapshot {

@@ -1,5 +1,4 @@
-//! Decides whether two stacks share an account, project or subscription that their code doesn't
-//! name.
+//! Do two stacks share an account, project or subscription that their code doesn't name?
 //!
 //! ```hcl
 //! provider "aws" { profile = "prod" }  # in prod/events and prod/billing

@@ -1,20 +1,27 @@
-//! The result of one analysis, and its queries.
+//! What does the workspace contain right now? A snapshot is the immutable result of one analysis.
 //!
 //! Checks and views ask it which stacks use `modules/db/main.tf`, or which block declares
 //! `aws_s3_bucket.logs`. A row is one resource instance of a stack.
 
+pub(crate) mod bases;
 mod cached_queries;
 pub(crate) mod diff;
 pub(crate) mod edited_texts;
 pub(crate) mod edits;
+pub(crate) mod elsewhere;
 mod file_entries;
 mod indexes;
+pub(crate) mod interrupt;
 pub(crate) mod labels;
 pub(crate) mod line_diff;
+pub(crate) mod merge;
+pub(crate) mod merged_locations;
+pub(crate) mod missing_modules;
 mod module_nodes;
-pub(crate) mod overview;
 mod pinned_files;
 mod repositories;
+pub(crate) mod revision;
+pub(crate) mod shared_outputs;
 pub(crate) mod skipped_files;
 mod stack_cache;
 pub(crate) mod tag_destination;
@@ -33,7 +40,7 @@ use gantrycd_claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
     dependencies_on,
 };
-use gantrycd_identity::{Address, Identity, IdentityRegistry, Trace};
+use gantrycd_identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
 use gantrycd_inputs::github::repository::GithubRepositories;
 use gantrycd_inputs::packages::PackageStore;
@@ -47,19 +54,18 @@ use gantrycd_language::eval::{Location, Value};
 use gantrycd_language::syntax::BlockId;
 use gantrycd_plan::predict::{declared_config, planned_outcome};
 use gantrycd_plan::{
-    DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks,
+    Answers, DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks,
     argument_values, instance_count, rule_input,
 };
 use imbl::shared_ptr::DefaultSharedPtr;
 use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
 
-use crate::harm::elsewhere::Elsewhere;
-use crate::harm::outputs::SharedOutputs;
-use crate::merge::Merge;
-use crate::revision::Revision;
 use crate::snapshot::edits::Edits;
-use crate::snapshot::overview::Overview;
+use crate::snapshot::elsewhere::Elsewhere;
+use crate::snapshot::merge::Merge;
+use crate::snapshot::revision::Revision;
+use crate::snapshot::shared_outputs::SharedOutputs;
 use crate::snapshot::skipped_files::is_skipped;
 use crate::snapshot::units::UnitIndex;
 use crate::snapshot::unplanned::{unplanned_address, unplanned_location};
@@ -102,7 +108,8 @@ pub struct Snapshot {
     pub(super) outputs: SharedOutputs,
     /// All later snapshots can read it, also after it was saved.
     pub cache: Option<Arc<Cache>>,
-    pub(super) overview: Arc<Overview>,
+    /// The cached results of queries about all stacks. Each update starts without any.
+    pub(super) answers: Arc<Answers>,
     /// The files and directories that could not be read.
     pub unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub missing_content: Arc<MissingContent>,
@@ -676,5 +683,16 @@ impl Snapshot {
             Some(_) => Settings::clone(&own.settings).with_editor(editor),
             None => editor.clone(),
         }
+    }
+
+    /// The number of stacks for each realm that is used after the next apply.
+    pub fn realms(&self) -> &BTreeMap<Realm, usize> {
+        self.answers.get_or_init(|| {
+            let mut counts = BTreeMap::new();
+            for realm in self.stacks.iter_lazy().flat_map(|it| &it.outline.realms) {
+                *counts.entry(realm.clone()).or_default() += 1;
+            }
+            counts
+        })
     }
 }

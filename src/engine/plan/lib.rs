@@ -46,14 +46,14 @@ pub use evaluation::{
 };
 pub use gantrycd_identity::{OnConflict, object_noun};
 pub use model::{
-    Action, Change, ChangeEvidence, DataFiles, Doubt, Endpoint, EndpointProof, ExceededLimits,
-    GapReason, IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, Limited, LookupName,
-    NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch,
-    PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin,
-    ReadTarget, ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint,
-    RowServers, ScopeKey, SectionTags, ShownScope, Stack, StackContext, StackOutputs, Successor,
-    Successors, Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
-    may_ignore_tag_changes, overlap_uses_of_row, rule_input,
+    Action, Answers, Change, ChangeEvidence, DataFiles, Doubt, Endpoint, EndpointProof,
+    ExceededLimits, GapReason, IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, Limited,
+    LookupName, NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place,
+    PlaceMatch, PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig,
+    ProviderLogin, ReadTarget, ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig,
+    ResourceEndpoint, RowServers, ScopeKey, SectionTags, ShownScope, Stack, StackContext,
+    StackOutputs, Successor, Successors, Tag, UniqueName, UnknownReference, UnreadUse,
+    UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
     GuessedRead, NextOutputs, OutputChanges, PassedValue, PlannedOutputs, ReadVerdict,
@@ -70,5 +70,4 @@ pub use stacks::{
 #[doc(hidden)]
 pub mod internals {
     pub use crate::evaluation::scope::join_module_path;
-    pub use crate::model::answers::Answers;
 }

@@ -42,7 +42,7 @@ mod successor;
 mod tags;
 mod unknown_reference;
 
-pub(crate) use answers::Answers;
+pub use answers::Answers;
 pub(crate) use change::PlanEvidence;
 pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
 pub(crate) use configs::ServingProvider;

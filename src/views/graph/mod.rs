@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use clap::ValueEnum;
-use gantrycd_analysis::{Snapshot, configured_uses};
+use gantrycd_analysis::{Snapshot, configured_uses, second_matches};
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{self as checks, CheckRunner, Finding};
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing, all_links};
@@ -356,7 +356,7 @@ fn select_dependencies(
     let links = all_links(claims, configured_uses(snapshot));
     for used in links
         .into_iter()
-        .chain(snapshot.second_matches().found.clone())
+        .chain(second_matches(snapshot).found.clone())
     {
         let key = used
             .owner

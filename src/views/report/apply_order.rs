@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{Snapshot, configured_uses, find_order_conflicts};
+use gantrycd_analysis::{
+    Snapshot, configured_uses, find_order_conflicts, list_retirements, stack_moves,
+};
 use gantrycd_base::text::{join_briefly, shell_word};
 use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
 use gantrycd_claims::{
@@ -68,8 +70,7 @@ impl ApplyOrder {
         add_preferences(&mut graph, readers_first.collect());
         let (new, possibly_new) = find_needed_objects(snapshot, stacks);
         add_preferences(&mut graph, new);
-        let retired = snapshot
-            .retirements()
+        let retired = list_retirements(snapshot)
             .filter(|(owner, user)| stacks.contains(owner) && stacks.contains(user));
         add_preferences(&mut graph, retired.collect());
         let owners_first = lasting.iter().map(|it| (it.reader.stack, it.owner.stack));
@@ -173,8 +174,7 @@ fn find_indirect_owners(
 }
 
 fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss> {
-    let own = snapshot
-        .stack_moves()
+    let own = stack_moves(snapshot)
         .iter()
         .filter(|it| stacks.contains(&it.from) || stacks.contains(&it.to));
     let losses = own.filter_map(|found| {

@@ -95,6 +95,11 @@ const CLAIM_FOLDERS: &[&str] = &[
     "published",
 ];
 
+/// The same for `engine/analysis`.
+const ANALYSIS_FOLDERS: &[&str] = &[
+    "model", "scopes", "snapshot", "harm", "revision", "merge", "coverage",
+];
+
 /// The same for `engine/checks`.
 const CHECK_FOLDERS: &[&str] = &[
     "model", "fixes", "remedies", "evidence", "rules", "run", "review", "problems",
@@ -251,6 +256,12 @@ fn each_folder_of_the_checks_answers_a_question_with_those_before_it() {
 fn each_folder_of_the_claims_answers_a_question_with_those_before_it() {
     assert_order_of_folders("engine/claims/", CLAIM_FOLDERS);
     assert_methods_stay_in("engine/claims/index", "ClaimIndex");
+}
+
+#[test]
+fn each_folder_of_the_analysis_answers_a_question_with_those_before_it() {
+    assert_order_of_folders("engine/analysis/", ANALYSIS_FOLDERS);
+    assert_methods_stay_in("engine/analysis/snapshot", "Snapshot");
 }
 
 /// Calling a method needs no import, so it would hide a dependency from the layering tests.

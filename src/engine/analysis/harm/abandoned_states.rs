@@ -12,33 +12,16 @@
 //! Unless the user migrates the state, the next apply starts without one and creates every resource
 //! again. The stacks that have the configuration of the old state are its heirs.
 
-use crate::DeploymentDifference;
-use gantrycd_plan::moves::select_declared;
 use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_identity::Mode;
 use gantrycd_inputs::project::{StackId, StackInput, StackState, StateAddress};
+use gantrycd_plan::moves::select_declared;
 use gantrycd_plan::{Action, LazyStack};
 
-use crate::Snapshot;
-
-/// A state that no stack writes any more.
-#[derive(Clone)]
-pub struct AbandonedState {
-    /// The stack that wrote it.
-    pub former: StackId,
-    /// The old address, for users.
-    pub address: String,
-    /// The number of its managed resources. `None` if only an older revision shows the state.
-    pub resource_count: Option<usize>,
-    /// The stacks that have its configuration now. Never empty. A split gives several.
-    pub heirs: Vec<StackId>,
-    /// The reason why the first heir may not fit the state.
-    pub difference: Option<DeploymentDifference>,
-    /// Whether it stands for the states of all named workspaces, none of which is stored.
-    pub is_for_workspaces: bool,
-}
+use crate::model::{AbandonedState, DeploymentDifference};
+use crate::snapshot::Snapshot;
 
 impl AbandonedState {
     /// Whether its stack is still there, and has no backend any more.

@@ -10,7 +10,7 @@ use gantrycd_inputs::project::{StackInput, locating_arguments};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::Body;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// The argument in a Terragrunt file or a backend file whose value `old_address` lacks.
 pub fn locate_new_address(

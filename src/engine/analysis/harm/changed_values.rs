@@ -31,7 +31,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::harm::cut_searches::SearchResult;
 use crate::harm::uses::is_needed_by_others;
-use crate::{CutSearches, Snapshot};
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
 use consumer_plan::ConsumerPlan;
 use outputs::{digest_given_outputs, find_reached_readers, list_given_outputs, to_values};
 use parameters::{ValueRead, find_value, list_reads};

@@ -11,8 +11,8 @@ use gantrycd_claims::{
 use super::outputs::add_failing_readers;
 use super::separate_objects::may_be_separate;
 use super::state_conflicts::find_state_conflicts;
-use super::uses::find_harmed_users;
-use crate::Snapshot;
+use crate::harm::uses::find_harmed_users;
+use crate::snapshot::Snapshot;
 
 /// All conflicts about an object, a key or a state: within the workspace, and with other
 /// repositories.

@@ -11,57 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_base::limits::Limit;
 use gantrycd_claims::{is_searched, list_losses};
 use gantrycd_inputs::project::StackId;
-use gantrycd_language::eval::Location;
-use gantrycd_plan::ExceededLimits;
 
 use super::outputs::add_cut_reads;
-use crate::Snapshot;
-
-/// A limit has ended a search in a stack, so findings may be missing.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct CutSearch {
-    pub stack: StackId,
-    pub limit: Limit,
-    /// `None` if no current expression is to blame.
-    pub location: Option<Location>,
-    /// Whether the search was for the destination of objects that leave the stack.
-    pub is_for_move: bool,
-}
-
-/// The searches that a limit has ended, sorted by stack.
-#[derive(Clone, Default)]
-pub struct CutSearches(pub BTreeSet<CutSearch>);
+use crate::harm::overview::{move_search, second_matches, value_harms};
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
 
 impl CutSearches {
-    pub(crate) fn add(&mut self, stack: StackId, limits: &ExceededLimits) {
-        for (&limit, location) in limits {
-            self.0.insert(CutSearch {
-                stack,
-                limit,
-                location: Some(location.clone()),
-                is_for_move: false,
-            });
-        }
-    }
-
-    pub(crate) fn add_without_location(&mut self, stack: StackId, limit: Limit) {
-        self.0.insert(CutSearch {
-            stack,
-            limit,
-            location: None,
-            is_for_move: false,
-        });
-    }
-
-    pub(crate) fn add_move(&mut self, stack: StackId, limit: Limit) {
-        self.0.insert(CutSearch {
-            stack,
-            limit,
-            location: None,
-            is_for_move: true,
-        });
-    }
-
     /// Adds the stacks whose arguments may have an id of one of the `owners` beyond a limit.
     pub(crate) fn add_users(&mut self, snapshot: &Snapshot, owners: &BTreeSet<StackId>) {
         for stack in snapshot.stacks.iter_lazy() {
@@ -89,11 +45,13 @@ pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
         }
     }
     cuts.add_users(snapshot, &owners);
+    if let Some(revision) = &snapshot.revision {
+        cuts.0.extend(revision.cut_assumptions.0.iter().cloned());
+    }
     for others in [
-        &snapshot.overview.cut_assumptions,
-        &snapshot.move_search().cuts,
-        &snapshot.value_harms().cuts,
-        &snapshot.second_matches().cuts,
+        &move_search(snapshot).cuts,
+        &value_harms(snapshot).cuts,
+        &second_matches(snapshot).cuts,
     ] {
         cuts.0.extend(others.0.iter().cloned());
     }

@@ -12,7 +12,8 @@ use std::collections::BTreeSet;
 use gantrycd_claims::RowRef;
 use rayon::prelude::*;
 
-use crate::Snapshot;
+use crate::harm::overview::stack_moves;
+use crate::snapshot::Snapshot;
 
 /// Lists the rows that lose their data outside of a known move. A deletion is mostly intended. But
 /// it can also be half of a move that nothing shows.
@@ -34,7 +35,7 @@ pub fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
 /// The rows whose loss a finding about a move names, or a comment accepts.
 pub fn list_named_moves(snapshot: &Snapshot) -> BTreeSet<RowRef> {
     let mut moving = BTreeSet::new();
-    for found in snapshot.stack_moves() {
+    for found in stack_moves(snapshot) {
         let named = found.lost_objects().chain(&found.accepted);
         moving.extend(named.map(|object| found.old_row(object)));
     }

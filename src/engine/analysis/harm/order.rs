@@ -27,8 +27,9 @@ use gantrycd_plan::uses::bound_ids;
 use petgraph::algo::has_path_connecting;
 use petgraph::graphmap::DiGraphMap;
 
-use super::uses::{find_harmed_users, waiting_for_tags};
-use crate::Snapshot;
+use crate::harm::overview::stack_moves;
+use crate::harm::uses::{find_harmed_users, waiting_for_tags};
+use crate::snapshot::Snapshot;
 
 /// The conflicts whose only cause must be applied after the victims. All parties are in the
 /// workspace, because nothing is known about the next applies of other repositories.
@@ -61,7 +62,7 @@ pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
 fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut waits =
         DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
-    for found in snapshot.stack_moves() {
+    for found in stack_moves(snapshot) {
         let from = waits.add_node(found.from);
         let to = waits.add_node(found.to);
         // The other order destroys nothing. So it wins if the new stack needs it, for example for
@@ -101,7 +102,10 @@ fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
             .ids_and_names()
             .flat_map(|id| rows_mentioning(&snapshot.claims, id));
         users.any(|(user, _)| user.stack != owner.stack)
-            || snapshot.overview.retirements.users.contains_key(owner)
+            || snapshot
+                .revision
+                .iter()
+                .any(|it| it.retirements.users.contains_key(owner))
     });
     let mut conflicts: Vec<_> = mentioned
         .flat_map(|(owner, _)| find_harmed_users(snapshot, owner))
@@ -146,7 +150,7 @@ fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     match &conflict.subject {
         ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
         ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
-            let mut moves = snapshot.stack_moves().iter();
+            let mut moves = stack_moves(snapshot).iter();
             snapshot.knows_all_rows(cause)
                 || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
         }

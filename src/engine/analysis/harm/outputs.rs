@@ -23,25 +23,13 @@ use gantrycd_base::cache::Digest;
 use gantrycd_claims::{
     Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim, changed_output, unfit_outputs,
 };
-use gantrycd_inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
+use gantrycd_inputs::project::{ReadableOutputs, RowId, StackId, StateAddress};
 use gantrycd_plan::{GapReason, LazyStack, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
 
-use crate::{CutSearches, Snapshot, SnapshotDiff};
-
-/// The outputs that the stacks of a snapshot read from each other.
-#[derive(Clone, Default)]
-pub(crate) struct SharedOutputs {
-    pub(crate) states: ReadableStates,
-
-    /// With an older revision: the readers of each state, if they or its owner are edited.
-    pub(crate) reviewed: Arc<ReviewedReads>,
-    /// The results so far. They are valid for one snapshot.
-    pub(crate) unstable_rows: Arc<DashMap<StackId, Arc<UnstableRows>>>,
-    /// The same for the rehearsal of each reader. The check of each state that it reads needs it.
-    pub(crate) verdicts: Arc<DashMap<StackId, Arc<ReadVerdicts>>>,
-}
-
-pub(crate) type ReviewedReads = BTreeMap<StateAddress, BTreeSet<StackId>>;
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
+use crate::snapshot::diff::SnapshotDiff;
+use crate::snapshot::shared_outputs::ReviewedReads;
 
 /// The rows of a stack whose plan needs a part of an output that an apply may change.
 #[derive(Default)]
@@ -343,13 +331,11 @@ pub(crate) fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> O
 
 /// The stacks whose next apply may change an output from which a row has its planned id or key.
 pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<StackId> {
-    let known = snapshot.outputs.unstable_rows.get(&row.stack);
+    let cache: &DashMap<StackId, Arc<UnstableRows>> = snapshot.answers.get_or_init(DashMap::new);
+    let known = cache.get(&row.stack);
     let unstable = known.map(|rows| Arc::clone(&rows)).unwrap_or_else(|| {
         let rows = Arc::new(find_unstable_rows(snapshot, row.stack).unwrap_or_default());
-        snapshot
-            .outputs
-            .unstable_rows
-            .insert(row.stack, rows.clone());
+        cache.insert(row.stack, rows.clone());
         rows
     });
     let owners = unstable.owners.iter().copied();

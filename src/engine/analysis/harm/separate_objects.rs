@@ -20,7 +20,7 @@ use gantrycd_identity::{IdOrigin, Realm};
 use gantrycd_plan::Stack;
 use gantrycd_plan::predict::untagged_id;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// Each new resource costs an evaluation of its stack.
 const MAX_COMPARED_ROWS: usize = 64;

@@ -28,12 +28,13 @@ use gantrycd_plan::moves::{
     PlacementMatch, moved_objects, new_addresses,
 };
 use gantrycd_plan::{LazyStack, Limited};
-use matching::{Candidate, Neighbours, choose_candidates};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abandoned_states::{find_abandoned_copy, is_one_of_several_sources};
+use crate::model::CutSearches;
 use crate::scopes::may_share_scope;
-use crate::{CutSearches, Snapshot};
+use crate::snapshot::Snapshot;
+use matching::{Candidate, Neighbours, choose_candidates};
 
 pub use stack_move::StackMove;
 

@@ -34,7 +34,7 @@ use rustc_hash::FxHashSet;
 
 use super::configuration_digest::ConfigurationDigest;
 use super::workspace_prefixes::CopiedPrefixes;
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// Once this many stacks conflict with all later ones, every stack has a finding. The remaining
 /// pairs are not compared, because that would take quadratic time.

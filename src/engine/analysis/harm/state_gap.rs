@@ -11,7 +11,7 @@ use gantrycd_inputs::project::PlanMisfit;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::LazyStack;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// Why a stack has no current state. The first reason that applies counts.
 #[derive(Clone, PartialEq, Eq, Debug)]

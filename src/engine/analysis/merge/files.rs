@@ -11,8 +11,9 @@ use gantrycd_base::files::{self, FileVersion, normalize};
 use gantrycd_base::text::with_unix_line_ends;
 use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace, is_module_file};
 
+use super::Branch;
 use super::texts::merge_texts;
-use super::{Branch, Merge};
+use crate::snapshot::merge::Merge;
 
 impl Merge {
     pub(super) fn new(workspace: &Workspace, branch: Branch, upgrades: BTreeSet<PathBuf>) -> Self {

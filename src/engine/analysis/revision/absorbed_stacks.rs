@@ -11,9 +11,9 @@ use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{AbsorbedObject, absorbed_objects};
 
-use super::Snapshot;
 use crate::harm::stack_moves::allows_new_object;
 use crate::harm::stack_moves::matching::{Candidate, choose_candidates};
+use crate::snapshot::Snapshot;
 
 /// A deleted stack without a known state, and a stack that gets some of its blocks.
 pub struct AbsorbedStack {
@@ -26,7 +26,7 @@ pub struct AbsorbedStack {
 }
 
 /// Lists the deleted stacks without a state whose objects another stack creates again. With a
-/// state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
+/// state, a deleted stack is the source of a [move](stack_moves) instead.
 pub fn find_absorbed_stacks(snapshot: &Snapshot) -> Vec<AbsorbedStack> {
     let pairs = compare_pairs(snapshot);
     let mut candidates = Vec::new();

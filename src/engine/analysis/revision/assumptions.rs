@@ -33,8 +33,9 @@ use super::OlderSnapshot;
 use super::defaults::{find_confirmed_defaults, find_edited_values};
 use super::searches::resolve_searches;
 use crate::harm::uses::users_of;
+use crate::model::CutSearches;
 use crate::revision::searches::ResolvedSearch;
-use crate::{CutSearches, Snapshot};
+use crate::snapshot::Snapshot;
 
 /// The assumptions about all stacks, by today's id.
 pub(super) struct AssumedStacks<'a> {

@@ -18,8 +18,8 @@ use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::causes::InputEdits;
 
-use super::Revision;
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::Revision;
 
 pub(super) struct ChangedFiles {
     /// The changed files, except for lock files and loaded files with the same code.

@@ -21,9 +21,10 @@ use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_sho
 use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
 use rayon::prelude::*;
 
+use super::OlderSnapshot;
 use super::searches::list_retagged;
-use super::{OlderSnapshot, Revision};
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::Revision;
 
 /// Finds the defaults that the older version of each edited stack may trust. If the user has
 /// applied the change before its merge, the state agrees with today's version, and the older one is

@@ -12,22 +12,8 @@ use gantrycd_plan::LazyStack;
 use gantrycd_plan::moves::Deployment;
 
 use super::equal_blocks::find_deleted_block;
-
+use crate::model::DeploymentDifference;
 use crate::scopes::may_share_scope;
-
-/// A difference between an old and a new stack. With a copy of the old state, the new stack could
-/// change or destroy objects.
-#[derive(Clone, PartialEq, Eq)]
-pub enum DeploymentDifference {
-    /// The accounts or the regions differ.
-    Place,
-    /// Has the name of a variable or an argument.
-    Input(String),
-    /// The profiles or the roles differ.
-    Login,
-    /// Has a resource or a module call that the new stack lacks.
-    MissingBlock(String),
-}
 
 impl DeploymentDifference {
     pub(super) fn find(old: &LazyStack, new: &LazyStack) -> Option<Self> {

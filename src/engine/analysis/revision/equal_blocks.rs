@@ -11,7 +11,6 @@
 //! A state has few of the arguments of a key or a volume. So only the older text shows that a block
 //! with a new label is an old one.
 
-use gantrycd_inputs::project::StackInput;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,18 +18,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_base::limits::Limit;
 use gantrycd_identity::{Address, Mode, ResourceType};
 use gantrycd_inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
-use gantrycd_inputs::project::{ModuleTree, NodeId, StackId, is_editable};
+use gantrycd_inputs::project::{ModuleTree, NodeId, StackId, StackInput, is_editable};
 use gantrycd_plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::CutSearches;
 use crate::harm::stack_moves::matching::Neighbours;
-
-use super::Snapshot;
-
-/// The pairs of blocks by today's ids of the old and the new stack, the most alike first. A deleted
-/// stack has its older id.
-pub(super) type PastedBlocks = BTreeMap<(StackId, StackId), Vec<PastedBlock>>;
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::PastedBlocks;
 
 /// A block that only one version of a stack has.
 struct ChangedBlock<'a> {

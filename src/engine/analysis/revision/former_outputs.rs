@@ -20,8 +20,9 @@ use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::LazyStack;
 
 use super::OlderSnapshot;
-use super::former_objects::{VictimsByAddress, to_victim, weaken};
-use crate::{Snapshot, find_conflicts};
+use crate::harm::conflicts::find_conflicts;
+use crate::revision::stack_edit::{VictimsByAddress, to_victim, weaken};
+use crate::snapshot::Snapshot;
 
 pub(super) fn find_former_outputs(
     older: &OlderSnapshot,

@@ -18,11 +18,13 @@ use gantrycd_identity::Mode;
 use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
 use gantrycd_plan::LazyStack;
 
-use super::Revision;
-use super::deployments::DeploymentDifference;
 use super::successors::has_configuration;
-use crate::harm::abandoned_states::{is_state_written, managed_ids_of, replacing_backend_files};
-use crate::{AbandonedState, Snapshot, StateContent};
+use crate::harm::abandoned_states::{
+    StateContent, is_state_written, managed_ids_of, replacing_backend_files,
+};
+use crate::model::{AbandonedState, DeploymentDifference};
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::Revision;
 
 /// A stack that the older revision lacks.
 struct AddedStack<'a> {

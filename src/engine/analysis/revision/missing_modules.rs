@@ -10,19 +10,10 @@
 //! Without the old version, it is unknown which resources the upgrade removes. Today's coverage
 //! does not count such a module.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-
-use gantrycd_inputs::project::{StackId, StackInput};
-use gantrycd_plan::GapReason;
+use gantrycd_inputs::project::StackId;
 
 use super::OlderSnapshot;
-
-/// The source and the version of a module.
-type SourceAndVersion<'a> = (&'a str, Option<&'a str>);
-
-/// The directory and the name of a module call. `None` stands for the source of a unit.
-type Call<'a> = Option<(&'a Path, &'a str)>;
+use crate::snapshot::missing_modules::list_missing_modules;
 
 impl OlderSnapshot {
     /// The older stacks with a module that is not downloaded, and that today's stack does not lack.
@@ -35,49 +26,4 @@ impl OlderSnapshot {
             old.is_some_and(|it| !list_missing_modules(it).is_subset(&counted))
         })
     }
-}
-
-/// Whether the first version of a stack has a remote module that the second calls, but lacks.
-pub(crate) fn loses_module(old: &StackInput, new: &StackInput) -> bool {
-    let lacked = find_missing_modules(old);
-    find_missing_modules(new).into_keys().any(|call| {
-        let mut nodes = old.tree.iter().flat_map(|tree| tree.current_nodes());
-        !lacked.contains_key(&call)
-            && call.is_none_or(|(directory, name)| {
-                nodes.any(|(_, it)| {
-                    *it.module.directory == *directory && it.module.calls.get(name).is_some()
-                })
-            })
-    })
-}
-
-fn list_missing_modules(stack: &StackInput) -> BTreeSet<SourceAndVersion<'_>> {
-    find_missing_modules(stack).into_values().collect()
-}
-
-fn find_missing_modules(stack: &StackInput) -> BTreeMap<Call<'_>, SourceAndVersion<'_>> {
-    let mut missing = BTreeMap::new();
-    if let Some(unit) = &stack.unit
-        && unit.gap.map(GapReason::from) == Some(GapReason::ModuleNotInstalled)
-    {
-        missing.extend(unit.source.as_deref().map(|source| (None, (source, None))));
-    }
-    let Some(tree) = &stack.tree else {
-        return missing;
-    };
-    for (id, node) in tree.current_nodes() {
-        for name in node.module.calls.names() {
-            let is_read = (tree.child(id, name)).is_some_and(|it| !tree.nodes()[it].is_outdated);
-            if !is_read && tree.is_remote_call(id, name) {
-                let version = node.module.call_version(name).map(|it| it.as_str());
-                missing.extend(node.module.call_source(name).map(|it| {
-                    (
-                        Some((&*node.module.directory, name)),
-                        (it.as_str(), version),
-                    )
-                }));
-            }
-        }
-    }
-    missing
 }

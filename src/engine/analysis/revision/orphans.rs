@@ -20,9 +20,10 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::uses::find_search;
 use gantrycd_plan::{Doubt, GapReason, NewRead, Stack};
 
-use super::Revision;
-use crate::Snapshot;
 use crate::harm::uses::{IdUsers, configured_uses};
+use crate::model::OrphanedUse;
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::Revision;
 
 /// An object that a stack of the older revision manages.
 pub(super) struct OlderObject<'a> {
@@ -68,21 +69,6 @@ impl<'a> OlderObject<'a> {
         let object = object.with_declared_names(configured_uses(older));
         users_of(&current.claims, &object, configured_uses(current))
     }
-}
-
-/// A block that needs an object which no stack manages any more.
-#[derive(Clone)]
-pub struct OrphanedUse {
-    pub user: StackId,
-    pub address: String,
-    pub location: Location,
-    /// The deleted stack.
-    pub owner: StackId,
-    pub object: ObjectKey,
-    /// Whether the block asks for this one object, so that its plan fails without it.
-    pub is_read: bool,
-    /// The reason why the block may not need the object.
-    pub doubt: Option<Doubt>,
 }
 
 /// Lists the blocks that need an object of a deleted stack, sorted by user and address.

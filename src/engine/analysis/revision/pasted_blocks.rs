@@ -15,10 +15,8 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::moves::MoveSign;
 
-use super::Snapshot;
-
-/// The stacks that gain a new resource with each sign.
-pub(super) type AddedSigns = BTreeMap<MoveSign, BTreeSet<StackId>>;
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::AddedSigns;
 
 pub(super) fn find_added_signs(
     older: &Snapshot,

@@ -24,9 +24,9 @@ use rayon::prelude::*;
 
 use super::OlderSnapshot;
 use super::searches::{list_candidates, list_own_objects, list_searches};
-use crate::Snapshot;
 use crate::harm::uses::configured_uses;
 use crate::scopes::{ProviderUse, ScopeGroups};
+use crate::snapshot::Snapshot;
 
 pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
     if older.revision.deleted.is_empty()

@@ -20,23 +20,19 @@ use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
-use super::Revision;
-use crate::Snapshot;
 use crate::harm::uses::configured_uses;
+use crate::model::Retirements;
+use crate::snapshot::Snapshot;
+use crate::snapshot::revision::Revision;
 
-#[derive(Default)]
-pub(crate) struct Retirements {
-    stacks: BTreeSet<(StackId, StackId)>,
-    /// The applied resources that have needed each destroyed object.
-    pub(crate) users: BTreeMap<RowRef, Vec<Victim>>,
-}
-
-impl Snapshot {
-    /// Lists the pairs of an owner that destroys an object, and a user that gives it up. The user
-    /// should be applied first, also in doubt.
-    pub fn retirements(&self) -> impl Iterator<Item = (StackId, StackId)> {
-        self.overview.retirements.stacks.iter().copied()
-    }
+/// Lists the pairs of an owner that destroys an object, and a user that gives it up. The user
+/// should be applied first, also in doubt.
+pub fn list_retirements(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, StackId)> {
+    snapshot
+        .revision
+        .iter()
+        .flat_map(|it| &it.retirements.stacks)
+        .copied()
 }
 
 /// Finds the older links between edited stacks whose object the change destroys. `assumed` is the

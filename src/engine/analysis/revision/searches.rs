@@ -24,8 +24,8 @@ use gantrycd_plan::uses::{WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use super::OlderSnapshot;
-use crate::Snapshot;
 use crate::harm::uses::has_blocks_of_type;
+use crate::snapshot::Snapshot;
 
 /// A search of the older revision. Both stacks have today's ids.
 pub(super) struct ResolvedSearch<'a> {

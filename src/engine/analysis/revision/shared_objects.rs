@@ -19,7 +19,8 @@ use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
 use gantrycd_identity::stand_in::is_stand_in;
 use gantrycd_plan::{Action, overlap_uses_of_row};
 
-use super::{OlderSnapshot, Snapshot};
+use super::OlderSnapshot;
+use crate::snapshot::Snapshot;
 
 impl OlderSnapshot {
     /// Whether all parties of a conflict in `snapshot` had its object in the older revision, and

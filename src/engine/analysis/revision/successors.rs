@@ -20,7 +20,7 @@ use gantrycd_base::versions::Versions;
 use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// Whether a stack has code, and not only a state. A state alone is the same in both revisions, so
 /// it shows nothing about either.

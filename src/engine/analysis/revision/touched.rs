@@ -29,11 +29,11 @@ use rayon::prelude::*;
 
 use super::changed_files::ChangedFiles;
 use super::has_other_inputs;
-use super::unchecked_edits::{
-    EditAudit, OtherStacks, UncheckedEdit, find_gap, list_outside_blocks,
-};
-use crate::Snapshot;
+use super::unchecked_edits::{EditAudit, UncheckedEdit, list_outside_blocks};
+use crate::harm::origins::has_newly_unread_code;
 use crate::harm::uses::{configured_uses, users_of};
+use crate::revision::unchecked_edits::{OtherStacks, find_gap};
+use crate::snapshot::Snapshot;
 
 /// Everything that a change may affect.
 #[derive(Default)]
@@ -254,7 +254,7 @@ impl<'a> UserSearch<'a> {
             input_edits,
         };
         let mut edits = StackEdits::between(&older, self.stack, |edit| self.is_wanted(edit));
-        if self.snapshot.has_newly_unread_code(new.id) {
+        if has_newly_unread_code(self.snapshot, new.id) {
             // Any value may only seem to differ, and any block may only seem to be gone.
             edits
                 .resources

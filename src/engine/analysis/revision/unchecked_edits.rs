@@ -21,7 +21,8 @@ use gantrycd_plan::causes::{OutputEdit, StackEdits};
 use gantrycd_plan::{GapReason, LazyStack, Stack};
 
 use super::changed_files::ChangedFiles;
-use crate::{Snapshot, TouchedObject};
+use crate::revision::touched::TouchedObject;
+use crate::snapshot::Snapshot;
 
 pub(super) use other_stacks::OtherStacks;
 pub(super) use resources::find_gap;

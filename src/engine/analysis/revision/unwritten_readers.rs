@@ -14,11 +14,10 @@
 use gantrycd_claims::{RowRef, User, WeakUse};
 use gantrycd_inputs::project::StackId;
 
-use crate::Snapshot;
-use crate::harm::uses::users_of;
-
 use super::OlderSnapshot;
-use super::former_objects::{VictimsByAddress, to_victim, weaken};
+use crate::harm::uses::users_of;
+use crate::revision::stack_edit::{VictimsByAddress, to_victim, weaken};
+use crate::snapshot::Snapshot;
 
 /// Adds the data sources without a block that have read an object which the change takes away.
 pub(super) fn add_unwritten_readers(

@@ -14,7 +14,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::file_entries::{FileEntries, Lookup};
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// The answers of one type that a version of a stack keeps in memory. A review and the trials of
 /// fixes ask other questions than the current snapshot.

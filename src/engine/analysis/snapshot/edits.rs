@@ -16,7 +16,7 @@ use gantrycd_inputs::project::{NodeId, TrackedConfigFile, Workspace, is_same_arc
 use gantrycd_language::eval::Location;
 
 use super::edited_texts::{EditedText, EditedTexts};
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// The edits in an editor. A command has none. Cheap to clone.
 #[derive(Clone, Default)]

@@ -6,11 +6,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use gantrycd_claims::{StackFacts, keys_of_readers, resolve_short_ids, update_index};
+use gantrycd_claims::{
+    SharedKey, StackFacts, examine_searched_stacks, keys_of_readers, resolve_short_ids,
+    unexamined_searched_stacks, update_index,
+};
 use gantrycd_plan::Stacks;
+use rayon::prelude::*;
 
-use crate::harm::uses::update_searched_stacks;
-use crate::{Snapshot, SnapshotDiff};
+use crate::snapshot::Snapshot;
+use crate::snapshot::diff::SnapshotDiff;
 
 impl Snapshot {
     /// Updates the indexes, which still describe the `previous` stacks. `facts` are those of the
@@ -36,9 +40,8 @@ impl Snapshot {
         }
         shared.extend(update_searched_stacks(self));
         shared.extend(keys_of_readers(&self.claims, &changed));
-        self.outputs.unstable_rows = Arc::default();
         self.outputs.verdicts = Arc::default();
-        self.overview = Arc::default();
+        self.answers = Arc::default();
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,
@@ -46,4 +49,15 @@ impl Snapshot {
             ..SnapshotDiff::default()
         }
     }
+}
+
+/// Gives the index the changed rows of each stack in which a search has found an object. Returns
+/// the keys of their findings.
+pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
+    let stacks = unexamined_searched_stacks(&snapshot.claims).into_par_iter();
+    let rows = stacks.map(|stack| {
+        let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
+        (stack, leaving.found.clone())
+    });
+    examine_searched_stacks(&mut snapshot.claims, rows.collect())
 }

@@ -22,7 +22,7 @@ use gantrycd_inputs::settings::LabelIds;
 use gantrycd_plan::ShownScope;
 use rustc_hash::FxHashMap;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// A setting that a provider block or a state contradicts.
 pub struct ScopeContradiction<'a> {

@@ -10,7 +10,7 @@ use gantrycd_claims::ClaimIndex;
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_plan::{LazyStack, Stacks};
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 impl Snapshot {
     /// The root of the workspace, or in a window the root of each repository.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use gantrycd_inputs::config::Module;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// Whether no apply reads a file, so that it gets no findings.
 pub fn is_skipped(snapshot: &Snapshot, path: &Path) -> bool {

@@ -18,7 +18,7 @@ use gantrycd_plan::{LazyStack, Stack, StackOutline, StackSummary};
 
 use super::file_entries::{FileEntries, Lookup};
 use super::pinned_files::FilePinner;
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// A stack with new inputs.
 pub(crate) struct AnalysedStack {

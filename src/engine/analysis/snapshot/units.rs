@@ -19,8 +19,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{LazyStack, Stacks};
 use rustc_hash::FxHashMap;
 
-use crate::Snapshot;
-use crate::snapshot::PathMap;
+use crate::snapshot::{PathMap, Snapshot};
 
 type UnitsByPath = FxHashMap<Arc<Path>, Vec<StackId>>;
 

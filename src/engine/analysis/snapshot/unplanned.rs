@@ -5,7 +5,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
 use gantrycd_language::eval::Location;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// Reads the address of a row from its state. Returns `None` if the row is not recorded, or if its
 /// stack is planned already.

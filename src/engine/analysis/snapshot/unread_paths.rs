@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use gantrycd_inputs::project::{LikelyRole, UnreadContent, Workspace};
 
-use crate::{Snapshot, SnapshotDiff};
+use crate::snapshot::Snapshot;
+use crate::snapshot::diff::SnapshotDiff;
 
 impl Snapshot {
     /// The configuration files that are unreadable or encrypted.

@@ -35,15 +35,15 @@ use rustc_hash::FxHashMap;
 use super::diff::SnapshotDiff;
 use super::skipped_files::find_skipped_files;
 use super::units::UnitIndex;
-use crate::Interrupt;
-use crate::merge::Merge;
 use crate::snapshot::Snapshot;
-
+use crate::snapshot::interrupt::Interrupt;
+use crate::snapshot::merge::Merge;
 use discovery::{DiscoveredStack, StackUpdates};
-pub use draft::Draft;
-pub use edited_copy::EditedFiles;
 use inputs::InputChanges;
 use reviewed_plans::ReviewedPlans;
+
+pub use draft::Draft;
+pub use edited_copy::EditedFiles;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: their rows are
 /// packed, and the parsed bodies of their blocks are dropped.
@@ -260,7 +260,7 @@ impl AnalysisCache {
                 sources: Arc::default(),
                 outputs: Default::default(),
                 cache: None,
-                overview: Arc::default(),
+                answers: Arc::default(),
                 unread_paths: Arc::default(),
                 missing_content: Arc::default(),
                 unused_directories: Arc::default(),

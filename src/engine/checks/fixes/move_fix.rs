@@ -29,7 +29,7 @@ mod removals;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use gantrycd_analysis::{Snapshot, StackMove, find_move_candidates};
+use gantrycd_analysis::{Snapshot, StackMove, find_move_candidates, stack_moves};
 use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::ProviderRules;
@@ -38,10 +38,10 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UNIT_FILES;
 use gantrycd_plan::moves::{Arrival, PlacementMatch};
 use gantrycd_plan::{Action, LazyStack, Stack};
-use refusal::{MoveObstacle, Obstacles};
 
 use super::forget_fix::{append_block, takes_blocks};
 use super::{Edit, Fix, FixKind, UnsoundState};
+use refusal::{MoveObstacle, Obstacles};
 
 pub use batch::finish_together;
 pub use refusal::MoveRefusal;
@@ -57,8 +57,7 @@ impl<'a> DirectoryMove<'a> {
     /// The moves that have the directories of `first`.
     pub fn new(snapshot: &'a Snapshot, first: &'a StackMove) -> Self {
         let wanted = directories(snapshot, first);
-        let moves = snapshot
-            .stack_moves()
+        let moves = stack_moves(snapshot)
             .iter()
             .filter(|it| directories(snapshot, it) == wanted)
             .collect();
@@ -68,7 +67,7 @@ impl<'a> DirectoryMove<'a> {
     /// Collects the moves between the directories of two stacks. Returns `None` if nothing moves
     /// from the first stack to the second.
     pub fn between(snapshot: &'a Snapshot, [from, to]: [StackId; 2]) -> Option<Self> {
-        let all = snapshot.stack_moves();
+        let all = stack_moves(snapshot);
         let position = all.binary_search_by_key(&(from, to), |it| (it.from, it.to));
         Some(Self::new(snapshot, &all[position.ok()?]))
     }
@@ -193,9 +192,7 @@ impl<'a> DirectoryMove<'a> {
     fn add_parts_left_behind(&self, found: &StackMove, obstacles: &mut Obstacles) {
         let old = self.snapshot.stacks.plan(found.from);
         let mut parts = old.destroyed_parts(&found.objects.iter().map(|it| it.old_row).collect());
-        for other in self
-            .snapshot
-            .stack_moves()
+        for other in stack_moves(self.snapshot)
             .iter()
             .filter(|it| it.from == found.from)
         {
@@ -219,7 +216,7 @@ impl<'a> DirectoryMove<'a> {
         // be slow, because a stack can be split into hundreds.
         let candidates = find_move_candidates(after, |stacks| self.has_stacks(stacks));
         self.check_result(after, &candidates).is_ok()
-            || self.check_result(after, after.stack_moves()).is_ok()
+            || self.check_result(after, stack_moves(after)).is_ok()
     }
 
     fn has_stacks(&self, stacks: [StackId; 2]) -> bool {
@@ -290,8 +287,7 @@ fn find_unfinished<'a>(moves: impl Iterator<Item = &'a StackMove>) -> Obstacles 
 
 /// The old rows of all moves.
 fn moving_rows(snapshot: &Snapshot) -> BTreeSet<RowRef> {
-    snapshot
-        .stack_moves()
+    stack_moves(snapshot)
         .iter()
         .flat_map(|found| found.objects.iter().map(|it| found.old_row(it)))
         .collect()

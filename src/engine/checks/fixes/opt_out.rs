@@ -12,7 +12,7 @@
 //! A tag or a comment that declares "this resource has no identity" would not save the bucket. So
 //! no fix offers one here.
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, may_have_harm};
 use gantrycd_claims::{Conflict, Harm, RowRef, is_broken, overlaps_with_keys_of};
 use gantrycd_identity::Mode;
 use gantrycd_inputs::config::BlockRef;
@@ -44,11 +44,11 @@ fn lacks_harm(
     has_harm: fn(&Snapshot, RowRef) -> bool,
 ) -> bool {
     if calls_download(snapshot, block) {
-        let mut rows = rows_of_call(snapshot, block, |it| snapshot.may_have_harm(*it));
+        let mut rows = rows_of_call(snapshot, block, |it| may_have_harm(snapshot, *it));
         return !rows.any(|row| has_harm(snapshot, row));
     }
     let mut rows =
-        snapshot.rows_in_stacks(&block.file, block.id(), |it| snapshot.may_have_harm(it));
+        snapshot.rows_in_stacks(&block.file, block.id(), |it| may_have_harm(snapshot, it));
     match block.resource() {
         Some((Mode::Data, ..)) => !rows.any(|row| is_broken_reader(snapshot, row)),
         _ => !rows.any(|row| has_harm(snapshot, row)),

@@ -13,7 +13,10 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{
+    Snapshot, adds_resource, has_stale_state, is_added_by_change, is_in_foreign_state,
+    is_removed_in_base, list_applied_edits, stack_moves,
+};
 use gantrycd_base::files::GitDirectory;
 use gantrycd_claims::{ConflictSubject, Harm, RowRef};
 use gantrycd_identity::Address;
@@ -78,7 +81,7 @@ impl<'a> EditEvidence<'a> {
         }
         let address = target.address.as_ref();
         if revise.is_about_new_resource() {
-            let is_own = is_new && self.snapshot.adds_resource(stack, address?);
+            let is_own = is_new && adds_resource(self.snapshot, stack, address?);
             return (!is_own).then(|| Learn::NotYourResource(target.clone()));
         }
         let applied_in = address.and_then(|it| self.find_applier(it));
@@ -87,7 +90,7 @@ impl<'a> EditEvidence<'a> {
 
     fn find_applier(&self, address: &Address) -> Option<StackId> {
         let applied = self.applied.get_or_init(|| {
-            let edits = self.snapshot.list_applied_edits().into_iter();
+            let edits = list_applied_edits(self.snapshot).into_iter();
             edits
                 .map(|(stack, it)| ((&*it.resource_type, &*it.name), stack))
                 .collect()
@@ -100,7 +103,7 @@ impl<'a> EditEvidence<'a> {
 
 /// The advice to fetch, if the cached state of a stack is too stale to support any other.
 pub fn advise_on_stale_state(snapshot: &Snapshot, stack: StackId) -> Option<Step> {
-    if !snapshot.has_stale_state(stack) {
+    if !has_stale_state(snapshot, stack) {
         return None;
     }
     let base = snapshot.base_of(stack)?.to_owned();
@@ -157,14 +160,13 @@ fn is_in_git(snapshot: &Snapshot, stack: StackId) -> bool {
 fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingProof> {
     if let Remedy::FinishMove { from, to } = finding.remedy {
         let found = DirectoryMove::between(snapshot, [from, to])?;
-        if snapshot
-            .stack_moves()
+        if stack_moves(snapshot)
             .iter()
             .filter(|it| it.from == from)
             .any(|it| {
                 it.objects
                     .iter()
-                    .any(|object| snapshot.is_in_foreign_state(it.old_row(object)))
+                    .any(|object| is_in_foreign_state(snapshot, it.old_row(object)))
             })
         {
             return Some(MissingProof::OtherState(from));
@@ -179,10 +181,10 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
     list_removed_rows(snapshot, finding)
         .into_iter()
         .find_map(|row| {
-            if snapshot.is_in_foreign_state(row) {
+            if is_in_foreign_state(snapshot, row) {
                 return Some(MissingProof::OtherState(row.stack));
             }
-            explain(snapshot, row.stack, snapshot.is_removed_in_base(row))
+            explain(snapshot, row.stack, is_removed_in_base(snapshot, row))
         })
 }
 
@@ -244,6 +246,6 @@ fn is_unapplied(snapshot: &Snapshot, finding: &Finding) -> bool {
             matches!(
                 snapshot.row(row).change.action,
                 Action::Create | Action::Import
-            ) && (snapshot.knows_all_rows(row.stack) || snapshot.is_added_by_change(row))
+            ) && (snapshot.knows_all_rows(row.stack) || is_added_by_change(snapshot, row))
         })
 }

@@ -11,7 +11,7 @@
 //! A `removed` block in `legacy` is good advice only if `account` is a keeper: its real state has
 //! the bucket, and its next apply keeps it. Otherwise the bucket could end up in no state.
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, has_newly_unread_code};
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::MissingFiles;
 use gantrycd_inputs::project::{StackId, is_editable};
@@ -87,6 +87,6 @@ pub(super) fn is_keeper(snapshot: &Snapshot, row: RowRef) -> bool {
         && stack
             .module()
             .is_none_or(|root| root.missing_files != Some(MissingFiles::Unreadable))
-        && !snapshot.has_newly_unread_code(row.stack)
+        && !has_newly_unread_code(snapshot, row.stack)
         && UnsoundState::find(snapshot, row.stack).is_none()
 }

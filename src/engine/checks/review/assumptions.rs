@@ -15,7 +15,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, has_newly_unread_code};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_plan::LazyStack;
@@ -167,7 +167,7 @@ pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
         return;
     };
     let is_unread = |victim: &Victim| {
-        snapshot.has_newly_unread_code(victim.party.stack)
+        has_newly_unread_code(snapshot, victim.party.stack)
             && match victim.party.row() {
                 Some(row) => snapshot.row(row).resource_id.is_none(),
                 None => victim.doubt.is_some(),

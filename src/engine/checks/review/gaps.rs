@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use gantrycd_analysis::{OlderSnapshot, Snapshot};
+use gantrycd_analysis::{OlderSnapshot, Snapshot, has_stale_state};
 use gantrycd_base::text::{count_noun, join_briefly};
 
 use crate::model::{Command, Phrase};
@@ -58,7 +58,7 @@ impl ComparisonGap {
             .filter(|it| {
                 it.assumed.is_none()
                     && older.revision.edits(it.id)
-                    && snapshot.has_stale_state(it.id)
+                    && has_stale_state(snapshot, it.id)
             })
             .map(|stack| stack.id.quoted())
             .collect();

@@ -24,6 +24,15 @@ impl Answers {
         cell.expect("the type is the key").get_or_init(query)
     }
 
+    /// Like [`Self::get_or_init`], for a query that works in parallel. While a thread of the pool
+    /// waits, it takes on other tasks that may need the same answer, so it must hold no lock.
+    pub fn get_or_compute<T: Any + Send + Sync>(&self, query: impl FnOnce() -> T) -> &T {
+        self.get().unwrap_or_else(|| {
+            let result = query();
+            self.get_or_init(|| result)
+        })
+    }
+
     /// The stored result of a type. `None` if the query has not run yet.
     pub fn get<T: Any>(&self) -> Option<&T> {
         let cell = self.0.get(&TypeId::of::<T>())?;

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use rayon::prelude::*;
 
 use super::ValueEffect;
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 #[derive(Default)]
 pub(super) struct ConsumerPlan {

@@ -15,7 +15,8 @@ use serde::{Deserialize, Serialize};
 use super::ValueSource;
 use super::consumer_plan::ConsumerPlan;
 use crate::harm::outputs::{digest_read_outputs, find_applied_owner, find_output_changes};
-use crate::{CutSearches, Snapshot};
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
 
 /// An output of the stack that decides a value.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

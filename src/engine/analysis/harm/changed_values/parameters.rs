@@ -22,7 +22,8 @@ use gantrycd_language::eval::Value;
 use gantrycd_plan::{LazyStack, PassedValue};
 use rayon::prelude::*;
 
-use crate::{CutSearches, Snapshot};
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
 
 /// A data source, and the resource whose value it returns.
 #[derive(Clone, Copy, Hash)]

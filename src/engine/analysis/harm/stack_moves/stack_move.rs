@@ -7,7 +7,8 @@ use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
 
-use crate::Snapshot;
+use crate::harm::origins::is_removed_in_base;
+use crate::snapshot::Snapshot;
 
 /// All objects that go from one stack to another.
 #[derive(Debug)]
@@ -58,7 +59,7 @@ impl StackMove {
             let is_awaited = object.has_import()
                 || new.knows_all_rows()
                     && (object.is_certain() || object.placement == PlacementMatch::Same);
-            if snapshot.is_removed_in_base(self.old_row(object)) {
+            if is_removed_in_base(snapshot, self.old_row(object)) {
                 self.is_in_base |= object.is_destroyed || is_older && !object.has_import();
                 if !is_older && !revision.pasted.contains_key(&(self.from, self.to)) {
                     self.other_origin = revision

@@ -19,8 +19,8 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, reports_unknown_ids};
 use rayon::prelude::*;
 
-use crate::snapshot::overview::get_or_compute;
-use crate::{MAX_ACTIVE_STACKS, Snapshot};
+use crate::snapshot::Snapshot;
+use crate::snapshot::update::MAX_ACTIVE_STACKS;
 
 /// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
@@ -28,7 +28,7 @@ const FEW_LOSSES: usize = 16;
 /// Returns the ids and names in the configurations of all stacks. The first call waits for other
 /// threads, so the caller must hold no lock.
 pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
-    get_or_compute(&snapshot.overview.configured_uses, || {
+    snapshot.answers.get_or_compute(|| {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
         let found = stacks.map(|stack| (stack.id, stack.argument_ids()));
         ConfiguredUses::new(

@@ -33,8 +33,8 @@ use super::configured_ids::configured_uses;
 use super::id_users::IdUsers;
 use super::result_users::list_result_users;
 use super::searches::add_broken_searches;
-use crate::Snapshot;
 use crate::harm::outputs::unstable_output_owners;
+use crate::snapshot::Snapshot;
 
 /// The conflicts between a row and its users: within the workspace, and with other repositories.
 pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Conflict> {
@@ -200,10 +200,9 @@ fn list_former_users(
     users: &[User],
 ) -> Vec<Victim> {
     let former = snapshot
-        .overview
-        .retirements
-        .users
-        .get(&owner)
+        .revision
+        .as_ref()
+        .and_then(|it| it.retirements.users.get(&owner))
         .into_iter()
         .flatten()
         .filter(|old| {

@@ -25,7 +25,7 @@ use gantrycd_plan::uses::{
 use gantrycd_plan::{Action, Doubt};
 
 use super::configured_ids::configured_uses;
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// The users of the ids of one object.
 pub(crate) struct IdUsers<'a> {

@@ -18,7 +18,7 @@ use gantrycd_claims::{RowRef, User, holds_object, object_of};
 use gantrycd_plan::{GapReason, ResourceCoverage};
 
 use super::configured_ids::configured_uses;
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 pub fn row_coverage(snapshot: &Snapshot, row: RowRef) -> ResourceCoverage {
     let is_in_doubt = snapshot.row(row).extras.replacement_doubt.is_some();

@@ -26,7 +26,7 @@ use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::{AssumedRead, StackId};
 use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// A data source that has found an object, and still asks for it. `address` is a text such as
 /// `data.aws_vpc.main`, and `grade` is the evidence that it means this object.

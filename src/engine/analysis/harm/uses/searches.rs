@@ -15,8 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_claims::{
-    Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim, WaitReason,
-    examine_searched_stacks, is_searched, searches_of, unexamined_searched_stacks,
+    Conflict, ConflictSubject, RowRef, Timing, Victim, WaitReason, is_searched, searches_of,
 };
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
@@ -28,7 +27,7 @@ use gantrycd_plan::{LazyStack, ObjectScope};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 /// The objects that a search has found, and its criteria.
 #[derive(PartialEq, Eq, Hash)]
@@ -37,17 +36,6 @@ struct SearchQuestion {
     object_type: &'static str,
     criteria: Vec<Criterion>,
     scope: ObjectScope,
-}
-
-/// Gives the index the changed rows of each stack in which a search has found an object. Returns
-/// the keys of their findings.
-pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
-    let stacks = unexamined_searched_stacks(&snapshot.claims).into_par_iter();
-    let rows = stacks.map(|stack| {
-        let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
-        (stack, leaving.found.clone())
-    });
-    examine_searched_stacks(&mut snapshot.claims, rows.collect())
 }
 
 /// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.

@@ -24,7 +24,8 @@ use gantrycd_plan::uses::{ExactSearch, GainedObject, searchable_objects};
 use rayon::prelude::*;
 
 use super::searches::{differs_in_scope, has_blocks_of_type};
-use crate::{CutSearches, Snapshot};
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
 
 /// Finds the searches that get a second result. Returns one link from each of them to each object
 /// that starts to meet it, sorted by that object.

@@ -12,10 +12,11 @@ use gantrycd_claims::{RowRef, User, Victim, WeakUse, broken_readers};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{NewAddress, new_addresses};
 
-use super::{Fate, FormerObject, to_victim, weaken};
-use crate::Snapshot;
+use super::{Fate, FormerObject};
 use crate::harm::uses::users_of;
 use crate::revision::OlderSnapshot;
+use crate::revision::stack_edit::{to_victim, weaken};
+use crate::snapshot::Snapshot;
 
 pub(super) fn find_relabelled_objects(
     older: &OlderSnapshot,

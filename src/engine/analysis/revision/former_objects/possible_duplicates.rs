@@ -13,9 +13,9 @@ use gantrycd_claims::WeakUse;
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::predict::WrittenName;
 
-use super::{StackEdit, VictimsByAddress, to_victim, weaken};
-use crate::Snapshot;
+use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
 use crate::scopes::may_share_scope;
+use crate::snapshot::Snapshot;
 
 impl StackEdit<'_> {
     pub(super) fn add_possible_duplicates(

@@ -10,9 +10,9 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 
 use super::EditObstacle;
-use crate::Snapshot;
 use crate::revision::former_outputs::may_name_output;
 use crate::scopes::may_share_scope;
+use crate::snapshot::Snapshot;
 
 type StacksByType = BTreeMap<&'static str, BTreeSet<StackId>>;
 

@@ -11,8 +11,8 @@ use gantrycd_plan::predict::is_plain_name;
 use gantrycd_plan::{Action, GapReason, Stack};
 
 use super::{EditAudit, EditObstacle};
-use crate::Snapshot;
 use crate::harm::uses::row_coverage;
+use crate::snapshot::Snapshot;
 
 impl EditAudit<'_> {
     /// Returns `None` if the edit was checked, or can't concern another stack.

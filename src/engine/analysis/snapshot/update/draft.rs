@@ -11,12 +11,12 @@ use gantrycd_claims::ClaimIndex;
 use gantrycd_inputs::project::{StackId, StackInput, Workspace, discover};
 use gantrycd_plan::{LazyStack, Stacks, plan_stack, with_address_outputs};
 
-use crate::snapshot::stack_cache::AnalysedStack;
-use crate::snapshot::units::UnitIndex;
-use crate::{Snapshot, SnapshotDiff};
-
 use super::discovery::StackUpdates;
 use super::{AnalysisCache, Analyzer};
+use crate::snapshot::Snapshot;
+use crate::snapshot::diff::SnapshotDiff;
+use crate::snapshot::stack_cache::AnalysedStack;
+use crate::snapshot::units::UnitIndex;
 
 /// A copy of an analysis that has the latest files, but plans a stack only when a query needs it.
 pub struct Draft {

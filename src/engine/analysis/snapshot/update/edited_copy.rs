@@ -15,12 +15,12 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::{LazyStack, StackOutline, plan_stack, with_address_outputs};
 use rustc_hash::FxHashMap;
 
-use crate::snapshot::stack_cache::AnalysedStack;
-use crate::{Snapshot, SnapshotDiff};
-
 use super::MAX_ACTIVE_STACKS;
 use super::discovery::StackUpdates;
 use super::inputs::InputChanges;
+use crate::snapshot::Snapshot;
+use crate::snapshot::diff::SnapshotDiff;
+use crate::snapshot::stack_cache::AnalysedStack;
 
 /// New versions of files, by path.
 pub type EditedFiles = BTreeMap<Arc<Path>, Arc<ConfigFile>>;

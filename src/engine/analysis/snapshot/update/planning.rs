@@ -13,14 +13,13 @@ use gantrycd_plan::{LazyStack, Stack, StackSummary, Stacks, plan_stack, with_add
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
-use crate::Snapshot;
-use crate::snapshot::labels::{find_label_ids, has_imported_labels};
-use crate::snapshot::stack_cache::{AnalysedStack, StackCache};
-
 use super::discovery::{DiscoveredStack, StackUpdates};
 use super::inputs::InputChanges;
 use super::reviewed_plans::reuse_plan;
 use super::{AnalysisCache, MAX_ACTIVE_STACKS, Purpose};
+use crate::snapshot::Snapshot;
+use crate::snapshot::labels::{find_label_ids, has_imported_labels};
+use crate::snapshot::stack_cache::{AnalysedStack, StackCache};
 
 impl AnalysisCache {
     pub(super) fn keep_reviewed_plan(&self, plan: Stack) {

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, stack_moves};
 use gantrycd_base::text::with_unix_line_ends;
 
 use super::{DirectoryMove, MoveRefusal};
@@ -31,7 +31,7 @@ pub fn finish_together(
     }
     let after = try_edits(snapshot, &merge_edits(snapshot, &fixes))?;
     for directory_move in moves {
-        directory_move.check_result(&after, after.stack_moves())?;
+        directory_move.check_result(&after, stack_moves(&after))?;
     }
     Ok(Some((fixes, after)))
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_analysis::StackMove;
+use gantrycd_analysis::{StackMove, stack_moves};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
 
@@ -21,7 +21,7 @@ pub(super) fn find_split(all: &DirectoryMove, found: &StackMove) -> Option<Stack
         .iter()
         .map(|it| snapshot.address(found.old_row(it)))
         .collect();
-    for other in snapshot.stack_moves() {
+    for other in stack_moves(snapshot) {
         if other.from == found.from || other.to == found.to {
             continue;
         }

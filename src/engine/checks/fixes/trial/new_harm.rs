@@ -14,7 +14,9 @@
 use std::collections::{BTreeSet, HashMap};
 
 use arcstr::ArcStr;
-use gantrycd_analysis::{Snapshot, SnapshotDiff, find_configured_losses, find_conflicts};
+use gantrycd_analysis::{
+    Snapshot, SnapshotDiff, find_configured_losses, find_conflicts, stack_moves,
+};
 use gantrycd_claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
 use gantrycd_identity::{Address, IdOrigin, Identity};
 use gantrycd_inputs::project::StackId;
@@ -69,7 +71,7 @@ fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conf
 
 /// Whether a stack imports an object of a deleted stack, whose state no apply can change.
 fn is_merge(snapshot: &Snapshot, conflict: &Conflict) -> bool {
-    let mut absorbed = snapshot.stack_moves().iter().filter(|it| it.is_absorbed);
+    let mut absorbed = stack_moves(snapshot).iter().filter(|it| it.is_absorbed);
     absorbed.any(|found| {
         let stacks: BTreeSet<_> = conflict.parties().map(|party| party.stack).collect();
         stacks == BTreeSet::from([found.from, found.to])

@@ -32,7 +32,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, cut_searches};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::config::ConfigFile;
@@ -76,8 +76,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 /// Gives one finding for all stacks in which a search ends at the same limit and expression.
 fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
     let mut groups = BTreeMap::<_, BTreeSet<StackId>>::new();
-    for cut in snapshot
-        .cut_searches()
+    for cut in cut_searches(snapshot)
         .0
         .iter()
         .filter(|cut| cut.limit.hides_values())

@@ -43,7 +43,7 @@ mod resources;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{Snapshot, find_order_conflicts};
+use gantrycd_analysis::{Snapshot, find_order_conflicts, stack_moves};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use gantrycd_inputs::project::StackId;
@@ -79,7 +79,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 /// also make its stacks wait.
 fn remove_unfinished_moves(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut moving = BTreeSet::<(RowOrStack, StackId)>::new();
-    for found in snapshot.stack_moves().iter().filter(|it| !it.is_finished()) {
+    for found in stack_moves(snapshot).iter().filter(|it| !it.is_finished()) {
         moving.extend(
             found
                 .objects

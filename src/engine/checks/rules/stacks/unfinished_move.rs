@@ -61,7 +61,7 @@ mod problem;
 
 use std::cmp::Reverse;
 
-use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations};
+use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations, stack_moves};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim, slot_overlaps};
 use gantrycd_inputs::project::StackId;
@@ -84,7 +84,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = harmful_imports::findings(snapshot);
     findings.extend(absorbed_stacks::findings(snapshot));
-    for found in snapshot.stack_moves() {
+    for found in stack_moves(snapshot) {
         let objects = found
             .objects
             .iter()

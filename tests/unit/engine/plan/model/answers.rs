@@ -1,4 +1,4 @@
-use gantrycd_plan::internals::Answers;
+use gantrycd_plan::Answers;
 
 #[test]
 fn each_type_is_computed_once_and_may_need_another() {

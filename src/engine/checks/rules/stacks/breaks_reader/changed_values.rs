@@ -15,7 +15,7 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use gantrycd_analysis::{OutputRef, Snapshot, ValueEffect, ValueHarm, ValueSource};
+use gantrycd_analysis::{OutputRef, Snapshot, ValueEffect, ValueHarm, ValueSource, value_harms};
 use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef, Victim};
 use gantrycd_inputs::project::StackId;
@@ -26,8 +26,7 @@ use crate::model::steps::{Revision, Target};
 use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    snapshot
-        .value_harms()
+    value_harms(snapshot)
         .found
         .chunk_by(|a, b| a.source == b.source && discriminant(&a.effect) == discriminant(&b.effect))
         // A warning names only the great losses, which come first.

@@ -11,7 +11,7 @@
 //! The plan of `events` is empty, but that of `billing` fails. Only the older revision shows that
 //! `events` had the topic.
 
-use gantrycd_analysis::{Fate, FormerObject, Snapshot, locate_deletion};
+use gantrycd_analysis::{Fate, FormerObject, Snapshot, former_objects, locate_deletion};
 use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Uncertainty, Victim, WeakUse};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
@@ -28,8 +28,7 @@ use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let mut findings: Vec<_> = snapshot
-        .former_objects()
+    let mut findings: Vec<_> = former_objects(snapshot)
         .iter()
         .filter_map(|it| finding(snapshot, it))
         .collect();

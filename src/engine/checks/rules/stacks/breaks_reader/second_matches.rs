@@ -11,7 +11,7 @@
 //!
 //! The apply removes nothing, but the plan of `app` then fails, because two VPCs match.
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, second_matches};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
 
@@ -21,7 +21,7 @@ use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let links = &snapshot.second_matches().found;
+    let links = &second_matches(snapshot).found;
     let by_object = links.chunk_by(|a, b| a.owner == b.owner);
     by_object
         .filter_map(|links| finding(snapshot, links))

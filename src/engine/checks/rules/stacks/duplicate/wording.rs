@@ -3,7 +3,7 @@
 //! The words depend on the next apply. Two applied buckets give "legacy also manages this bucket",
 //! and the deletion of one block gives "The next apply destroys a bucket of legacy".
 
-use gantrycd_analysis::{ClaimedObjects, Snapshot};
+use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
 use gantrycd_base::text::{capitalize, join_briefly, with_article};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::stand_in::readable_id;
@@ -81,7 +81,7 @@ pub(super) fn find_newcomer(snapshot: &Snapshot, rows: &[RowRef]) -> Option<RowR
     let mut added = rows
         .iter()
         .copied()
-        .filter(|row| snapshot.is_added_by_change(*row));
+        .filter(|row| is_added_by_change(snapshot, *row));
     match (added.next(), added.next()) {
         (Some(row), None) if snapshot.row(row).change.action == Action::Create => Some(row),
         _ => None,

@@ -15,7 +15,7 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_analysis::{Snapshot, declaration_locations};
+use gantrycd_analysis::{Snapshot, declaration_locations, is_import_added, stack_moves};
 use gantrycd_base::cache::Digest;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_identity::Address;
@@ -29,7 +29,7 @@ use crate::model::{Finding, Fix, Severity};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     let mut in_moves = BTreeSet::new();
-    for found in snapshot.stack_moves() {
+    for found in stack_moves(snapshot) {
         let objects = found
             .objects
             .iter()
@@ -106,7 +106,7 @@ fn finding(
     )));
     // An `import` block has no effect once its address is in the state, and is often left in place.
     let is_pending = snapshot.knows_all_rows(stack);
-    let is_added = snapshot.is_import_added(stack, address, import);
+    let is_added = is_import_added(snapshot, stack, address, import);
     if !is_pending {
         let limit = if is_added {
             Severity::Warning

@@ -1,5 +1,6 @@
 //! Each object has at most one destination, and each new resource at most one origin.
 
+use gantrycd_analysis::stack_moves;
 use gantrycd_support::fixture::Fixture;
 
 use super::fix::{assert_refused, finish, finish_first_move};
@@ -15,8 +16,8 @@ fn each_environment_has_its_own_move() {
         }));
         let fixture = Fixture::new(&text);
         let snapshot = fixture.snapshot();
-        assert_eq!(snapshot.stack_moves().len(), count);
-        for found in snapshot.stack_moves() {
+        assert_eq!(stack_moves(&snapshot).len(), count);
+        for found in stack_moves(&snapshot) {
             assert_eq!(
                 found.from.name().strip_suffix("/app"),
                 found.to.name().strip_prefix("db/")

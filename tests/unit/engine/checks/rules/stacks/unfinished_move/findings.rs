@@ -1,3 +1,4 @@
+use gantrycd_analysis::stack_moves;
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
@@ -261,7 +262,7 @@ fn a_typo_in_the_import_hides_no_destruction() {
 #[test]
 fn an_object_that_a_third_stack_keeps_does_not_move() {
     let text = forgotten(&[TABLE]) + &stack("c", &[TABLE], &[TABLE_ROW]);
-    assert!(Fixture::new(&text).snapshot().stack_moves().is_empty());
+    assert!(stack_moves(&Fixture::new(&text).snapshot()).is_empty());
 }
 
 #[test]

@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
 
+use gantrycd_analysis::stack_moves;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
@@ -70,7 +71,7 @@ pub(super) fn finish_first_move(
 ) -> Result<(checks::Fix, gantrycd_analysis::Snapshot), checks::internals::MoveRefusal> {
     let moves = [checks::DirectoryMove::new(
         snapshot,
-        &snapshot.stack_moves()[0],
+        &stack_moves(snapshot)[0],
     )];
     let (mut fixes, after) = checks::finish_together(snapshot, &moves)?.unwrap();
     Ok((fixes.remove(0), after))

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 
 use gantrycd_inputs::project::StackId;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 
 #[derive(Clone, Default, PartialEq)]
 pub struct BaseRevision {

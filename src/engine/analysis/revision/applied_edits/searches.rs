@@ -15,12 +15,12 @@ use gantrycd_claims::Victim;
 use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
-use super::{StackEdit, VictimsByAddress, to_victim};
 use crate::revision::searches::{list_candidates, list_own_objects, list_searches};
+use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim};
 
 impl<'a> StackEdit<'a> {
     /// Whether the state has other tags or objects than the older revision, because of the change.
-    pub(super) fn has_applied_tags(&self) -> bool {
+    pub(crate) fn has_applied_tags(&self) -> bool {
         let undone = self.old.search_changes();
         let pending = self.new.search_changes();
         let gained: BTreeSet<_> = pending
@@ -42,7 +42,7 @@ impl<'a> StackEdit<'a> {
     }
 
     /// Adds the searches that find an object of the older revision, and none today.
-    pub(super) fn add_searches(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_searches(&self, found: &mut VictimsByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.old, self.new) {
             let rows: Vec<_> = records
@@ -70,7 +70,7 @@ impl<'a> StackEdit<'a> {
     }
 
     /// Adds the searches that find one object in the older revision, and a second one today.
-    pub(super) fn add_second_matches(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_second_matches(&self, found: &mut VictimsByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.new, self.old) {
             let record = records
@@ -98,7 +98,7 @@ impl<'a> StackEdit<'a> {
     }
 
     /// The searches of other stacks that find an object.
-    pub(super) fn list_searches_for(
+    pub(crate) fn list_searches_for(
         &self,
         object: &WrittenObject,
     ) -> Vec<(&'a LazyStack, &'a WrittenSearch)> {

@@ -11,13 +11,13 @@ use gantrycd_claims::RowRef;
 use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::{GivenValues, Stack, replan};
 
-use super::{StackEdit, VictimsByAddress, to_victim};
-use crate::Snapshot;
 use crate::harm::changed_values::is_great_loss;
+use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim};
+use crate::snapshot::Snapshot;
 
 impl StackEdit<'_> {
     /// Adds the objects that readers lose through an output whose new value the state has already.
-    pub(super) fn add_applied_outputs(&self, reviewed: &Snapshot, found: &mut VictimsByAddress) {
+    pub(crate) fn add_applied_outputs(&self, reviewed: &Snapshot, found: &mut VictimsByAddress) {
         let claims = &reviewed.claims;
         for state in claims.facts(self.new.id).state.addresses() {
             let readers = claims

@@ -19,13 +19,13 @@ use gantrycd_claims::{RowRef, WeakUse, rows_losing};
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_plan::PlaceMatch;
 
-use super::{StackEdit, VictimsByAddress, to_victim, weaken};
 use crate::harm::uses::configured_uses;
+use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
 
 impl StackEdit<'_> {
     /// Adds the resources that get a new object from an output, while their own state has another
     /// one.
-    pub(super) fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
         let claims = &self.current.claims;
         let ids = &claims.facts(self.new.id).ids;
         let named: BTreeSet<_> = found.values().flatten().map(|it| it.party.stack).collect();

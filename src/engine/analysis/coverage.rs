@@ -1,5 +1,5 @@
-//! Counts the compared resources of a workspace, and gives a reason for the others. This is the
-//! only source of these numbers. It plans only the stacks that the searches for harm need.
+//! How much of the workspace could be compared, and why not the rest? This is the only source of
+//! these numbers, and it only plans the stacks that the searches in `harm` need.
 //!
 //! For example, the resources of a stack with an outdated state are not compared. All resources
 //! with one such reason form a gap.
@@ -16,10 +16,13 @@ use gantrycd_inputs::settings::StateSettings;
 use gantrycd_inputs::state::InventoryFact;
 use gantrycd_plan::{GapExtent, GapReason, LazyStack};
 
-use super::outputs::find_unknown_reads;
-use super::state_gap::find_state_gap;
-use super::uses::{find_unknown_uses, is_needed_by_others};
-use crate::{ChangeReach, CutSearches, Snapshot, StateGap};
+use crate::harm::outputs::find_unknown_reads;
+use crate::harm::overview::cut_searches;
+use crate::harm::state_gap::{StateGap, find_state_gap};
+use crate::harm::uses::{find_unknown_uses, is_needed_by_others};
+use crate::model::CutSearches;
+use crate::revision::touched::ChangeReach;
+use crate::snapshot::Snapshot;
 
 /// Each managed resource is compared, or belongs to one gap.
 #[derive(Clone, PartialEq, Default, Debug)]
@@ -101,7 +104,7 @@ impl Coverage {
 }
 
 /// Counts the coverage of the workspace. This is fast enough for each key press, because it leaves
-/// out the [cut searches](Snapshot::cut_searches).
+/// out the [cut searches](cut_searches).
 pub fn count_coverage(snapshot: &Snapshot, settings: &StateSettings, now: SystemTime) -> Coverage {
     sum_workspace(snapshot, snapshot, None, settings, now).finish(snapshot)
 }
@@ -118,7 +121,7 @@ pub fn count_reviewed_coverage(
     now: SystemTime,
 ) -> Coverage {
     let mut sum = sum_workspace(snapshot, review, change, settings, now);
-    sum.add_cut_searches(review.cut_searches());
+    sum.add_cut_searches(cut_searches(review));
     sum.finish(snapshot)
 }
 

@@ -9,7 +9,7 @@ use gantrycd_base::text::{Encoding, Position, Source, Span};
 use gantrycd_base::versions::Versions;
 use gantrycd_language::eval::Location;
 
-use crate::Snapshot;
+use crate::snapshot::Snapshot;
 use crate::snapshot::line_diff::find_changed_lines;
 
 /// A span in another version of its file.

@@ -26,7 +26,8 @@ use gantrycd_inputs::published::{IndexRow, IndexUsage};
 use gantrycd_plan::object_noun;
 use gantrycd_plan::uses::FutureUse;
 
-use crate::{Snapshot, SnapshotDiff};
+use crate::snapshot::Snapshot;
+use crate::snapshot::diff::SnapshotDiff;
 
 /// The stacks of other repositories, and their relations to those of the workspace.
 pub(crate) struct Elsewhere {

@@ -1,0 +1,72 @@
+//! Results about all stacks that many findings and fixes need. Each is computed once, when it is
+//! first needed.
+//!
+//! An example is the list of all resources that move from one stack to another.
+
+use gantrycd_claims::{Link, broken_reads_of};
+use gantrycd_inputs::project::StackId;
+use rustc_hash::FxHashSet;
+
+use crate::harm::changed_values::{ValueHarm, find_value_harms};
+use crate::harm::cut_searches::{SearchResult, find_cut_searches};
+use crate::harm::stack_moves::{StackMove, find_stack_moves};
+use crate::harm::uses::find_second_matches;
+use crate::model::CutSearches;
+use crate::snapshot::Snapshot;
+
+/// The objects that go from one stack to another, sorted by the old and the new stack.
+pub fn stack_moves(snapshot: &Snapshot) -> &[StackMove] {
+    &move_search(snapshot).found
+}
+
+pub(crate) fn move_search(snapshot: &Snapshot) -> &SearchResult<StackMove> {
+    let search = || SearchResult::new(|cuts| find_stack_moves(snapshot, cuts));
+    snapshot.answers.get_or_init(search)
+}
+
+/// The failures and losses that changed outputs and parameters cause. See [`find_value_harms`].
+pub fn value_harms(snapshot: &Snapshot) -> &SearchResult<ValueHarm> {
+    let search = || SearchResult::new(|cuts| find_value_harms(snapshot, cuts));
+    snapshot.answers.get_or_compute(search)
+}
+
+/// The searches of data sources that get a second result. See [`find_second_matches`].
+pub fn second_matches(snapshot: &Snapshot) -> &SearchResult<Link> {
+    let search = || SearchResult::new(|cuts| find_second_matches(snapshot, cuts));
+    snapshot.answers.get_or_compute(search)
+}
+
+/// The searches for harm that have ended at a limit.
+pub fn cut_searches(snapshot: &Snapshot) -> &CutSearches {
+    snapshot
+        .answers
+        .get_or_compute(|| find_cut_searches(snapshot))
+}
+
+/// Whether a stack may remove an object, read a removed one, or be a party of one-sided harm.
+/// It needs no plan.
+pub fn may_have_harm(snapshot: &Snapshot, stack: StackId) -> bool {
+    snapshot
+        .answers
+        .get_or_init(|| find_stacks_with_harm(snapshot))
+        .contains(&stack)
+}
+
+fn find_stacks_with_harm(snapshot: &Snapshot) -> FxHashSet<StackId> {
+    let with_removal = snapshot.stacks.iter_lazy().filter(|stack| {
+        stack.outline.removes_objects
+            || broken_reads_of(&snapshot.claims, stack.id).next().is_some()
+    });
+    let mut stacks: FxHashSet<_> = with_removal.map(|stack| stack.id).collect();
+    for claims in snapshot.claim_indexes() {
+        let duplicates = claims.duplicates.values().flat_map(|it| &it.conflicts);
+        let overlaps = claims.overlaps.values().flat_map(|it| it.iter());
+        let one_sided = duplicates.chain(overlaps).filter(|it| !it.is_mutual());
+        stacks.extend(
+            one_sided
+                .flat_map(|it| it.parties())
+                .map(|party| party.stack),
+        );
+    }
+    stacks
+}

@@ -1,0 +1,85 @@
+//! Finds what an edit has broken if it was applied before being merged.
+//!
+//! ```hcl
+//! # events: the name was "orders", and the state already contains the new topic.
+//! resource "aws_sns_topic" "orders" { name = "orders-v2" }
+//!
+//! # billing
+//! data "aws_sns_topic" "orders" { name = "orders" }
+//! ```
+//!
+//! The plan of `events` is empty, but the next plan of `billing` fails. An assumed state can't answer
+//! this, because it would also blame the edit for consumers that have caught up since.
+
+mod ended_names;
+mod new_values;
+mod old_ids;
+mod other_managers;
+mod searches;
+
+use std::ops::Deref;
+
+use gantrycd_base::versions::Versions;
+use gantrycd_claims::OwnerlessReader;
+use gantrycd_identity::Address;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::causes::{find_change_sources, find_leader, locate_replacing_argument};
+
+use crate::revision::former_objects::Fate;
+use crate::revision::stack_edit::{StackEdit, VictimsByAddress};
+use crate::snapshot::Snapshot;
+
+impl StackEdit<'_> {
+    pub(super) fn find_applied_breaks<'r>(
+        &self,
+        reviewed: &Snapshot,
+        ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
+    ) -> Vec<(Fate, VictimsByAddress)> {
+        let [mut gone, mut second, mut values]: [VictimsByAddress; 3] = Default::default();
+        self.add_users_of_names(&mut gone);
+        self.add_users_of_keys(&mut gone);
+        self.add_recorded_readers(ownerless, &mut gone);
+        self.add_other_managers(&mut gone);
+        self.add_applied_outputs(reviewed, &mut values);
+        if self.has_applied_tags() {
+            self.add_searches(&mut gone);
+            self.add_second_matches(&mut second);
+        }
+        self.add_readers_of_old_ids(&mut gone);
+        vec![
+            (Fate::Gone, gone),
+            (Fate::SecondMatch, second),
+            (Fate::NewValue, values),
+        ]
+    }
+
+    /// Locates the texts whose edit may have removed an object, in the plan that the owner had
+    /// before its apply.
+    pub(crate) fn locate_causes(&self, address: &str) -> Vec<Location> {
+        let effect = self.older.find_effect(Versions {
+            old: self.old,
+            new: self.new,
+        });
+        let (Some(plan), Some(address)) = (effect.plan, Address::parse(address)) else {
+            return Vec::new();
+        };
+        let Some(row) = plan
+            .losing_rows()
+            .find(|row| *plan.address(*row) == address)
+        else {
+            return Vec::new();
+        };
+        let leader = find_leader(&plan, row);
+        let sources = find_change_sources(&plan, leader, &|path| self.current.file(path).cloned());
+        let block = plan
+            .rows
+            .resource_id(leader)
+            .map(|id| plan.resource(id).base().header_location());
+        sources
+            .iter()
+            .map(|source| source.location.clone())
+            .chain(locate_replacing_argument(&plan, leader))
+            .chain(block)
+            .collect()
+    }
+}

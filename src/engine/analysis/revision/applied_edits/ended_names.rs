@@ -1,0 +1,134 @@
+//! Finds the blocks that still use a name, an ID or a parent that an applied edit has removed.
+
+use gantrycd_claims::{
+    Grade, ObjectKey, RowRef, User, Victim, WeakUse, may_share_objects, rows_with_key,
+};
+use gantrycd_identity::Address;
+use gantrycd_identity::mention::NameForm;
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_plan::uses::DeclaredName;
+use gantrycd_plan::{Action, overlap_uses_of_row};
+
+use crate::revision::orphans::{OlderObject, find_uses};
+use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
+
+impl StackEdit<'_> {
+    /// Adds the blocks that still use a name or an id which the owner's apply has ended.
+    pub(crate) fn add_users_of_names(&self, found: &mut VictimsByAddress) {
+        for (text, names) in self.list_ended_names() {
+            let Some(address) = Address::parse(text) else {
+                continue;
+            };
+            let object = self.to_object(&address, &names);
+            // The other users of the row are those of its new object.
+            let mut users = object.find_users(&self.older.snapshot, self.current);
+            users.retain(|user| matches!(user, User::Manager(_) | User::Reader(_)));
+            let mut victims = Vec::new();
+            for user in self.list_users(&names) {
+                match user {
+                    User::Mention(row, used, _)
+                        if self.reads_output(row, &used.mention.attribute) =>
+                    {
+                        victims.push(weaken(self.for_row(row), WeakUse::NeedsApply));
+                    }
+                    User::Mention(row, used, Grade::Possible(reason))
+                        if used.is_read && !self.older.revision.edits(row.stack) =>
+                    {
+                        victims.push(weaken(self.for_row(row), WeakUse::Possible(reason)));
+                    }
+                    _ => users.push(user),
+                }
+            }
+            for used in find_uses(self.current, &object, users) {
+                victims.push(Victim {
+                    is_read: used.is_read,
+                    doubt: self
+                        .current
+                        .claims
+                        .facts(used.user)
+                        .reader_doubt(used.doubt.as_ref()),
+                    ..to_victim(used.user, used.address, Some(used.location))
+                });
+            }
+            victims.retain(|victim| victim.party.stack != self.new.id);
+            if !victims.is_empty() && self.is_lost(&address) {
+                found.insert(text.clone(), victims);
+            }
+        }
+    }
+
+    /// Describes the older object at an address. Its id is empty, unless that is among the ended
+    /// `names`.
+    fn to_object<'o>(&self, address: &'o Address, names: &[&DeclaredName]) -> OlderObject<'o> {
+        let row = names
+            .iter()
+            .find(|it| it.name.form == NameForm::Id)
+            .and_then(|it| it.row);
+        let claim = row.and_then(|row| self.old.force().rows[row].planned_claim());
+        OlderObject {
+            owner: self.old.id,
+            row,
+            address,
+            key: ObjectKey {
+                id: claim.map(|it| it.id.clone()).unwrap_or_default(),
+                realm: claim.and_then(|it| it.realm.clone()),
+                resource_type: address.resource_type.clone(),
+            },
+        }
+    }
+
+    fn reads_output(&self, user: RowRef, argument: &str) -> bool {
+        self.current
+            .stacks
+            .lazy(user.stack)
+            .argument_ids()
+            .references
+            .iter()
+            .any(|it| it.row == Some(user.row) && it.argument == argument)
+    }
+
+    /// Adds the rows that need a parent or a slot which only the older revision has. A slot is a
+    /// name or a setting that only one resource can have, such as the policy of a bucket.
+    pub(crate) fn add_users_of_keys(&self, found: &mut VictimsByAddress) {
+        let claims = &self.current.claims;
+        let uses = self
+            .older
+            .snapshot
+            .claims
+            .facts(self.old.id)
+            .overlap_uses
+            .iter();
+        for owned in uses.filter(|it| it.action == Action::Create) {
+            let needing_role = match owned.role() {
+                OverlapRole::Parent => OverlapRole::Content,
+                OverlapRole::Slot => OverlapRole::Reader,
+                _ => continue,
+            };
+            let find_use = |row: RowRef, role| {
+                overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row)
+                    .iter()
+                    .find(|it| it.key == owned.key && it.role() == role)
+            };
+            if rows_with_key(claims, owned.key).any(|row| find_use(row, owned.role()).is_some()) {
+                continue;
+            }
+            for row in rows_with_key(claims, owned.key).filter(|row| row.stack != self.new.id) {
+                if let Some(need) = find_use(row, needing_role).filter(|it| it.stays())
+                    && may_share_objects(claims, self.new.id, row.stack)
+                    && let address = self.old.force().address(owned.row)
+                    && self.is_lost(address)
+                {
+                    let victims = found.entry(address.to_string().into()).or_default();
+                    // Its name often shows the same use.
+                    if victims.iter().all(|it| it.party.stack != row.stack) {
+                        let doubt = claims.facts(row.stack).reader_doubt(need.doubt.as_deref());
+                        victims.push(Victim {
+                            doubt,
+                            ..self.for_row(row)
+                        });
+                    }
+                }
+            }
+        }
+    }
+}
