@@ -12,8 +12,9 @@ use serde_json::Value;
 use super::case::{list_instances, list_plain_stacks, read_state};
 
 /// A restored block gets these arguments from its state.
-const NAMING_ARGUMENTS: [&str; 8] = [
+const NAMING_ARGUMENTS: [&str; 9] = [
     "name",
+    "identifier",
     "bucket",
     "function_name",
     "cluster",

@@ -15,7 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
-use gantrycd_identity::{Address, ProviderRules};
+use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::{LazyStack, ProviderLogin, ScopeKey, Stacks};
 
@@ -142,7 +142,7 @@ impl ProviderUse {
     }
 
     /// Falls back on the scope of the object that the block has in the state. A data source can
-    /// read from another account, so this is an assumption too.
+    /// read from another account, so treating its result like a managed object is an assumption too.
     pub(crate) fn add_recorded_scope(&mut self, stack: &LazyStack, address: &Address) {
         if self.scopes.iter().any(Scope::is_known) {
             return;
@@ -152,8 +152,11 @@ impl ProviderUse {
             .unpack_all()
             .iter()
             .find(|it| it.row.address == *address);
-        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
-        let id = record.and_then(|it| behavior.recorded_scope(&it.row));
+        let Some(mut row) = record.map(|it| it.row.clone()) else {
+            return;
+        };
+        row.address.mode = Mode::Managed;
+        let id = ProviderRules::behavior_for(&row.provider).recorded_scope(&row);
         self.scopes.extend(id.map(|id| Scope::Id(id.into())));
     }
 

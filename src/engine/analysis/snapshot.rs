@@ -119,7 +119,7 @@ pub struct Snapshot {
     pub skipped_copies: Arc<BTreeSet<Arc<Path>>>,
     pub(super) units: Arc<UnitIndex>,
     pub packages: Arc<PackageStore>,
-    /// See [`Self::is_skipped`].
+    /// See [`is_skipped`].
     pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
 }
 

@@ -77,7 +77,10 @@ pub use uses::mentions::{
     lost_ids, rows_mentioning,
 };
 pub use uses::names::{NameOwner, has_heir};
-pub use uses::unscoped::{NamingBlock, list_blocks_declaring, list_blocks_mentioning};
+pub use uses::unscoped::{
+    NamingBlock, list_blocks_declaring, list_blocks_mentioning, list_blocks_with_id,
+    select_readers_of_name,
+};
 pub use uses::users::{User, object_of, users_of, users_of_name};
 
 /// Items that only `tests/unit` uses.

@@ -11,12 +11,17 @@
 //! [`ScopeGroups`] decides which of these stacks are assumed to share a scope. Only they are planned
 //! again, so the cost depends on the change rather than on the size of the workspace.
 
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::versions::Versions;
-use gantrycd_claims::{NameOwner, NamingBlock, list_blocks_declaring, list_blocks_mentioning};
+use gantrycd_claims::{
+    NameOwner, NamingBlock, OwnerlessReader, list_blocks_declaring, list_blocks_mentioning,
+    list_blocks_with_id, list_ownerless_readers, select_readers_of_name,
+};
+use gantrycd_identity::stand_in::UNKNOWN_PART;
 use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType};
-use gantrycd_inputs::project::AssumedScopes;
+use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::uses::WrittenObject;
 use gantrycd_plan::{LazyStack, Place, PlaceMatch, PlaceScope};
@@ -34,7 +39,7 @@ pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
             .current
             .stacks
             .iter_lazy()
-            .all(|it| it.state.is_some() && it.shows_login_scope())
+            .all(|it| it.state.is_some() && !it.login_scopes().is_empty())
     {
         return AssumedScopes::new();
     }
@@ -55,13 +60,15 @@ pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
 
     let mut search = ConsumerSearch {
         older,
+        stacks_by_scope: group_by_scope(&older.current),
         groups: ScopeGroups::default(),
     };
+    let ownerless = LazyCell::new(|| list_ownerless_readers(&older.current.claims));
     // An edit of a shared module changes the same name in many stacks.
     let mut seen = BTreeSet::new();
-    for &(provider, owner) in changes.iter().flat_map(|it| &it.names) {
-        if seen.insert(owner.name) {
-            search.pair_by_name(provider, owner);
+    for name in changes.iter().flat_map(|it| &it.names) {
+        if seen.insert(name.owner.name) {
+            search.pair_by_name(name, search.list_mentions(name, &ownerless));
         }
     }
     let searchable: Vec<_> = changes.into_iter().flat_map(|it| it.searchable).collect();
@@ -69,11 +76,27 @@ pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
     search.groups.into_settings(&older.current.stacks)
 }
 
+fn group_by_scope(snapshot: &Snapshot) -> BTreeMap<&str, BTreeSet<StackId>> {
+    let mut groups = BTreeMap::<_, BTreeSet<_>>::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        for (_, scope) in stack.login_scopes() {
+            groups.entry(&**scope).or_default().insert(stack.id);
+        }
+    }
+    groups
+}
+
 /// The ways in which other stacks can refer to the changed objects of one stack.
 struct ChangedBlocks<'a> {
-    /// Each name with its provider.
-    names: Vec<(&'static str, NameOwner<'a>)>,
+    names: Vec<ChangedName<'a>>,
     searchable: Vec<&'a WrittenObject>,
+}
+
+struct ChangedName<'a> {
+    provider: &'static str,
+    owner: NameOwner<'a>,
+    /// The object's ID with a placeholder, if its scope is all that is unknown.
+    unscoped_id: Option<&'a str>,
 }
 
 impl<'a> ChangedBlocks<'a> {
@@ -129,22 +152,33 @@ fn list_names<'a>(
     older: &'a OlderSnapshot,
     old: &'a LazyStack,
     is_wanted: impl Fn(&Address) -> bool,
-) -> Vec<(&'static str, NameOwner<'a>)> {
+) -> Vec<ChangedName<'a>> {
     let facts = older.snapshot.claims.facts(old.id);
     let select =
         |address: &Address| find_cloud(&address.resource_type).filter(|_| is_wanted(address));
     let mut names = Vec::new();
+    let unscoped = facts.managed_ids().filter(|it| it.missing_scope.is_some());
+    let unscoped: BTreeMap<_, _> = unscoped.map(|it| (it.address, it.id)).collect();
     for declared in old.argument_ids().declared.iter() {
-        if let Some(provider) = Address::parse(&declared.block.address)
-            .as_ref()
-            .and_then(select)
+        if let Some(address) = Address::parse(&declared.block.address)
+            && let Some(provider) = select(&address)
         {
-            names.push((provider, NameOwner::declared(facts, declared)));
+            names.push(ChangedName {
+                provider,
+                owner: NameOwner::declared(facts, declared),
+                unscoped_id: unscoped.get(&address).copied(),
+            });
         }
     }
     for (row, record) in old.temporary_records().unpack_all().iter().enumerate() {
         if let Some(provider) = select(&record.row.address) {
-            names.extend(NameOwner::recorded(facts, row.into()).map(|name| (provider, name)));
+            names.extend(
+                NameOwner::recorded(facts, row.into()).map(|owner| ChangedName {
+                    provider,
+                    owner,
+                    unscoped_id: None,
+                }),
+            );
         }
     }
     names
@@ -162,6 +196,7 @@ fn find_cloud(resource_type: &str) -> Option<&'static str> {
 
 struct ConsumerSearch<'a> {
     older: &'a OlderSnapshot,
+    stacks_by_scope: BTreeMap<&'a str, BTreeSet<StackId>>,
     groups: ScopeGroups,
 }
 
@@ -171,15 +206,41 @@ struct Site {
     place: Place,
 }
 
-impl ConsumerSearch<'_> {
-    fn pair_by_name(&mut self, provider: &'static str, owner: NameOwner) {
-        let OlderSnapshot {
-            snapshot: base,
-            current,
-            ..
-        } = self.older;
-        let mut mentions = list_blocks_mentioning(&current.claims, owner, configured_uses(current));
-        mentions.retain(|it| is_undecided(it.place, owner.name.place));
+impl<'a> ConsumerSearch<'a> {
+    /// Lists the blocks that refer to a changed object if they share its scope.
+    fn list_mentions(
+        &self,
+        name: &ChangedName,
+        ownerless: &[OwnerlessReader],
+    ) -> Vec<NamingBlock<'a>> {
+        let current = &self.older.current;
+        let configured = configured_uses(current);
+        let mut mentions = list_blocks_mentioning(&current.claims, name.owner, configured);
+        mentions.extend(select_readers_of_name(ownerless, &name.owner.name));
+        // States keep only the hash of an ARN, so each consumer's own account has to be tried.
+        if let Some(id) = name.unscoped_id {
+            for (scope, stacks) in &self.stacks_by_scope {
+                let blocks = list_blocks_with_id(
+                    &current.claims,
+                    &id.replace(UNKNOWN_PART, scope),
+                    configured,
+                );
+                mentions.extend(
+                    blocks
+                        .into_iter()
+                        .filter(|it| stacks.contains(&it.party.stack)),
+                );
+            }
+        }
+        mentions.retain(|it| is_undecided(it.place, name.owner.name.place));
+        mentions
+    }
+
+    fn pair_by_name(&mut self, name: &ChangedName, mut mentions: Vec<NamingBlock>) {
+        let &ChangedName {
+            provider, owner, ..
+        } = name;
+        let [base, current] = [&self.older.snapshot, &self.older.current];
         if mentions.is_empty() {
             return;
         }

@@ -232,7 +232,7 @@ struct AnalysisCache {
     purpose: Purpose,
     merged_plans: ReviewedPlans,
     reviewed_plans: ReviewedPlans,
-    /// See [`Snapshot::has_imported_labels`].
+    /// See `labels::has_imported_labels`.
     has_imported_labels: bool,
     /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
     has_tofu_files: bool,

@@ -3,11 +3,14 @@
 //! `names` picks the one object that a mention most likely means. To assume an unknown account, a
 //! review needs all the alternatives instead.
 
+use gantrycd_identity::mention::{PlainName, TypeWords};
+use gantrycd_identity::{IdHash, find_ids};
 use gantrycd_plan::Place;
 use gantrycd_plan::uses::{LinkedBlock, ObjectName};
 
 use crate::index::ClaimIndex;
 use crate::model::{Grade, RowOrStack, Uncertainty};
+use crate::reads::readers::OwnerlessReader;
 use crate::uses::configured::ConfiguredUses;
 use crate::uses::mentions::rows_mentioning;
 use crate::uses::names::{NameOwner, NameUse, can_mean, judge, list_candidates};
@@ -49,12 +52,44 @@ pub fn list_blocks_mentioning<'a>(
     mut owner: NameOwner,
     configured: &'a ConfiguredUses,
 ) -> Vec<NamingBlock<'a>> {
-    use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
+    use Uncertainty::{OnlyText, OtherParent, UnknownScope, UnknownValues};
     owner.name.place.scope = None;
-    let recorded = rows_mentioning(claims, owner.name.id)
-        .map(|(row, used)| (NameUse::in_row(row.stack, used), None));
+    list_mentions(claims, owner.name.id, configured)
+        .filter(|(used, _)| {
+            matches!(
+                judge(claims, used, &owner, configured),
+                Some((
+                    _,
+                    Grade::Possible(UnknownScope | UnknownValues | OtherParent | OnlyText)
+                ))
+            ) && can_mean(claims, used, &owner)
+        })
+        .map(|(_, block)| block)
+        .collect()
+}
+
+/// Lists the blocks that contain a full ID, such as a hard-coded ARN.
+pub fn list_blocks_with_id<'a>(
+    claims: &'a ClaimIndex,
+    id: &str,
+    configured: &'a ConfiguredUses,
+) -> Vec<NamingBlock<'a>> {
+    let mut blocks = Vec::new();
+    find_ids(id, &mut |id, _| {
+        blocks.extend(list_mentions(claims, id, configured).map(|(_, block)| block))
+    });
+    blocks
+}
+
+fn list_mentions<'a>(
+    claims: &'a ClaimIndex,
+    id: IdHash,
+    configured: &'a ConfiguredUses,
+) -> impl Iterator<Item = (NameUse<'a>, NamingBlock<'a>)> {
+    let recorded =
+        rows_mentioning(claims, id).map(|(row, used)| (NameUse::in_row(row.stack, used), None));
     let written = configured
-        .arguments_with(owner.name.id)
+        .arguments_with(id)
         .filter(|(stack, _)| claims.has_stack(*stack))
         .map(|(stack, argument)| {
             (
@@ -62,21 +97,33 @@ pub fn list_blocks_mentioning<'a>(
                 Some(&*argument.block),
             )
         });
-    recorded
-        .chain(written)
-        .filter(|(used, _)| {
-            matches!(
-                judge(claims, used, &owner, configured),
-                Some((
-                    _,
-                    Grade::Possible(UnknownScope | UnknownValues | OtherParent)
-                ))
-            ) && can_mean(claims, used, &owner)
+    recorded.chain(written).map(|(used, block)| {
+        (
+            used,
+            NamingBlock {
+                party: used.user,
+                block,
+                place: used.place,
+            },
+        )
+    })
+}
+
+/// Selects the recorded data sources that ask for a name. Their state contains the ID of their
+/// result rather than a mention.
+pub fn select_readers_of_name<'a>(
+    readers: &[OwnerlessReader],
+    name: &ObjectName,
+) -> impl Iterator<Item = NamingBlock<'a>> {
+    readers
+        .iter()
+        .filter(|(_, resource_type, wanted)| {
+            PlainName::find(&wanted.text).is_some_and(|it| it.id == name.id)
+                && TypeWords::new(resource_type) == name.words
         })
-        .map(|(used, block)| NamingBlock {
-            party: used.user,
-            block,
-            place: used.place,
+        .map(|(row, _, wanted)| NamingBlock {
+            party: (*row).into(),
+            block: None,
+            place: wanted.place,
         })
-        .collect()
 }

@@ -141,14 +141,10 @@ impl LazyStack {
         })
     }
 
-    fn login_scopes(&self) -> &[(ScopeKey, Arc<str>)] {
+    /// The scopes that its provider blocks or its state show.
+    pub fn login_scopes(&self) -> &[(ScopeKey, Arc<str>)] {
         self.answers
             .get_or_init::<Vec<_>>(|| list_login_scopes(&self.evaluation_context()))
-    }
-
-    /// Whether a provider block or the state shows any scope of the stack.
-    pub fn shows_login_scope(&self) -> bool {
-        !self.login_scopes().is_empty()
     }
 
     /// The scope that the block or the state shows for one of its [logins](Self::logins).

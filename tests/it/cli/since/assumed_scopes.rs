@@ -180,3 +180,23 @@ fn naming_the_account_in_the_same_change_replaces_nothing() {
     );
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
 }
+
+#[test]
+fn the_state_of_the_consumer_keeps_the_warning_about_a_recreated_table() {
+    let table =
+        "resource \"aws_dynamodb_table\" \"t\" {\n  name = \"orders\"\n  hash_key = \"id\"\n}\n";
+    let lookup = "data \"aws_dynamodb_table\" \"t\" { name = \"orders\" }\n";
+    let repository = with_profiles(&[("a", "prod", table), ("b", "prod", lookup)]);
+    repository.edit("a/main.tf", "\"id\"", "\"key\"");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+
+    let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+    repository.import_state(
+        "b",
+        &[(
+            "data.aws_dynamodb_table.t",
+            json!({ "arn": arn, "name": "orders" }),
+        )],
+    );
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+}

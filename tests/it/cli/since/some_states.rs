@@ -21,6 +21,7 @@ fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
     repository.commit();
     repository.git("stash pop");
     assert_with_any_states(repository, states, code);
+    repository.git("reset --keep HEAD^");
 }
 
 #[track_caller]
@@ -161,9 +162,6 @@ fn a_parameter_names_a_table() {
     let reader = block("data \"aws_ssm_parameter\" \"p\"", "name = \"/prefix\"")
         + &table("data.aws_ssm_parameter.p.value");
     let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
-    repository.use_profile("a", "dev");
-    repository.use_profile("b", "dev");
-    repository.commit();
     repository.edit("a/main.tf", "shop", "store");
     let row = named("ssm", "parameter", "/prefix");
     let owner = vec![("aws_ssm_parameter.p", row.clone())];
