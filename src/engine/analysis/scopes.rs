@@ -17,7 +17,7 @@ use std::sync::Arc;
 use gantrycd_base::cache::Digest;
 use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
-use gantrycd_plan::{LazyStack, ProviderLogin, ScopeKey, Stacks};
+use gantrycd_plan::{LazyStack, Place, ProviderLogin, ScopeKey, Stacks};
 
 /// Whether a provider configuration of `stack` logs in like one of `other`. Without `other_key`,
 /// any configuration of the same provider can match.
@@ -121,7 +121,12 @@ pub(crate) struct ProviderUse {
 
 impl ProviderUse {
     /// `versions` contains the stack as it is before and after the change.
-    pub(crate) fn new(stack: StackId, versions: &[&LazyStack], login: &ProviderLogin) -> Self {
+    pub(crate) fn new(
+        stack: StackId,
+        versions: &[&LazyStack],
+        login: &ProviderLogin,
+        place: Place,
+    ) -> Self {
         let key = &login.key;
         let find_scope = |it: &&LazyStack| {
             Scope::find_known(it, key).unwrap_or_else(|| Scope::Unknown(it.id, key.clone()))
@@ -133,10 +138,15 @@ impl ProviderUse {
                     .get(key.as_str())
                     .is_none_or(|setting| setting.value.is_some())
         };
+        // The project in a Google Cloud state only applies to new objects once there is a setting.
+        let unplaced = place
+            .scope
+            .is_none()
+            .then(|| Scope::Unknown(stack, key.clone()));
         Self {
             stack,
             login: login.digest,
-            scopes: versions.iter().map(find_scope).collect(),
+            scopes: versions.iter().map(find_scope).chain(unplaced).collect(),
             is_compared: versions.iter().all(is_compared),
         }
     }

@@ -342,8 +342,8 @@ impl<'a> ConsumerSearch<'a> {
         let login = stack.find_login(provider, address)?;
         let id = self.older.revision.successor(stack.id).unwrap_or(stack.id);
         let mut provider = match self.older.find_versions(id) {
-            Some(Versions { old, new }) => ProviderUse::new(id, &[old, new], login),
-            None => ProviderUse::new(id, &[stack], login),
+            Some(Versions { old, new }) => ProviderUse::new(id, &[old, new], login, place),
+            None => ProviderUse::new(id, &[stack], login, place),
         };
         if let Some(address) = address {
             provider.add_recorded_scope(stack, address);

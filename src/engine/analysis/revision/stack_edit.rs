@@ -15,6 +15,7 @@ use gantrycd_plan::uses::{DeclaredName, IdArgument};
 
 use super::OlderSnapshot;
 use crate::harm::uses::configured_uses;
+use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
 /// The victims by the address of their object.
@@ -46,6 +47,15 @@ impl<'a> StackEdit<'a> {
                     self.new.id,
                     &name.name,
                     configured_uses(self.current),
+                    |other| {
+                        Address::parse(&name.block.address).is_none_or(|it| {
+                            may_share_scope(
+                                self.new,
+                                self.current.stacks.lazy(other),
+                                &it.resource_type,
+                            )
+                        })
+                    },
                 )
             {
                 ended.entry(&name.block.address).or_default().push(name);

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, has_newly_unread_code};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::LazyStack;
 
 use crate::fixes::keep_fix::move_step;
@@ -93,7 +94,11 @@ fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
         Subject::Duplicate(key) | Subject::IgnoredObject(key) | Subject::ReadObject(key) => {
             stack.scopes.is_assumed_in(&key.id)
         }
-        Subject::Overlap(used) => used.rule.rule().has_scope() && stack.scopes.has_assumption(),
+        Subject::Overlap(used) => {
+            // Only the key of a slot records whether it contains a scope.
+            (used.scope().is_some() || used.role() != OverlapRole::Slot)
+                && stack.scopes.has_assumption()
+        }
         Subject::UsedObject
         | Subject::SearchedObjects
         | Subject::SecondMatch

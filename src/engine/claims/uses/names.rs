@@ -189,6 +189,7 @@ pub fn has_heir(
     stack: StackId,
     name: &ObjectName,
     configured: &ConfiguredUses,
+    may_share_scope: impl Fn(StackId) -> bool,
 ) -> bool {
     let mut ids = claims.facts(stack).ids.owned.ids.iter();
     let mut namesakes = list_candidates(claims, name.id, configured);
@@ -196,7 +197,13 @@ pub fn has_heir(
         || namesakes.any(|heir| {
             // The objects of an unread module can have any type.
             let may_have_type = !name.words.is_known() || !heir.name.words.is_known();
-            name.is_served_by(&heir.name) || heir.facts.id == stack && may_have_type
+            let is_in_reach = || {
+                name.is_global
+                    || name.place.compare(heir.name.place) == PlaceMatch::Same
+                    || may_share_scope(heir.facts.id)
+            };
+            name.is_served_by(&heir.name) && is_in_reach()
+                || heir.facts.id == stack && may_have_type
         })
 }
 

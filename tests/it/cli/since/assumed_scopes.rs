@@ -200,3 +200,68 @@ fn the_state_of_the_consumer_keeps_the_warning_about_a_recreated_table() {
     );
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
 }
+
+#[test]
+fn a_copy_in_another_environment_does_not_hide_an_applied_edit() {
+    let id = "vpc-0123456789abcdef0";
+    let secret = json!({ "arn": "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-y-AbCdEf", "name": "shop-y" });
+    let vpc = json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": "shop-y" }, "tags_all": { "Name": "shop-y" } });
+    let applied = [("aws_secretsmanager_secret.x", secret), ("aws_vpc.x", vpc)];
+    for ([owner, consumer], row) in list_uses()[1..].iter().zip(applied) {
+        let repository = with_profiles(&[
+            ("prod/a", "prod", owner),
+            ("prod/b", "prod", consumer),
+            ("dev/a", "dev", owner),
+            ("dev/b", "dev", consumer),
+        ]);
+        repository.edit("prod/a/main.tf", "shop-x", "shop-y");
+        repository.import_state("prod/a", &[row]);
+        assert_eq!(
+            repository.new_findings(),
+            ["warning breaks-reader prod/a"],
+            "{owner}"
+        );
+        assert_says(
+            &repository.run("check --since=HEAD").out,
+            ASSUMPTION,
+            "dev/",
+        );
+    }
+}
+
+#[test]
+fn a_parameter_with_unmatched_readers_is_listed_as_not_checked() {
+    let owner = "resource \"aws_ssm_parameter\" \"p\" {\n  name = \"/db\"\n  value = \"old\"\n}\n";
+    let reader = "data \"aws_ssm_parameter\" \"p\" { name = \"/db\" }\n";
+    for unknown in [&[][..], &["a"], &["b"]] {
+        let repository = Repository::new(&[("a", owner), ("b", reader)]);
+        for stack in unknown {
+            repository.use_profile(stack, "other");
+            repository.commit();
+        }
+        repository.edit("a/main.tf", "old", "new");
+        let report = repository.run("check --since=HEAD").out;
+        assert_eq!(
+            report.contains("Not checked"),
+            !unknown.is_empty(),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn a_resource_group_names_the_assumed_subscription() {
+    let group = "resource \"azurerm_resource_group\" \"g\" { name = \"shop-shared\" }\n";
+    let identity = r#"resource "azurerm_user_assigned_identity" "i" {
+  name                = "api"
+  resource_group_name = "shop-shared"
+}
+"#;
+    let repository = Repository::new(&[("a", group), ("b", identity)]);
+    repository.write("a/main.tf", "");
+    assert_says(
+        &repository.run("check --since=HEAD").out,
+        "use the same subscription",
+        "error[",
+    );
+}

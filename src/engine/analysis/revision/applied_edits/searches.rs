@@ -12,11 +12,14 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::Victim;
+use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use crate::revision::searches::{list_candidates, list_own_objects, list_searches};
 use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim};
+use crate::scopes::may_share_scope;
+use crate::snapshot::Snapshot;
 
 impl<'a> StackEdit<'a> {
     /// Whether the state has other tags or objects than the older revision, because of the change.
@@ -55,7 +58,7 @@ impl<'a> StackEdit<'a> {
                 if !rows
                     .iter()
                     .any(|it| search.may_match(&ObjectProperties::recorded(it)))
-                    && list_candidates(self.current, search).is_empty()
+                    && list_reachable(self.current, reader, search).is_empty()
                     && (self
                         .new
                         .written_objects()
@@ -83,9 +86,10 @@ impl<'a> StackEdit<'a> {
                     record.is_some_and(|it| search.matches(&ObjectProperties::recorded(&it.row)));
                 if search.needs_one
                     && is_applied
-                    && let [(owner, first)] = list_candidates(&self.older.snapshot, search)[..]
+                    && let [(owner, first)] =
+                        list_reachable(&self.older.snapshot, reader, search)[..]
                     && (owner != self.old.id || first.address != object.address)
-                    && list_candidates(self.current, search)
+                    && list_reachable(self.current, reader, search)
                         .iter()
                         .filter(|(_, it)| search.finds(it) && it.place.scope == object.place.scope)
                         .count()
@@ -117,6 +121,20 @@ impl<'a> StackEdit<'a> {
             })
             .collect()
     }
+}
+
+/// The objects that a search may find, without those of other environments.
+fn list_reachable<'a>(
+    snapshot: &'a Snapshot,
+    reader: &LazyStack,
+    search: &WrittenSearch,
+) -> Vec<(StackId, &'a WrittenObject)> {
+    let mut candidates = list_candidates(snapshot, search);
+    candidates.retain(|(owner, it)| {
+        search.place.compare(it.place) == PlaceMatch::Same
+            || may_share_scope(reader, snapshot.stacks.lazy(*owner), it.object_type)
+    });
+    candidates
 }
 
 fn add_reader(

@@ -17,6 +17,7 @@ use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use crate::revision::stack_edit::{StackEdit, VictimsByAddress};
+use crate::scopes::may_share_scope;
 
 impl StackEdit<'_> {
     /// Adds the recorded data sources that ask for a name which the change ends. `ownerless` has
@@ -73,11 +74,11 @@ impl StackEdit<'_> {
             .get_lazy(reader.stack)
             .is_some_and(|it| it.state.is_some())
             && name.compare_with_lookup(wanted) == PlaceMatch::Same
-            && !self
-                .current
-                .stacks
-                .iter_lazy()
-                .any(|other| other.id != self.new.id && may_have_name(other, name))
+            && !self.current.stacks.iter_lazy().any(|other| {
+                other.id != self.new.id
+                    && may_have_name(other, name)
+                    && may_share_scope(self.old, other, resource_type)
+            })
     }
 }
 

@@ -107,6 +107,24 @@ impl<'a> OtherStacks<'a> {
         Some(EditObstacle::GapElsewhere(reason, stacks?))
     }
 
+    /// Finds the stacks that look up an object's name in an unknown account or region.
+    pub(super) fn find_unmatched_readers(
+        &self,
+        owner: &Stack,
+        address: &Address,
+    ) -> Option<EditObstacle> {
+        let name = owner.find_object_name(address)?;
+        let readers = self.list_without_state(|stack| {
+            let mut reads = self.snapshot.claims.facts(stack.id).new_reads.iter();
+            reads.any(|it| {
+                it.id.is_none()
+                    && it.object_type() == address.resource_type.as_str()
+                    && *it.name == *name
+            })
+        });
+        readers.map(EditObstacle::UsesInState)
+    }
+
     /// Finds the stacks that search for objects of a type, if no state shows what they have found.
     pub(super) fn find_unresolved_lookups(
         &self,

@@ -81,11 +81,23 @@ impl EditAudit<'_> {
         if gap.is_some() && (may_replace || edits(identifies)) {
             return gap.map(EditObstacle::Gap);
         }
+        if edits(is_passed_on) {
+            let is_unplaced = matches!(
+                gap,
+                Some(GapReason::UnknownScope | GapReason::UnknownRegion)
+            );
+            if is_unplaced {
+                return gap.map(EditObstacle::Gap);
+            }
+            if let Some(obstacle) = self
+                .others
+                .find_unmatched_readers(self.stack, &edit.address)
+            {
+                return Some(obstacle);
+            }
+        }
         let is_read = |name: &str| {
-            (is_searchable(resource_type, name)
-                || ResourceType::find(resource_type)
-                    .passed_values
-                    .contains(&name))
+            (is_searchable(resource_type, name) || is_passed_on(resource_type, name))
                 && self.has_consumers(&edit.address.to_string())
         };
         if edit
@@ -125,6 +137,13 @@ fn identifies(resource_type: &str, argument: &str) -> bool {
     is_plain_name(resource_type, argument)
         || keys.any(|path| split_path(path).0 == argument)
         || further_ids.any(|id| id.changes_with.contains(&argument))
+}
+
+/// Whether a data source returns the value of an argument, as it does for a parameter.
+fn is_passed_on(resource_type: &str, argument: &str) -> bool {
+    ResourceType::find(resource_type)
+        .passed_values
+        .contains(&argument)
 }
 
 /// Whether a data source can filter objects by an argument.
