@@ -45,6 +45,14 @@ fn list_victims(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTree
     pairs
 }
 
+/// The pairs in which one stack uses what the other owns. Unlike two stacks that manage the same
+/// thing, they must also be found when accounts are only assumed.
+fn list_consumers(findings: &[Finding]) -> BTreeSet<Pair> {
+    let mut findings = findings.to_vec();
+    findings.retain(|it| ["breaks-reader", "destroys-parent"].contains(&it.code));
+    list_victims(&findings, |_| true)
+}
+
 /// The pairs that no finding names, not even a note.
 fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
     let mut unnamed = pairs.clone();
@@ -87,11 +95,14 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
     if pairs.is_empty() {
         return None;
     }
-    Some(
-        list_state_views(case)
-            .flat_map(|(view, part)| describe(view, list_unnamed(&part.findings, &pairs)))
-            .collect(),
-    )
+    let consumers = &pairs & &list_consumers(&with_states.findings);
+    let mut violations = Vec::new();
+    for (views, pairs) in zip(View::WITH_FEWER_STATES, [pairs, consumers]) {
+        for (view, part) in case.parts().iter().filter(|(view, _)| views.contains(view)) {
+            violations.extend(describe(view, list_unnamed(&part.findings, &pairs)));
+        }
+    }
+    Some(violations)
 }
 
 fn list_unwarned(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
@@ -264,7 +275,8 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     let [known, unknown] = [View::WithoutVictim, View::Profiles]
         .map(|view| unnamed_after_apply(view.write(case, with_states)?));
     if let Some((known, unknown)) = known.zip(unknown) {
-        violations.extend(describe("applied with profiles", &unknown - &known));
+        let missed = &(&unknown - &known) & &list_consumers(&harms);
+        violations.extend(describe("applied with profiles", missed));
     }
     Some(violations)
 }

@@ -27,7 +27,6 @@ use gantrycd_identity::overlap::OverlapKey;
 use gantrycd_inputs::project::StackId;
 use imbl::shared_ptr::DefaultSharedPtr;
 use imbl::{GenericHashMap, OrdMap, OrdSet};
-use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
 use crate::index::facts::StackFacts;

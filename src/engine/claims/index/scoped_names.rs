@@ -6,7 +6,6 @@ use gantrycd_identity::Address;
 use gantrycd_identity::stand_in::last_name;
 use gantrycd_inputs::project::{ResourceId, is_editable};
 use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
-use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 

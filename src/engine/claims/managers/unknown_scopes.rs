@@ -12,7 +12,6 @@
 //! of `billing` fails only if it uses the account of `shop`, so the collision is only possible.
 
 use std::collections::BTreeMap;
-use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::Address;
 use gantrycd_identity::stand_in::{find_unknown_part, last_name};
@@ -20,7 +19,6 @@ use gantrycd_inputs::project::{OtherClaim, StackId};
 use gantrycd_plan::{ScopeKey, UniqueName};
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
-use serde::{Deserialize, Serialize};
 
 use crate::index::ClaimIndex;
 use crate::index::facts::{StackFacts, UseRole};

@@ -12,7 +12,6 @@ use gantrycd_plan::{
     find_value_failure, replan,
 };
 use parking_lot::Mutex;
-use rayon::prelude::*;
 
 use super::ValueEffect;
 use crate::snapshot::Snapshot;

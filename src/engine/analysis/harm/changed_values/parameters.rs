@@ -20,7 +20,6 @@ use gantrycd_claims::{RowRef, Timing};
 use gantrycd_identity::ResourceType;
 use gantrycd_language::eval::Value;
 use gantrycd_plan::{LazyStack, PassedValue};
-use rayon::prelude::*;
 
 use crate::model::CutSearches;
 use crate::snapshot::Snapshot;

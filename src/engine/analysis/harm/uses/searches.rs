@@ -24,7 +24,6 @@ use gantrycd_plan::uses::{
     Criterion, ObjectProperties, SearchableObject, find_search, recorded_scope, searchable_objects,
 };
 use gantrycd_plan::{LazyStack, ObjectScope};
-use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
 use crate::snapshot::Snapshot;

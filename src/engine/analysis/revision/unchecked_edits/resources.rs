@@ -55,6 +55,13 @@ impl EditAudit<'_> {
     fn audit_against_others(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
         let Self { stack, others, .. } = self;
         let resource_type = &edit.address.resource_type;
+        // Only state shows which stack already manages a generated ID.
+        if edit.action == Action::Import
+            && !ResourceType::find(resource_type).has_predictable_id()
+            && let Some(obstacle) = others.find_unknown_consumers(stack)
+        {
+            return Some(obstacle);
+        }
         if edit.collision_risk == CollisionRisk::UniqueKey && !stack.is_ignored(edit.block) {
             let owner = others.find_unknown_endpoints(stack, resource_type);
             if let Some(obstacle) =
