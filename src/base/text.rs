@@ -4,11 +4,11 @@ mod change;
 mod file_encoding;
 mod key_hash;
 mod lists;
+mod names;
 pub mod nearest;
 pub mod secrets;
 mod shell;
 mod split;
-mod stack_names;
 
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
@@ -24,9 +24,12 @@ pub use key_hash::KeyHash;
 pub use lists::{
     MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, with_article,
 };
+pub use names::{
+    describe_resource, describe_root_stack, describe_stack, describe_stacks, qualify_stack, quote,
+    quote_briefly, stack_label,
+};
 pub use shell::shell_word;
 pub use split::split_words;
-pub use stack_names::{describe_root_stack, describe_stack, qualify_stack};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

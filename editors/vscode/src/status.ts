@@ -61,7 +61,7 @@ export function chooseCommand(state: ServerState, status: Status | undefined): s
     return 'gantrycd.showLog';
   }
   if (status?.refresh !== undefined) {
-    return { title: 'Fetch the states', command: 'gantrycd.refresh', arguments: [status.refresh] };
+    return { title: 'Fetch state', command: 'gantrycd.refresh', arguments: [status.refresh] };
   }
   const mayFetch = status !== undefined && status.harm === undefined && countWithoutState(status) > 0;
   const hasNoState = mayFetch && status.oldestState === null;
@@ -159,7 +159,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     status.coverage.gaps.forEach(gap => page.appendMarkdown('\n- ').appendText(gap));
   }
   return appendLinks(page, {
-    'Fetch the states': 'gantrycd.refreshState',
+    'Fetch state': 'gantrycd.refreshState',
     ...(status?.coverage?.lacksModules ? { 'Download the modules': 'gantrycd.downloadModules' } : {}),
     Problems: 'workbench.actions.view.problems',
     Stacks: 'gantrycd.stacks.focus',

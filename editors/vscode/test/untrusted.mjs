@@ -41,7 +41,7 @@ await runScenario(async () => {
     assert.doesNotMatch(readLog(), /"trusted": true/);
     await openStacks(page);
     await page.locator('.pane-body .monaco-list-row', { hasText: 'live/web' }).waitFor();
-    await page.locator('.action-label[aria-label="Fetch the States"][aria-disabled="true"]').first().waitFor();
+    await page.locator('.action-label[aria-label="Fetch State"][aria-disabled="true"]').first().waitFor();
     await screenshot(page, 'untrusted');
     await runCommand(page, 'Workspaces: Manage Workspace Trust');
     await page.locator('.workspace-trust-editor .monaco-button', { hasText: 'Trust' }).first().click();

@@ -169,7 +169,7 @@ impl Group {
 fn locate(stacks: &BTreeSet<StackId>, shown: usize) -> String {
     match (stacks.first(), stacks.len()) {
         (None, _) => String::new(),
-        (Some(only), 1) => format!(" in {}", only.quoted()),
+        (Some(only), 1) => format!(" in {}", only),
         (_, count) => format!(
             " in stacks {}",
             join_first(shown, count, stacks.iter().map(|it| format!("`{it}`")))

@@ -177,7 +177,7 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     assert_eq!((lines[0], lines.len()), (title, 3));
 
     let mut fixes = editor.code_actions(OUTPUTS, [0, 9, 0, 9], None);
-    assert_eq!(fixes.pop().unwrap()["title"], "Fetch the states");
+    assert_eq!(fixes.pop().unwrap()["title"], "Fetch state");
     fixes.retain(|fix| !fix["title"].as_str().unwrap().starts_with("Allow"));
     assert_eq!(fixes.len(), 1);
     assert_eq!(

@@ -32,7 +32,7 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
     editor.open("b/main.tf");
 
     let actions = editor.code_actions("b/main.tf", [3, 3, 3, 3], None);
-    assert_eq!(actions[0]["title"], "Fetch the states");
+    assert_eq!(actions[0]["title"], "Fetch state");
     assert_eq!(
         actions[1]["title"],
         "Declare that b uses the same account as a"

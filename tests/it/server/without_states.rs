@@ -91,7 +91,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             1,
             "{text}"
         );
-        assert!(text.ends_with("Quick fix: \"Fetch the states\""), "{text}");
+        assert!(text.ends_with("Quick fix: \"Fetch state\""), "{text}");
     }
     editor.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     let (text, _) = editor.hover("live/a/main.tf", 0, 12).unwrap();

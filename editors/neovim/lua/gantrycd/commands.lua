@@ -151,7 +151,7 @@ function M.create()
   command('GantrycdFetch', function(call) M.fetch(call.args) end, {
     nargs = '?',
     complete = function() return { 'keep', 'once', 'never' } end,
-    desc = 'Fetch the states of this repository with your login; "keep" also keeps them current',
+    desc = 'Fetch state of this repository with your login; "keep" also keeps them current',
   })
   command('GantrycdRetry', function(call) M.retry(call.bang) end, {
     bang = true,

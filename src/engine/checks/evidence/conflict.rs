@@ -326,7 +326,7 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         ),
         WeakUse::PossibleDuplicate => format!(
             "if {} uses the same account, the apply destroys its object too",
-            stack.quoted()
+            stack
         ),
         WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
         WeakUse::OnlyInState => format!(

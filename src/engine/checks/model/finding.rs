@@ -182,7 +182,7 @@ impl Finding {
         self.with_severity(Severity::Information)
             .with_caveats([format!(
                 "{} has no state or remote backend, so it may never be deployed",
-                stack.quoted()
+                stack
             )])
     }
 

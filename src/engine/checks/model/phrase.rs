@@ -1,6 +1,6 @@
 //! Text that mentions commands of this tool.
 //!
-//! In a terminal, users run `gantrycd-ls refresh`, and in an editor they choose "Fetch the states".
+//! In a terminal, users run `gantrycd-ls refresh`, and in an editor they choose "Fetch state".
 //! So a command stays a value until the text is displayed.
 
 use std::fmt;
@@ -12,7 +12,7 @@ use gantrycd_plan::Doubt;
 use serde::{Deserialize, Serialize};
 
 /// The title of the editor's action that runs `refresh`.
-pub const FETCH_ACTION: &str = "Fetch the states";
+pub const FETCH_ACTION: &str = "Fetch state";
 
 /// The title of the editor's action that runs `refresh --modules`.
 pub const DOWNLOAD_ACTION: &str = "Download the modules";

@@ -13,7 +13,7 @@ mod recipe;
 mod revise;
 mod take_fix;
 
-use gantrycd_base::text::{join_briefly, join_with};
+use gantrycd_base::text::{join_with, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
@@ -56,15 +56,15 @@ steps!(Learn, Add, Revise, TakeFix, Apply, Backend);
 /// Advice must leave no stack out, so a long list is referred to rather than shortened.
 pub(crate) fn name_stacks(stacks: &[StackId]) -> String {
     match stacks {
-        [only] => only.quoted(),
+        [only] => only.to_string(),
         [_, _, _, _, ..] => format!("these {} stacks", stacks.len()),
         _ => format!(
             "stacks {}",
-            join_with("and", stacks.iter().map(|it| format!("`{it}`")))
+            join_with("and", stacks.iter().map(|it| quote(it.name())))
         ),
     }
 }
 
 fn quote_all(names: &[impl std::fmt::Display]) -> String {
-    join_briefly(names.len(), names.iter().map(|name| format!("`{name}`")))
+    quote_briefly(names.len(), names)
 }

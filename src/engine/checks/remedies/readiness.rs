@@ -43,7 +43,7 @@ impl UnreadyStacks {
         if finding.code == codes::APPLY_ORDER {
             let title = format!(
                 "This must wait for {}, which isn't ready to apply",
-                stack.quoted()
+                stack
             );
             for site in &mut finding.causes.sites {
                 site.title.clone_from(&title);

@@ -60,7 +60,7 @@ impl ComparisonGap {
                     && older.revision.edits(it.id)
                     && has_stale_state(snapshot, it.id)
             })
-            .map(|stack| stack.id.quoted())
+            .map(|stack| stack.id.to_string())
             .collect();
         if !stale.is_empty() {
             let gap = format!(

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 
-use gantrycd_base::text::describe_root_stack;
+use gantrycd_base::text::{describe_root_stack, describe_stack, stack_label};
 use internment::Intern;
 use serde::{Deserialize, Serialize};
 
@@ -57,16 +57,16 @@ impl StackId {
         &self.0.as_ref().name
     }
 
-    /// Names the stack in a message: ``stack `live/web` ``, or `the root stack`.
-    pub fn quoted(self) -> String {
-        describe_root_stack(self.name()).unwrap_or_else(|| format!("stack `{self}`"))
+    /// The unquoted name, for places where it stands alone, such as a tree or a table.
+    pub fn label(self) -> String {
+        stack_label(self.name())
     }
 
-    /// `the deleted stack live/web`, or `the deleted root stack`.
+    /// ``the deleted stack `live/web` ``, or `the deleted root stack`.
     pub fn describe_deleted(self) -> String {
         match describe_root_stack(self.name()) {
             Some(words) => words.replacen("root", "deleted root", 1),
-            None => format!("the deleted stack {self}"),
+            None => format!("the deleted {self}"),
         }
     }
 }
@@ -94,14 +94,10 @@ impl PartialOrd for StackId {
     }
 }
 
-/// The stack within a sentence. This differs from its [name](StackId::name) for the root stack.
+/// Names the stack in a sentence: ``stack `live/web` ``, or `the root stack`.
 impl fmt::Display for StackId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(
-            describe_root_stack(self.name())
-                .as_deref()
-                .unwrap_or(self.name()),
-        )
+        f.pad(&describe_stack(self.name()))
     }
 }
 

@@ -57,7 +57,7 @@ fn the_first_action_at_a_deleted_block_is_for_that_block() {
     let titles = Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap()));
     assert!(titles[0].starts_with("Keep the object"), "{titles:?}");
     // An ignore comment for the neighbour would look like a fix.
-    assert_eq!(titles[1..], ["Fetch the states"]);
+    assert_eq!(titles[1..], ["Fetch state"]);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_finding_offers_no_fetch_right_after_one() {
         let mut editor = TestEditor::start(repository.root());
         assert_eq!(editor::list_problems(&mut editor).len(), 1);
         let actions = editor.code_actions("a/main.tf", [0; 4], None);
-        actions.iter().any(|it| it["title"] == "Fetch the states")
+        actions.iter().any(|it| it["title"] == "Fetch state")
     };
     let topic = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);

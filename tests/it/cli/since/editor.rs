@@ -144,7 +144,7 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     let reservation = "this assumes that origin/main is deployed: no state of";
     assert!(editor.all_problems()[0].contains(reservation));
     let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
-    assert_eq!(actions.last().unwrap()["title"], "Fetch the states");
+    assert_eq!(actions.last().unwrap()["title"], "Fetch state");
 
     editor.save("events/main.tf");
     repository.commit();
@@ -183,7 +183,7 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
     let mut editor = TestEditor::start(repository.root());
     let shown = editor.all_problems().concat();
     assert!(
-        shown.contains("help: run \"Fetch the states\"") && !shown.contains("`scopes"),
+        shown.contains("help: run \"Fetch state\"") && !shown.contains("`scopes"),
         "{shown}"
     );
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();

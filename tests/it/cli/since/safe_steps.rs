@@ -172,12 +172,12 @@ fn a_pulled_rename_is_not_reverted() {
     backdate_state(&repository, "a");
     assert_says(
         &repository.advice()[1],
-        "help: run \"Fetch the states\" first",
+        "help: run \"Fetch state\" first",
         "revert",
     );
     assert_says(
         &repository.actions("a/main.tf"),
-        "Fetch the states",
+        "Fetch state",
         "shop-logs",
     );
 }

@@ -10,7 +10,7 @@ editor.run(function()
   editor.go(8, 12)
   local hover = editor.hover(client)
   local advice = "Its ID can't be predicted, because a part of it is generated, sensitive or invalid."
-    .. '\n\nNot compared with 2 stacks without a state. Quick fix: "Fetch the states"'
+    .. '\n\nNot compared with 2 stacks without a state. Quick fix: "Fetch state"'
   editor.equal(hover, advice, 'the hover before')
 
   local answer

@@ -127,16 +127,16 @@ impl Add {
             }
             Self::NewOutput { name, owner } => format!(
                 "declare the output `{name}` in {}, or check that this is the stack you mean",
-                owner.quoted()
+                owner
             ),
             Self::OutputPart(owner) => format!(
                 "correct the expression, or add the missing part to the `output` block in {}",
-                owner.quoted()
+                owner
             ),
             Self::ListEntry { noun, list, owner } => format!(
                 "add the {noun} to `{list}` in {}. Keep both blocks, because deleting either one \
                  removes the {noun}",
-                owner.quoted()
+                owner
             ),
             Self::IgnoreTags => "add the key to `ignore_tags` of the provider".to_owned(),
             Self::IgnoreList { list, additive } => format!(
@@ -181,7 +181,7 @@ impl ConsumerUpdate {
                 name_stacks(owners)
             ),
             Self::Dependency(owner) => {
-                format!("update {consumers} to stop depending on {}", owner.quoted())
+                format!("update {consumers} to stop depending on {}", owner)
             }
             Self::UnusedReads(blocks) => {
                 format!(

@@ -71,7 +71,7 @@ impl Backend {
             Self::RestoreAddress(stack) => format!(
                 "restore the old address of the state, because the new one has objects that {} \
                  never declared",
-                stack.quoted()
+                stack
             )
             .into(),
             Self::RestoreOrCompare(reason) => Phrase::from("restore the old address, or ")

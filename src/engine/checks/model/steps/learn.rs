@@ -8,9 +8,9 @@ use crate::model::{Command, Phrase, codes};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Learn {
-    /// Fetch the states to see whether the resources exist.
+    /// Fetch state to see whether the resources exist.
     WhetherDeployed,
-    /// Fetch the states to see which one contains a shared object.
+    /// Fetch state to see which one contains a shared object.
     WhichStateOwns,
     /// The cached state is older than the base, and disagrees with it.
     StaleState {
@@ -70,7 +70,7 @@ impl Learn {
             Self::StaleState { stack, base } => {
                 Phrase::from(Command::fetch(["--all"])).then(format!(
                     " first, because the cached state of {} is older than {base} and doesn't match it",
-                    stack.quoted()
+                    stack
                 ))
             }
             Self::WhoseState { has_state } => {
@@ -100,19 +100,19 @@ impl Learn {
             .into(),
             Self::MayBeApplied { stack, applied_in } => {
                 let evidence = match applied_in {
-                    Some(other) => format!("{} has already applied this edit", other.quoted()),
+                    Some(other) => format!("{} has already applied this edit", other),
                     None => "this edit may already be applied elsewhere".to_owned(),
                 };
                 format!(
                     "{evidence}, so reverting it can destroy objects too. Before you apply {}, see {}",
-                    stack.quoted(),
+                    stack,
                     Recipe::AppliedEdit
                 )
                 .into()
             }
             Self::NotReady { stack, code } => format!(
                 "don't apply {} until its `{code}` finding is resolved or suppressed",
-                stack.quoted()
+                stack
             )
             .into(),
             Self::Plan(stacks) => {

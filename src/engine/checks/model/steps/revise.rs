@@ -158,7 +158,7 @@ impl Revision {
             }
             Self::MergeInto(owner) => format!(
                 "revert the edit that adds it, and put its settings into the other resource in {}",
-                owner.quoted()
+                owner
             ),
             Self::OtherRange => {
                 "give it a range that no other subnet of the network uses".to_owned()
@@ -181,8 +181,8 @@ impl Target {
 impl fmt::Display for Target {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
         match &self.address {
-            Some(address) => write!(out, "`{address}` in {}", self.stack.quoted()),
-            None => write!(out, "the output of {}", self.stack.quoted()),
+            Some(address) => write!(out, "`{address}` in {}", self.stack),
+            None => write!(out, "the output of {}", self.stack),
         }
     }
 }

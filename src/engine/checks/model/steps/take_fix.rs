@@ -47,7 +47,7 @@ impl TakeFix {
             } => {
                 let mut help = format!(
                     "keep the object with a `moved` block from `{from}` to `{to}` in {}",
-                    stack.quoted()
+                    stack
                 );
                 if *related > 0 {
                     help += &format!(
@@ -59,7 +59,7 @@ impl TakeFix {
             }
             Self::Keep { stack, addresses } => format!(
                 "to keep the object but stop managing it in {}, use {REMOVED_BLOCK} for {}{}",
-                stack.quoted(),
+                stack,
                 if addresses.len() > 1 { "each of " } else { "" },
                 quote_all(addresses)
             )
@@ -70,8 +70,8 @@ impl TakeFix {
                     ("the other resource".to_owned(), target.to_string())
                 } else {
                     (
-                        keeper.quoted(),
-                        format!("the resource in {}", target.stack.quoted()),
+                        keeper,
+                        format!("the resource in {}", target.stack),
                     )
                 };
                 format!(

@@ -154,7 +154,7 @@ fn describe_use(victim: &Victim) -> String {
         (Some(HarmDoubt::Weak(WeakUse::OnlyInState)), Some(block)) => {
             format!("the state of {stack} has {block}")
         }
-        _ if may_be_duplicate(victim) => format!("{} uses the same name", stack.quoted()),
+        _ if may_be_duplicate(victim) => format!("{} uses the same name", stack),
         _ => format!("{stack} refers to it"),
     }
 }

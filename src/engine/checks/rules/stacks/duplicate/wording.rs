@@ -116,7 +116,7 @@ impl DuplicateWording<'_> {
                 .stacks
                 .iter()
                 .filter(|it| **it != self.row.stack);
-            format!("in {}", join_briefly(count, stacks.map(|it| it.quoted())))
+            format!("in {}", join_briefly(count, stacks))
         } else {
             format!("as {addresses}")
         };

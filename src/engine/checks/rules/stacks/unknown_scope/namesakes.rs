@@ -117,7 +117,7 @@ fn describe(
     let noun = object_noun(&own.name.address.resource_type);
     let title = format!(
         "This {noun} has the same name as one in {}",
-        other.stack.id.quoted()
+        other.stack.id
     );
     let doubt = own.describe_doubt().or_else(|| other.describe_doubt());
     let collision = own

@@ -89,11 +89,11 @@ impl<'a> ScopeWording<'a> {
         let mut finding = CHECK
             .finding(
                 location,
-                format!("{subject} has the same name as one in {}", other.quoted()),
+                format!("{subject} has the same name as one in {}", other),
             )
             .with_label(format!(
                 "they conflict if both stacks use the same {scope}, which is unknown for {}",
-                stack.quoted()
+                stack
             ));
         if addresses.len() > 1 {
             let rest = addresses.iter().filter(|it| **it != address);
@@ -104,7 +104,7 @@ impl<'a> ScopeWording<'a> {
         let location = counterpart.and_then(|it| locate_in_stack(other_stack, it));
         if let Some(location) = location.or_else(|| other_stack.location()) {
             finding =
-                finding.with_related(format!("{} uses the same name", other.quoted()), location);
+                finding.with_related(format!("{} uses the same name", other), location);
         }
         finding.parties.push((*stack).into());
         finding.address = Some(address.to_string());

@@ -52,7 +52,7 @@ pub(super) fn check(
         .or_else(|| snapshot.resource_location(stack, configured.resource_id))?;
     let title = format!(
         "The realm {realm:?} in the state of {} is malformed",
-        stack.id.quoted()
+        stack.id
     );
     let mut finding = CHECK
         .finding(location, title)
