@@ -48,7 +48,7 @@ pub(crate) fn parse_glob(text: &str) -> Result<globset::Glob, globset::Error> {
 
 /// A glob for the names of stacks is not valid.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{} is not a valid glob: {}", .0.glob().unwrap_or_default(), .0.kind())]
+#[error("`{}` is not a valid glob: {}", .0.glob().unwrap_or_default(), .0.kind())]
 pub struct InvalidGlob(#[from] globset::Error);
 
 /// Parses a glob that selects stacks by name.

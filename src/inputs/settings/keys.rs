@@ -41,8 +41,8 @@ impl std::fmt::Display for SettingsSource {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             File => "gantrycd.hcl",
-            Editor => "an editor's settings",
-            Github => "the settings for GitHub",
+            Editor => "your editor's settings",
+            Github => "the GitHub settings file",
         })
     }
 }
@@ -111,32 +111,41 @@ pub(super) const CODE_LENS: bool = true;
 pub(super) const INLAY_HINTS: bool = false;
 
 const SEVERITIES: &[SettingsWord] = &[
-    word("off", "The check does not run."),
+    word("off", "Turns the check off."),
     word(
         "hint",
-        "A faint hint in editors, a note on the command line.",
+        "Shown as a faint hint in editors, and as a note on the command line.",
     ),
     word(
         "information",
-        "Information in editors, a note on the command line.",
+        "Shown as information in editors, and as a note on the command line.",
     ),
-    word("warning", "A warning. `gantrycd-ls check` fails."),
-    word("error", "An error. `gantrycd-ls check` fails."),
+    word(
+        "warning",
+        "Shown as a warning, which fails `gantrycd-ls check`.",
+    ),
+    word(
+        "error",
+        "Shown as an error, which fails `gantrycd-ls check`.",
+    ),
 ];
 
 const TOOLS: &[SettingsWord] = &[word("tofu", "OpenTofu."), word("terraform", "Terraform.")];
 
 const SWITCH: &[SettingsWord] = &[
-    word("on", "Its resources have identities. This is the default."),
+    word(
+        "on",
+        "Compute identities for this provider's resources. This is the default.",
+    ),
     word(
         "off",
-        "Its resources have no identities, like those of an unsupported provider.",
+        "Don't compute identities for this provider's resources, as if it were unsupported.",
     ),
 ];
 
 /// One key for each provider.
 static PROVIDER_KEYS: [SettingsKey; CLOUDS.len()] = {
-    const ABOUT: &str = "Whether the resources of this provider have identities.";
+    const ABOUT: &str = "Whether to compute identities for this provider's resources.";
     let mut keys = [const { key("", ABOUT, Word(SWITCH, &[])) }; CLOUDS.len()];
     let mut index = 0;
     while index < keys.len() {
@@ -148,122 +157,141 @@ static PROVIDER_KEYS: [SettingsKey; CLOUDS.len()] = {
 
 #[rustfmt::skip]
 static TABLE: &[SettingsKey] = &[
-    key("checks", "Severity of each check, and files to exclude.", Block(None, &[
-        key(CHECK_CODE, "The severity of the check with this code, or an object of settings.",
+    key("checks", "Changes the severity of individual checks, or excludes files from them.",
+        Block(None, &[
+        key(CHECK_CODE, "The severity of the check with this code. Use an object to exclude files \
+            as well.",
             Word(SEVERITIES, &[
-                key("severity", "Severity of the check's findings. If the next apply resolves a \
-                    finding, it is `information` at most.", Word(SEVERITIES, &[])),
-                key("exclude", "Globs of files, relative to the workspace root. Findings of the \
-                    check in these files are hidden. Their stacks still take part in duplicates. \
-                    `*` stays in one directory, `**` matches any number of directories.", Globs),
+                key("severity", "The severity of this check's findings. A finding that the next \
+                    apply resolves is reported as `information` at most.", Word(SEVERITIES, &[])),
+                key("exclude", "Files in which to hide this check's findings, as globs relative to \
+                    the workspace root. Their stacks are still compared when looking for \
+                    duplicates. `*` matches within one directory, and `**` matches any number of \
+                    directories.", Globs),
             ])),
     ])),
-    key("exclude", "Globs of folders that are not read, relative to the workspace root. Their \
-        stacks, modules and states do not count.", Globs).only_in(File),
-    key("states", "Stored states: how `gantrycd-ls refresh` fetches them, how old they may be, \
-        and where states of other workspaces are.", Block(None, &[
-        key("tool", "The tool that fetches states. Without it, the nearest `.opentofu-version` or \
-            `.terraform-version` file decides, then the registry in the lock file, then the first \
-            of the two tools on the `PATH`.", Word(TOOLS, &[])),
-        key("parallelism", "How many programs fetch states at the same time. The default is 4. \
-            Direct downloads from a bucket use four times as many connections, up to 64.",
+    key("exclude", "Directories to skip, as globs relative to the workspace root. Any stacks, \
+        modules and state in them are ignored.", Globs).only_in(File),
+    key("states", "Controls how `gantrycd-ls refresh` fetches state, how old cached state may be, \
+        and where to find state from outside this workspace.", Block(None, &[
+        key("tool", "Whether to fetch state with OpenTofu or Terraform. By default, this is \
+            decided by the nearest `.opentofu-version` or `.terraform-version` file, then by the \
+            registry in the lock file, then by whichever comes first on the `PATH`.",
+            Word(TOOLS, &[])),
+        key("parallelism", "How many processes can fetch state at once. The default is 4. Direct \
+            downloads from a bucket use four times as many connections, up to 64.",
             Number(1..=u64::MAX)),
-        key("timeout_seconds", "Time limit for each stack, in seconds. The default is 120.",
+        key("timeout_seconds", "The time limit for fetching each stack's state, in seconds. The \
+            default is 120.",
             Number(1..=u64::MAX)),
-        key("all_workspaces", "Whether all Terraform workspaces of a directory are fetched if the \
-            command names none. Otherwise the default workspace and those that are declared or have a stored state are \
-            fetched.", Bool(false)),
-        key("max_age_days", "If a finding depends on a stored state that is older than this many \
-            days, it says how old the state is. `--require-states` refuses such a state. \
-            The default is no limit.",
+        key("all_workspaces", "Fetch all of a directory's Terraform workspaces when the command \
+            doesn't name one. Otherwise, only `default` and the workspaces that are declared or \
+            already have cached state are fetched.", Bool(false)),
+        key("max_age_days", "The number of days after which cached state is stale. Findings that \
+            rely on stale state mention its age, and `--require-states` rejects it. By default, \
+            there is no limit.",
             Number(0..=u64::MAX)),
-        key("refresh_on_save", "Whether saving a file fetches the states of its stacks. The \
-            server runs the repository's tools by itself only if this or the interval is set. A repository can set \
-            neither.",
+        key("refresh_on_save", "When you save a file, fetch state for the stacks that use it. \
+            Unless you set this or `refresh_interval_minutes`, the server never runs Terraform, \
+            OpenTofu or Terragrunt on its own. A repository can't turn on either setting.",
             Bool(false)).only_in(Editor),
-        key("refresh_interval_minutes", "Interval in minutes at which the states of all stacks \
-            with a remote backend are fetched. 0 turns this off, and is the default.",
+        key("refresh_interval_minutes", "How often to fetch state for all stacks with a remote \
+            backend, in minutes. The default, 0, turns this off.",
             Number(0..=u64::MAX)).only_in(Editor),
-        key("external", "Stored states of another workspace, under a name that you choose. They \
-            take part in duplicates and dependencies as stacks `NAME:STACK`.",
+        key("external", "Includes cached state from outside this workspace, under a name you \
+            choose. Its stacks appear in duplicates and dependencies as `NAME:STACK`.",
             Block(Some(SettingsLabel::Name), &[
-                key("path", "A glob of the state files, relative to the workspace root.",
+                key("path", "A glob that matches the state files, relative to the workspace root.",
                     Path).required(),
             ])).only_in(File),
     ])),
-    key("identity", "The providers whose resources have identities. `google` also stands for \
-        `google-beta`. If your gantrycd knows only ARNs, turn off `google` and `azurerm`.",
+    key("identity", "Turns identities on or off for each provider. `google` also covers \
+        `google-beta`. If your gantrycd installation only supports ARNs, turn off `google` and \
+        `azurerm`.",
         Block(None, &PROVIDER_KEYS)).only_in(File),
-    key("variables", "Values of input variables that come from outside the repository. They must \
-        be constant. They count like a `.tfvars` file that is read last.", Variables),
+    key("variables", "Values for input variables that are set outside the repository, for example \
+        by your pipeline. They must be constants, and are treated like a `.tfvars` file that is \
+        loaded last.", Variables),
     key("environment", "The values that `get_env` returns in Terragrunt files. `refresh` also sets \
-        them for `terragrunt`. Other environment variables are unknown.", Environment).only_in(File),
-    key("scopes", "The account, project, subscription, cluster or server of each provider \
-        configuration, as in `{ aws = \"111122223333\", \"aws.dns\" = \"shared\" }`. A value is the \
-        real id, a public URL, or a label that counts within this repository. `null` turns the \
-        comparison off. For the three clouds, a provider block or a state that shows the scope wins.",
+        these environment variables when it runs `terragrunt`. All others are treated as unknown.",
+        Environment).only_in(File),
+    key("scopes", "The account, project, subscription, cluster or server that each provider \
+        configuration deploys to, as in `{ aws = \"111122223333\", \"aws.dns\" = \"shared\" }`. \
+        Use the real ID, a public URL, or a label, which only applies within this repository. \
+        `null` skips the comparisons that need this scope. For AWS, Google Cloud and Azure, a \
+        scope found in the provider block or the state takes precedence.",
         TextsOrNulls).only_in(File),
-    key("provider_files", "JSON files with the rules of further providers, relative to the workspace \
-        root, as in `[\"rules/*.json\"]`. A path can have one `*`.", StackFiles).only_in(File),
-    key("harmless_hooks", "The labels of the hooks in Terragrunt files that change nothing for \
-        Terraform: no configuration, no variable file, no state and no workspace.", Texts).only_in(File),
-    key("stack", "Settings of one stack. The label is the name of the stack: its directory \
-        relative to the workspace root, with `@NAME` for a backend file or a Terraform workspace \
-        other than `default`. A glob selects many stacks. Only one block counts for a stack: that \
-        with its exact name, else the last glob that matches. `scopes` and `backend_config` of \
-        all matching blocks count, and a block with only `scopes` hides no other block.",
+    key("provider_files", "JSON files that define rules for additional providers, relative to the \
+        workspace root, as in `[\"rules/*.json\"]`. Each path can contain one `*`.",
+        StackFiles).only_in(File),
+    key("harmless_hooks", "The names of Terragrunt hooks that are safe to ignore, because they \
+        don't change Terraform's configuration, variable files, state or workspace.",
+        Texts).only_in(File),
+    key("stack", "Settings for one stack, or for all stacks that match a glob. A stack's name is \
+        its directory relative to the workspace root, plus `@NAME` for a backend file or a \
+        Terraform workspace other than `default`. Only one block applies to each stack: the one \
+        with its exact name, or else the last matching glob. The exceptions are `scopes` and \
+        `backend_config`, which are merged across all matching blocks. A block that only sets \
+        `scopes` doesn't shadow others.",
         Block(Some(SettingsLabel::Stack), &[
-            key("tool", "The tool that fetches the state of this stack.", Word(TOOLS, &[])),
-            key("backend_files", "The files that you pass to `init` with `-backend-config`, \
-                relative to the directory in the label. Each name that `*` matches is a stack \
-                `DIRECTORY@NAME`. Later files win. The default is `[\"*.tfbackend\"]`.", StackFiles),
-            key("backend_config", "The arguments that you pass to `init` with \
-                `-backend-config=NAME=VALUE`, without secrets. They win over backend files. A text \
-                can have `{directory}`, steps of it such as `{directory:2}`, `{directory:-1}` and \
-                `{directory:2..}`, and `{environment}`. All blocks that match a stack count, \
-                argument by argument. `null` removes an argument.", BackendConfig),
-            key("backend_environments", "The names that `{environment}` in `backend_config` stands \
-                for. Each is a stack `DIRECTORY@NAME`.", EnvironmentNames),
-            key("workspaces", "The Terraform workspaces of the directory. Each is a stack \
-                `DIRECTORY@NAME`, and uses this block unless a label with `@` matches it. The \
-                workspace `default` is then a stack only if you list it, or if its state is not \
-                empty.", EnvironmentNames),
-            key("var_files", "The files that you pass with `-var-file`, relative to the directory \
-                of the stack. `*` stands for the `NAME` of `DIRECTORY@NAME`. Later files win.",
+            key("tool", "Whether to fetch this stack's state with OpenTofu or Terraform.",
+                Word(TOOLS, &[])),
+            key("backend_files", "The files you pass to `init` with `-backend-config`, relative to \
+                the stack's directory. Each name that `*` matches becomes a stack called \
+                `DIRECTORY@NAME`. Later files take precedence. The default is `[\"*.tfbackend\"]`.",
                 StackFiles),
-            key("variables", "Values of input variables of this stack. They win over those of the \
-                whole workspace, key by key.", Variables),
-            key("environment", "The values that `get_env` returns in this Terragrunt unit. They win \
-                over those of the whole workspace, key by key.", Environment),
-            key("scopes", "The scopes of this stack. They win over those of the whole workspace, key \
-                by key. An exact label wins over a glob, and a later glob over an earlier one.",
+            key("backend_config", "The arguments you pass to `init` with \
+                `-backend-config=NAME=VALUE`, except secrets. They override backend files. Values \
+                can contain the placeholders `{environment}` and `{directory}`, or path segments \
+                such as `{directory:2}`, `{directory:-1}` and `{directory:2..}`. Arguments are \
+                merged across all matching blocks, and `null` removes one.", BackendConfig),
+            key("backend_environments", "The values of `{environment}` in `backend_config`. Each \
+                becomes a stack called `DIRECTORY@NAME`.", EnvironmentNames),
+            key("workspaces", "The directory's Terraform workspaces. Each becomes a stack called \
+                `DIRECTORY@NAME`, and uses this block unless a block with `@` in its name matches \
+                it. Once you set this, the `default` workspace is only a stack if you list it or \
+                its state isn't empty.", EnvironmentNames),
+            key("var_files", "The files you pass with `-var-file`, relative to the stack's \
+                directory. `*` stands for the `NAME` in `DIRECTORY@NAME`. Later files take \
+                precedence.",
+                StackFiles),
+            key("variables", "Values for this stack's input variables. They override the top-level \
+                `variables`, key by key.", Variables),
+            key("environment", "The values that `get_env` returns in this Terragrunt unit. They \
+                override the top-level `environment`, key by key.", Environment),
+            key("scopes", "The accounts, projects or other scopes that this stack deploys to. They \
+                override the top-level `scopes`, key by key. A block with the exact name takes \
+                precedence over a glob, and a later glob over an earlier one.",
                 TextsOrNulls),
         ])).only_in(File),
-    key("index", "The organization index, which compares this repository with all others.",
+    key("index", "Settings for the organization index, a database for comparing stacks across \
+        repositories.",
         Block(None, &[
-        key("server", "The URL of the database, such as `postgres://reader@db.acme.example/gantrycd`. \
-            It wins over the environment variable `GANTRYCD_LS_INDEX`. An empty text turns the index \
-            off.", Text).only_in(Editor),
-        key("repository", "The name of this repository in the index. The default is the Git remote \
-            `origin`, as in `github.com/acme/payments`.", Text).only_in(File),
-        key("contact", "Whom other teams should ask about this repository.", Text).only_in(File),
-        key("hidden", "Whether readers of the index see neither names nor paths of this repository.",
+        key("server", "The database URL, such as `postgres://reader@db.acme.example/gantrycd`. It \
+            overrides the `GANTRYCD_LS_INDEX` environment variable. An empty string turns the \
+            index off.", Text).only_in(Editor),
+        key("repository", "This repository's name in the index. By default it comes from the Git \
+            remote `origin`, as in `github.com/acme/payments`.", Text).only_in(File),
+        key("contact", "Who other teams should contact about this repository.", Text).only_in(File),
+        key("hidden", "Hide this repository's names and paths from people who read the index.",
             Bool(false)).only_in(File),
-        key("links", "The link to a line of this repository, with `{commit}`, `{relative}` and \
-            `{line}`. Repositories on github.com, gitlab.com and bitbucket.org need none.",
+        key("links", "A URL template for linking to a line in this repository, with the \
+            placeholders `{commit}`, `{relative}` and `{line}`. Not needed on github.com, \
+            gitlab.com or bitbucket.org.",
             Text).only_in(File),
-        key("exclude", "Globs of the stacks that are not published, relative to the workspace root.",
+        key("exclude", "Stacks that shouldn't be published, as globs relative to the workspace \
+            root.",
             Globs).only_in(File),
     ])),
-    key("since", "The revision with which the editor compares your files, as `check --since` does. \
-        The default is the nearest shared branch, such as `origin/main`. `off` turns the comparison \
-        off.", Text).only_in(Editor),
-    key("codeLens", "The lines above a block.", Block(None, &[
-        key("enable", "Whether lines above a block show which stacks read its resources, which \
-            other stacks manage them, and which stacks own what it reads.", Bool(CODE_LENS)),
+    key("since", "The Git revision that the editor compares your files against, like `check \
+        --since`. The default is the nearest shared branch, such as `origin/main`. Use `off` to \
+        turn the comparison off.", Text).only_in(Editor),
+    key("codeLens", "Settings for code lenses, which appear above a block.", Block(None, &[
+        key("enable", "Show code lenses above each block, listing the other stacks that read or \
+            manage its resources and the stacks that manage what it reads.", Bool(CODE_LENS)),
     ])).only_in(Editor),
-    key("inlayHints", "Hints within a line.", Block(None, &[
-        key("enable", "Whether the identity is shown after the header of a block.",
+    key("inlayHints", "Settings for inlay hints, which appear within a line.", Block(None, &[
+        key("enable", "Show each resource's identity after its block header.",
             Bool(INLAY_HINTS)),
     ])).only_in(Editor),
 ];
@@ -405,11 +433,11 @@ impl std::fmt::Display for SettingsValue {
                 }
                 Ok(())
             }
-            Globs => f.write_str("a list of globs, as in `[\"sandbox/**\"]`"),
-            StackFiles => f.write_str("a list of paths, as in `[\"environments/*.hcl\"]`"),
-            Path => f.write_str("a glob in quotes"),
+            Globs => f.write_str("a list of globs, such as `[\"sandbox/**\"]`"),
+            StackFiles => f.write_str("a list of paths, such as `[\"environments/*.hcl\"]`"),
+            Path => f.write_str("a quoted glob"),
             Number(range) if *range.end() == u64::MAX => {
-                write!(f, "a whole number from {} upward", range.start())
+                write!(f, "a whole number of at least {}", range.start())
             }
             Number(range) => write!(
                 f,
@@ -417,14 +445,14 @@ impl std::fmt::Display for SettingsValue {
                 range.start(),
                 range.end()
             ),
-            Variables => f.write_str("an object of names and constant values"),
-            Environment => f.write_str("an object of names and texts"),
-            TextsOrNulls => f.write_str("an object of names and texts or `null`"),
-            BackendConfig => f.write_str("an object of arguments and texts or `null`"),
-            EnvironmentNames => f.write_str("a list of names, as in `[\"dev\", \"prod\"]`"),
+            Variables => f.write_str("a map of constant values"),
+            Environment => f.write_str("a map of strings"),
+            TextsOrNulls => f.write_str("a map of strings or nulls"),
+            BackendConfig => f.write_str("a map of backend arguments to strings or nulls"),
+            EnvironmentNames => f.write_str("a list of names, such as `[\"dev\", \"prod\"]`"),
             Bool(_) => f.write_str("true or false"),
-            Text => f.write_str("text"),
-            Texts => f.write_str("a list of texts"),
+            Text => f.write_str("a string"),
+            Texts => f.write_str("a list of strings"),
             Objects(_) => f.write_str("a list of objects"),
             Section(_) => f.write_str("a list of objects, or a block with `items`"),
         }

@@ -106,7 +106,7 @@ impl SettingsFix {
     /// Writes `$${` for the `${` at byte `start`.
     pub(crate) fn escape_template(start: usize, is_safe: bool) -> Self {
         Self {
-            title: "Write `$${` for the text `${`".to_owned(),
+            title: "Escape `${` as `$${`".to_owned(),
             span: Span::empty_at(start),
             new_text: "$".to_owned(),
             is_safe,

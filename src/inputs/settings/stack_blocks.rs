@@ -262,7 +262,7 @@ pub(super) fn check_stack_label(
     if exists {
         return None;
     }
-    let title = format!("No stack of this workspace is called \"{name}\"");
+    let title = format!("There is no stack named \"{name}\" in this workspace");
     let mut problem = SettingsProblem::new(source, label.span, &title);
     let names = stacks.iter().map(|stack| stack.full);
     problem.suggest(source, name, names, Quotes::Present);

@@ -10,52 +10,53 @@ pub fn keys() -> SettingsKeys {
 
 #[rustfmt::skip]
 static TABLE: &[SettingsKey] = &[
-    key("environments", "The environments of the repository. Without this section, `github apply` \
-        changes no environment.", Section(&[
-        key("prune", "Whether `github apply` deletes environments that are not declared, and \
-            variables that a declared environment does not declare. The default is false.",
+    key("environments", "The repository's deployment environments. If you omit this section, \
+        `github apply` leaves them unchanged.", Section(&[
+        key("prune", "Whether `github apply` deletes undeclared environments, and undeclared \
+            variables in the environments you declare. The default is false.",
             Bool(false)),
-        key("items", "The environments.", Objects(ENVIRONMENT)).required(),
+        key("items", "The list of environments.", Objects(ENVIRONMENT)).required(),
     ])),
-    key("variables", "The Actions variables of the repository. Without this section, `github \
-        apply` changes none of them.", Section(&[
-        key("prune", "Whether `github apply` deletes variables of the repository that are not \
-            declared. The default is false.", Bool(false)),
-        key("items", "The variables.", Objects(VARIABLE)).required(),
+    key("variables", "The repository's GitHub Actions variables. If you omit this section, `github \
+        apply` leaves them unchanged.", Section(&[
+        key("prune", "Whether `github apply` deletes undeclared repository variables. The default \
+            is false.", Bool(false)),
+        key("items", "The list of variables.", Objects(VARIABLE)).required(),
     ])),
 ];
 
 #[rustfmt::skip]
 const ENVIRONMENT: &[SettingsKey] = &[
-    key("name", "The name of the environment. Upper and lower case are equal.", Text).required(),
+    key("name", "The environment's name, which is case-insensitive.", Text).required(),
     key("wait_timer", "How many minutes a deployment waits before it starts. GitHub's default is \
         0.", Number(0..=43_199)),
-    key("reviewers", "Who may approve a deployment: at most 6 users and teams. One approval is \
-        enough.", Objects(&[
-        key("user", "The login of a user.", Text),
-        key("team", "The slug of a team in the organisation.", Text),
+    key("reviewers", "Up to 6 users or teams who can approve a deployment. One approval is enough.",
+        Objects(&[
+        key("user", "A GitHub username.", Text),
+        key("team", "The slug of a team in the organization.", Text),
     ])),
-    key("prevent_self_review", "Whether the user who started a deployment cannot approve it. \
+    key("prevent_self_review", "Prevent the user who started a deployment from approving it. \
         GitHub's default is false.", Bool(false)),
     key("can_admins_bypass", "Whether administrators can deploy without approval. GitHub's default \
         is true.", Bool(true)),
     key("deployment_branch_policy", "The branches and tags that can be deployed. `null` allows all \
         of them, which is GitHub's default.", Word(
-        &[word("protected", "Only branches with protection rules.")],
+        &[word("protected", "Only allow branches that have protection rules.")],
         &[
-            key("branches", "Patterns of branches, such as `\"release/*\"`.", Texts),
-            key("tags", "Patterns of tags, such as `\"v*\"`.", Texts),
+            key("branches", "Branch name patterns, such as `\"release/*\"`.", Texts),
+            key("tags", "Tag name patterns, such as `\"v*\"`.", Texts),
         ],
     )),
-    key("variables", "The Actions variables of the environment. They override those of the \
-        repository. An empty list declares that there are none; without this key, `github apply` \
-        changes none of them.", Objects(VARIABLE)),
+    key("variables", "The environment's GitHub Actions variables, which override the repository's. \
+        An empty list declares that there are none. If you omit this key, `github apply` leaves \
+        them unchanged.", Objects(VARIABLE)),
 ];
 
 #[rustfmt::skip]
 const VARIABLE: &[SettingsKey] = &[
-    key("name", "The name of the variable. Workflows read it as `vars.NAME`. Upper and lower case \
-        are equal.", Text).required(),
-    key("value", "The value. Everybody who can read the repository can read it, also in logs.",
+    key("name", "The variable's name, which is case-insensitive. Workflows read it as `vars.NAME`.",
+        Text).required(),
+    key("value", "The variable's value. Anyone who can read the repository can see it, and it \
+        isn't masked in logs.",
         Text).required(),
 ];

@@ -21,14 +21,14 @@ pub(super) fn environment_name_error(name: &str) -> TextError {
     let is_valid = (1..=255).contains(&name.chars().count()) && !matches!(name, "." | "..");
     (!is_valid).then_some([
         "GitHub does not accept this environment name",
-        "use 1 to 255 characters, but not `.` or `..`",
+        "use 1 to 255 characters; the names `.` and `..` aren't allowed",
     ])
 }
 
 pub(super) fn variable_name_error(name: &str) -> TextError {
     if name.to_ascii_uppercase().starts_with("GITHUB_") {
         return Some([
-            "Names with `GITHUB_` at the start are reserved",
+            "Names that start with `GITHUB_` are reserved",
             "choose another name",
         ]);
     }
@@ -38,18 +38,15 @@ pub(super) fn variable_name_error(name: &str) -> TextError {
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
     (!is_valid).then_some([
-        "GitHub does not accept this name of a variable",
-        "use at most 300 letters, digits and `_`, with no digit at the start",
+        "GitHub does not accept this variable name",
+        "use up to 300 letters, digits and underscores, and don't start with a digit",
     ])
 }
 
 pub(super) fn variable_value_error(value: &str) -> TextError {
     match value.len() {
-        0 => Some([
-            "The value is empty",
-            "write a value, or remove the variable",
-        ]),
+        0 => Some(["The value is empty", "set a value, or remove the variable"]),
         1..=48_000 => None,
-        _ => Some(["The value has more than 48,000 bytes", "shorten it"]),
+        _ => Some(["The value is longer than 48,000 bytes", "shorten it"]),
     }
 }

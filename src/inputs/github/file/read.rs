@@ -130,7 +130,7 @@ impl<'a> SettingsReader<'a> {
             .iter()
             .any(|(own, _)| self.tree.get(own).is_some());
         if name == "extends" || has_section {
-            let title = "gantrycd-ls does not read inherited settings";
+            let title = "Inherited settings are not supported";
             self.report(span, title, "copy them into this file, and remove this key");
         }
         false
@@ -239,8 +239,8 @@ impl<'a> SettingsReader<'a> {
 
     fn read_reviewer(&mut self, _: &SettingPath, item: ValidSetting) -> Option<Reviewer> {
         if item.written.get("user").is_some() == item.written.get("team").is_some() {
-            let title = "A reviewer is either a user or a team";
-            let help = "write one object for each, with only one of the keys `user` and `team`";
+            let title = "A reviewer must be either a user or a team";
+            let help = "list each reviewer as a separate object that sets either `user` or `team`";
             self.report(item.written.span, title, help);
             return None;
         }
@@ -254,8 +254,8 @@ impl<'a> SettingsReader<'a> {
         match policy.value {
             Value::Null if policy.written.span.is_empty() => {
                 let span = environment.written.entry(KEY)?.key.span();
-                let help =
-                    "write `null` to allow all branches, or remove the key to keep the policy";
+                let help = "use `null` to allow all branches, or remove the key to keep the \
+                    current policy";
                 self.report(span, &format!("`{KEY}` has no value"), help);
                 None
             }

@@ -17,15 +17,18 @@ pub(super) fn report_syntax_errors(file: &ConfigFile, validator: &mut SettingsVa
         let workflow_expression = unescaped.map(|at| start + at);
         match workflow_expression {
             Some(start) if file.yaml().is_none() => {
-                let title = "`${{` starts a template of HCL";
+                let title = "`${{` starts an interpolation in HCL";
                 let span = Span::new(start, start + 3);
-                let problem =
-                    validator.report_with_help(span, title, "write `$${{` for the text `${{`");
+                let problem = validator.report_with_help(
+                    span,
+                    title,
+                    "escape it as `$${{` to get a literal `${{`",
+                );
                 problem.fix = Some(SettingsFix::escape_template(start, true));
             }
             _ => {
                 let title = capitalize(&error.to_string());
-                validator.report_with_help(span, &title, "correct the syntax");
+                validator.report_with_help(span, &title, "fix the syntax error");
             }
         }
     }
@@ -40,11 +43,11 @@ pub(super) fn report_ignored_yaml(file: &ConfigFile, validator: &mut SettingsVal
     let (title, help) = match ignored {
         IgnoredYaml::Tag => (
             "YAML tags are not supported",
-            "remove the tag, or put the text in quotes",
+            "remove the tag, or quote the value",
         ),
         IgnoredYaml::Document if is_empty_document(file.source().slice(span)) => return,
         IgnoredYaml::Document => (
-            "A second YAML document is not supported",
+            "Multiple YAML documents are not supported",
             "merge the documents",
         ),
     };

@@ -21,15 +21,15 @@ use super::{SettingPath, SettingsFile, rejection_message};
 /// Why a settings file cannot be updated.
 #[derive(Debug, thiserror::Error)]
 pub enum UpdateError {
-    #[error("it has YAML aliases, so one edit could change several settings")]
+    #[error("it uses YAML aliases, so one edit could change several settings")]
     Aliases,
-    #[error("the result has an error: {0}")]
+    #[error("the updated file would be invalid: {0}")]
     InvalidResult(String),
-    #[error("the change of `{0}` would delete a comment")]
+    #[error("changing `{0}` would delete a comment")]
     DeletesComment(SettingPath),
-    #[error("the layout at `{0}` is not supported")]
+    #[error("`{0}` is formatted in a way that can't be edited automatically")]
     UnsupportedLayout(SettingPath),
-    #[error("the change of `{0}` would also change a multi-line text beside it")]
+    #[error("changing `{0}` would also change a multi-line string next to it")]
     ChangesNeighbour(SettingPath),
 }
 

@@ -18,7 +18,7 @@ impl<'a> SettingsValidator<'a> {
         let old_count = self.problems.len();
         let arguments = self.read_map(object, Self::read_argument);
         for problem in &mut self.problems[old_count..] {
-            problem.consequence = "`backend_config` of this block is ignored";
+            problem.consequence = "this block's entire `backend_config` is ignored";
         }
         (self.problems.len() == old_count).then_some(arguments)
     }
@@ -28,7 +28,7 @@ impl<'a> SettingsValidator<'a> {
         let known = backend_argument_names();
         let source = self.file.source();
         if !known.contains(name) {
-            self.report(item.span, &format!("No backend has the argument `{name}`"))
+            self.report(item.span, &format!("Unknown backend argument `{name}`"))
                 .suggest(source, name, known, Quotes::None);
             return None;
         }
@@ -38,14 +38,14 @@ impl<'a> SettingsValidator<'a> {
         let value = self.read_text(name, &SettingsValue::Text, written)?;
         let text = value.as_str()?;
         if is_backend_secret(name, text) {
-            let help = "remove it, and give it to Terraform in an environment variable";
-            self.report_with_help(item.span, &format!("`{name}` has a secret"), help);
+            let help = "remove it, and pass it to Terraform in an environment variable";
+            self.report_with_help(item.span, &format!("`{name}` contains a secret"), help);
             return None;
         }
         if let Some(invalid) = find_invalid_placeholder(text) {
-            let title = format!("`{invalid}` is no placeholder");
-            let help = "write `{directory}`, `{environment}`, or steps as in `{directory:2}`, \
-                        `{directory:-1}` and `{directory:2..3}`";
+            let title = format!("`{invalid}` is not a valid placeholder");
+            let help = "use `{directory}`, `{environment}`, or path segments such as \
+                `{directory:2}`, `{directory:-1}` and `{directory:2..3}`";
             self.report_with_help(written.text_span(), &title, help);
             return None;
         }
@@ -61,7 +61,7 @@ impl<'a> SettingsValidator<'a> {
         let value = self.read_text(key.name, &key.value, written)?;
         let name = value.as_str()?;
         if !is_environment_name(name) {
-            let title = format!("\"{name}\" is not a name of an environment");
+            let title = format!("\"{name}\" is not a valid environment name");
             let help = "use letters and digits, with `-`, `_` or `.` between them";
             self.report_with_help(written.text_span(), &title, help);
             return None;

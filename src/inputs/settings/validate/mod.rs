@@ -97,8 +97,8 @@ impl<'a> SettingsValidator<'a> {
                     content: ItemContent::Value(&entry.value),
                 }),
                 None => {
-                    let title = "A key must be a constant name";
-                    self.report_with_help(entry.key.span(), title, "write the name");
+                    let title = "A key must be a name, not an expression";
+                    self.report_with_help(entry.key.span(), title, "use a literal name");
                 }
             }
         }
@@ -133,9 +133,10 @@ impl<'a> SettingsValidator<'a> {
                             !seen_in_blocks.insert((item.name, item.labels(), inner.name));
                     }
                     if is_repeated && (label.is_none() || has_repeated_key) {
-                        let title = format!("`{}` is in this file twice", self.text(block.header));
+                        let title =
+                            format!("`{}` appears twice in this file", self.text(block.header));
                         self.report(block.header, &title).consequence =
-                            "if both set a key, the last one counts";
+                            "if both blocks set the same key, the last one wins";
                     }
                     self.read_block(keys, *label, block)
                 }
@@ -179,7 +180,7 @@ impl<'a> SettingsValidator<'a> {
         self.path.pop();
         let Some(written) = written.filter(|label| !label.text.is_empty()) else {
             let label_span = written.map(|label| label.span).filter(|it| !it.is_empty());
-            let title = format!("`{name}` needs a name in quotes");
+            let title = format!("The `{name}` block needs a name in quotes");
             self.report(label_span.unwrap_or(span), &title);
             return None;
         };
@@ -201,15 +202,15 @@ impl<'a> SettingsValidator<'a> {
         }
         let is_check = keys.iter().any(|(_, key)| key.name == CHECK_CODE);
         let title = match holder.name {
-            _ if is_check => format!("There is no check `{name}`"),
-            "" => format!("There is no setting `{name}`"),
-            section => format!("`{section}` has no key `{name}`"),
+            _ if is_check => format!("Unknown check `{name}`"),
+            "" => format!("Unknown setting `{name}`"),
+            section => format!("Unknown key `{name}` in `{section}`"),
         };
         // An editor shows the mistakes in its settings in one short message.
         let lists_keys = !is_check && self.source != SettingsSource::Editor;
         let source = self.file.source();
         let problem = self.report(item.span, &title);
-        problem.help = lists_keys.then(|| format!("the known keys are {}", key_names(keys)));
+        problem.help = lists_keys.then(|| format!("valid keys are {}", key_names(keys)));
         let known = keys.iter().map(|(name, _)| name);
         problem.suggest(source, name, known, Quotes::None);
         // The new key must not be set yet, and must have the same form.
@@ -249,11 +250,15 @@ impl<'a> SettingsValidator<'a> {
         for (name, key) in holder.keys.iter().filter(|(_, key)| key.is_required) {
             if items.iter().all(|item| item.name != name) {
                 let help = match key.value {
-                    Objects(_) => "add it. An empty list declares that there are none",
+                    Objects(_) => "add it, using an empty list if there are none",
                     _ => "add it",
                 };
-                self.report_with_help(holder.span, &format!("`{name}` is missing here"), help)
-                    .consequence = "the block is ignored";
+                self.report_with_help(
+                    holder.span,
+                    &format!("The required key `{name}` is missing"),
+                    help,
+                )
+                .consequence = "the block is ignored";
             }
         }
     }
@@ -266,7 +271,7 @@ impl<'a> SettingsValidator<'a> {
         let is_only = items.iter().filter(|item| item.name == name).count() == 1;
         let problem = self.report(block.header, &format!("`{name}` must be set with `=`"));
         problem.fix = (key.value.takes_object() && is_object && is_only).then(|| SettingsFix {
-            title: format!("Write `{name} = {{`"),
+            title: format!("Change to `{name} = {{`"),
             span: Span { start: end, end },
             new_text: " =".to_owned(),
             is_safe: true,

@@ -123,9 +123,9 @@ impl<'a> SettingsValidator<'a> {
             (SettingsSource::Github, Word(..)) => Some(Value::Null),
             (SettingsSource::Github, _) => {
                 let help = if key.is_required {
-                    "write a value"
+                    "set a value"
                 } else {
-                    "remove the key to keep the value on GitHub"
+                    "remove the key to keep the current value on GitHub"
                 };
                 self.report_with_help(null.span, &format!("`{}` is null", key.name), help);
                 None
@@ -140,7 +140,7 @@ impl<'a> SettingsValidator<'a> {
     }
 
     fn read_list_item(&mut self, name: &str, keys: SettingsKeys, item: &'a Expression) -> Value {
-        if self.expect_object("An item of this list", keys, item) {
+        if self.expect_object("Each item in this list", keys, item) {
             self.read_object(name, keys, item)
         } else {
             Value::Null
@@ -156,7 +156,7 @@ impl<'a> SettingsValidator<'a> {
     ) -> bool {
         let is_object = matches!(value.kind, ExpressionKind::Object(_));
         if !is_object && !self.has_syntax_error(value) {
-            let help = format!("its keys are {}", key_names(keys));
+            let help = format!("valid keys are {}", key_names(keys));
             self.report_with_help(value.span, &format!("{subject} must be an object"), &help);
         }
         is_object
@@ -205,8 +205,8 @@ impl<'a> SettingsValidator<'a> {
         );
         let template = self.file.source().text()[..span.range().start].strip_suffix("${");
         let help = match template {
-            Some(_) => "write `$${` for the text `${`",
-            None => "write the value itself. Text needs quotes",
+            Some(_) => "escape it as `$${` to get a literal `${`",
+            None => "use a literal value, and put strings in quotes",
         };
         self.report_with_help(span, &title, help).fix =
             template.map(|before| SettingsFix::escape_template(before.len(), false));
@@ -223,8 +223,8 @@ impl<'a> SettingsValidator<'a> {
                 Some(error.kind().to_string()),
             ),
             Some((text, Ok(_))) if is_in_list && !is_below_root(text) => (
-                format!("\"{text}\" matches no file"),
-                Some("it is not a path below the workspace root, such as \"sandbox/**\"".into()),
+                format!("\"{text}\" can't match any files"),
+                Some("expected a path inside the workspace root, such as \"sandbox/**\"".into()),
             ),
             Some((text, Ok(_))) => return Some(Value::from(text)),
         };
@@ -241,14 +241,14 @@ impl<'a> SettingsValidator<'a> {
         let title = match path.literal().map(|(text, _)| text) {
             None => "A path must be in quotes".to_owned(),
             Some(text) if text.is_empty() || text.starts_with('/') => {
-                format!("\"{text}\" is not a path relative to the directory of the stack")
+                format!("\"{text}\" must be a path relative to the stack's directory")
             }
             Some(text) if text.contains("**") || text.contains(['?', '[', '{']) => {
-                format!("\"{text}\" has a wildcard other than `*`")
+                format!("\"{text}\" uses a wildcard other than `*`")
             }
             Some(text) => return Some(Value::from(text)),
         };
-        self.report(path.text_span(), &title).consequence = "the list is ignored";
+        self.report(path.text_span(), &title).consequence = "the whole list is ignored";
         None
     }
 
@@ -269,7 +269,8 @@ impl<'a> SettingsValidator<'a> {
                 let unknown = self.text(self.file.source().first_line(span));
                 let title =
                     format!("The value of `{name}` must be constant, but `{unknown}` is not");
-                self.report(span, &title).consequence = "the variable is unknown to gantrycd-ls";
+                self.report(span, &title).consequence =
+                    "the variable's value is treated as unknown";
             }
         }
     }
@@ -289,7 +290,7 @@ impl<'a> SettingsValidator<'a> {
             _ => (format!("`{code}`"), "", Quotes::Missing),
         };
         let problem = self.report(value.text_span(), &format!("`{name}` has an invalid value"));
-        problem.label = Some(format!("it takes {expected}, not {written}"));
+        problem.label = Some(format!("expected {expected}, but found {written}"));
         let words = expected.words().iter().map(|word| word.name);
         problem.suggest(source, word, words, quotes);
     }
