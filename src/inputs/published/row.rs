@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use arcstr::ArcStr;
-use gantrycd_base::text::{describe_stack, is_control_character};
+use gantrycd_base::text::{describe_stack, is_control_character, quote};
 use gantrycd_identity::mention::OwnName;
 use gantrycd_identity::{Mention, MentionKind};
 use serde::{Deserialize, Serialize};
@@ -94,7 +94,12 @@ impl IndexStack {
 
     /// The stack within a sentence.
     pub fn describe(&self) -> String {
-        describe_stack(&self.full_name())
+        let name = self.full_name();
+        if self.is_hidden() {
+            name
+        } else {
+            describe_stack(&name)
+        }
     }
 
     /// `live/orders in github.com/acme/payments`.
@@ -110,7 +115,7 @@ impl IndexStack {
 
     /// Whom to ask about the stack. `None` if it is visible and has no contact.
     pub fn person_to_ask(&self) -> Option<&str> {
-        let fallback = self.is_hidden().then_some("the administrator of the index");
+        let fallback = self.is_hidden().then_some("the index administrator");
         self.contact.as_deref().or(fallback)
     }
 }
@@ -189,11 +194,11 @@ impl IndexRow {
         self.address.as_ref()?.rsplit_once('.')
     }
 
-    /// `aws_sqs_queue.this of live/orders in github.com/acme/payments`.
+    /// `` `aws_sqs_queue.this` in stack `live/orders in github.com/acme/payments` ``.
     pub fn describe(&self) -> String {
-        let address = self.shown_address();
+        let address = self.shown_address().map(quote);
         let stack = self.stack.describe();
-        format!("{} of {stack}", address.as_deref().unwrap_or("a resource"))
+        format!("{} in {stack}", address.as_deref().unwrap_or("a resource"))
     }
 
     /// `live/orders/queues.tf:41`.

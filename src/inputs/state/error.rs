@@ -27,37 +27,37 @@ pub enum FileFault {
     #[error("the file is only a Git LFS pointer: run `git lfs pull`")]
     LfsPointer,
     /// The syntax error of the JSON parser, with line and column.
-    #[error("not JSON: {0}")]
+    #[error("invalid JSON: {0}")]
     NotJson(Box<str>),
     /// The file ends too early.
-    #[error("truncated: the file ends before its JSON does")]
+    #[error("the file is truncated, so its JSON is incomplete")]
     Truncated,
     /// A state format before 4.
-    #[error("state format {0} is not read: run `terraform apply -refresh-only` once")]
+    #[error("state format {0} is too old: run `terraform apply -refresh-only` once to upgrade it")]
     OldFormat(u64),
     /// A state format after 4.
-    #[error("state format {0} is newer than this gantrycd-ls: update it")]
+    #[error("state format {0} is too new for this version: update gantrycd-ls")]
     NewFormat(u64),
     /// An inventory with a version after 1.
-    #[error("format {0} of this stored state is newer than this gantrycd-ls: update it")]
+    #[error("cached state format {0} is too new for this version: update gantrycd-ls")]
     NewInventory(u64),
     /// The output of `show -json` with a major version after 1.
-    #[error("format {0} of `show -json` is newer than this gantrycd-ls: update it")]
+    #[error("`show -json` format {0} is too new for this version: update gantrycd-ls")]
     NewShowFormat(u64),
     /// A state that OpenTofu encrypted.
-    #[error("the state is encrypted: `tofu show -json > …` writes a readable copy")]
+    #[error("the state is encrypted: use `tofu show -json > …` to write a readable copy")]
     Encrypted,
     /// JSON in none of the formats.
     #[error(
-        "not a state: expected `\"version\": 4` and `resources`, or the output of `show -json`"
+        "not a state file: expected `\"version\": 4` and `resources`, or the output of `show -json`"
     )]
     NotAState,
     /// The format is known, but its list of resources has the wrong type.
-    #[error("its resources are malformed: get the state again")]
+    #[error("its list of resources is malformed: fetch or import the state again")]
     Malformed,
     /// An inventory that has changed since it was stored.
     #[error(
-        "it does not match its `checksum`, so it is damaged or edited: fetch or import it again"
+        "its `checksum` doesn't match, so it was corrupted or edited: fetch or import it again"
     )]
     WrongChecksum,
 }
@@ -85,7 +85,9 @@ impl From<DocumentError> for ReadError {
         match error {
             DocumentError::Unreadable(error) => error.into(),
             DocumentError::Empty => ReadError::Empty,
-            DocumentError::NoObject => FileFault::NotJson("a state starts with `{`".into()).into(),
+            DocumentError::NoObject => {
+                FileFault::NotJson("a state file must start with `{`".into()).into()
+            }
             DocumentError::TrailingText => FileFault::NotJson(error.to_string().into()).into(),
         }
     }

@@ -49,7 +49,7 @@ impl<F: Fn() -> Option<Vec<RecordedRow>> + Send + Sync> RowSource for F {
 /// that, so it unwinds the stack. The server then starts again, and a command fails.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "a state changed or became unreadable during this run, so there is no result: run it again"
+    "a state file changed or became unreadable during this run, so there are no results: try again"
 )]
 pub struct LostRows;
 

@@ -21,15 +21,15 @@ use serde::{Deserialize, Serialize};
     thiserror::Error,
 )]
 pub enum UnitGap {
-    #[error("the remote module is not downloaded")]
+    #[error("the remote module hasn't been downloaded")]
     NotDownloaded,
-    #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown, or outside of the repository")]
+    #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown or points outside the repository")]
     UnknownDownloadDirectory,
-    #[error("the downloaded module may be another version")]
+    #[error("the downloaded module may be a different version")]
     OutdatedDownload,
     #[error("`source` is unknown")]
     UnknownSource,
-    #[error("`source` names no module of this repository")]
+    #[error("`source` doesn't point to a module in this repository")]
     MissingSource,
     /// The `unit` block of a stack file has a source that is remote or unknown.
     #[error("the `unit` block has a remote or unknown `source`")]
@@ -39,21 +39,21 @@ pub enum UnitGap {
     UnreadableFile,
     #[error("an included file is unknown or missing")]
     UnknownInclude,
-    #[error("a `generate` block has an unknown result")]
+    #[error("the result of a `generate` block is unknown")]
     UnknownGeneratedFile,
     /// A hook or `exclude_from_copy` may change the files.
     #[error("a hook or `exclude_from_copy` may change the module's files")]
     ChangedFiles,
     #[error("a hook may change the state before the apply")]
     ChangedState,
-    #[error("Terragrunt refuses an included file that includes another")]
+    #[error("Terragrunt doesn't allow an included file to include another")]
     NestedInclude,
-    #[error("Terragrunt refuses two `generate` blocks with one label")]
+    #[error("Terragrunt doesn't allow two `generate` blocks with the same name")]
     RepeatedGenerateLabel,
     #[error("Terragrunt refuses to generate a file that already exists")]
     ExistingFile,
-    #[error("Terragrunt refuses to merge a list with another type")]
+    #[error("Terragrunt can't merge a list with a value of another type")]
     MergedTypes,
-    #[error("the evaluation exceeds a limit: {0}")]
+    #[error("evaluation exceeded a limit: {0}")]
     Limit(Limit),
 }

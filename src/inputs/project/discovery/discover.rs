@@ -339,7 +339,7 @@ fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack
         Some(main) if main.file.lineage.is_none() => {}
         Some(_) => stack.unreadable.push(UnreadableState {
             path: errored.path,
-            problem: "it has another lineage than the stack's state".into(),
+            problem: "its lineage doesn't match the stack's state".into(),
             modified: errored.modified,
             is_partly_read: false,
         }),
@@ -371,7 +371,7 @@ fn attach_inventories<'a>(
         if state.is_none() && unreadable.is_empty() {
             unreadable.push(UnreadableState {
                 path: path.clone(),
-                problem: "the file is empty: get the state again".into(),
+                problem: "the file is empty: fetch or import the state again".into(),
                 modified: file.modified(),
                 is_partly_read: false,
             });

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use gantrycd_base::text::quote;
+
 use crate::config::{BlockRef, MoveEndpoint, MovedBlock};
 
 use super::tree::{ModuleTree, NodeId};
@@ -10,19 +12,19 @@ use super::tree::{ModuleTree, NodeId};
 /// A reason why the plan fails. The address is relative to the module of the block.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub enum Refusal {
-    #[error("the `moved` blocks of {0} are ambiguous")]
+    #[error("the `moved` blocks for {} are ambiguous", quote(.0))]
     AmbiguousMoves(String),
-    #[error("{0} is moved, but still declared")]
+    #[error("{} is still declared, although a `moved` block moves it", quote(.0))]
     MovedButDeclared(String),
-    #[error("{0} is removed, but still declared")]
+    #[error("{} is still declared, although a `removed` block removes it", quote(.0))]
     RemovedButDeclared(String),
-    #[error("{0} is imported, but not declared")]
+    #[error("the import target {} isn't declared", quote(.0))]
     ImportWithoutTarget(String),
-    #[error("{0} is imported twice")]
+    #[error("{} is imported twice", quote(.0))]
     ImportedTwice(String),
-    #[error("{0} is imported in a called module")]
+    #[error("the `import` block for {} is in a child module", quote(.0))]
     ImportInModule(String),
-    #[error("{0} is declared twice")]
+    #[error("{} is declared twice", quote(.0))]
     DeclaredTwice(String),
 }
 

@@ -16,12 +16,12 @@ const VERSION_FILES: [(&str, Tool, &str); 2] = [
     (
         ".opentofu-version",
         Tool::Tofu,
-        "`.opentofu-version` asks for",
+        "`.opentofu-version` requires",
     ),
     (
         ".terraform-version",
         Tool::Terraform,
-        "`.terraform-version` asks for",
+        "`.terraform-version` requires",
     ),
 ];
 

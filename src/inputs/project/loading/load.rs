@@ -41,7 +41,7 @@ pub(super) fn parse_config_file(
                 if let Some(first) = source.invalid_offsets().first() {
                     let line = source.position(*first, Default::default()).line + 1;
                     read.problem = Some(format!(
-                        "line {line} has a byte that is not UTF-8; the rest of the file was read"
+                        "line {line} contains invalid UTF-8; the rest of the file was read"
                     ));
                 }
                 let known = old.with_text(&source);

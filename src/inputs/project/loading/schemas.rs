@@ -52,11 +52,11 @@ impl TagSupport {
     pub fn describe(self, resource_type: &str) -> String {
         let noun = TagScheme::for_type(resource_type).noun;
         match self {
-            TagSupport::Map => format!("takes {noun}s"),
-            TagSupport::None => format!("takes no {noun}s"),
-            TagSupport::Blocks => format!("takes {noun}s as blocks, which gantrycd does not read"),
+            TagSupport::Map => format!("supports {noun}s"),
+            TagSupport::None => format!("doesn't support {noun}s"),
+            TagSupport::Blocks => format!("defines {noun}s as blocks, which gantrycd doesn't read"),
             TagSupport::Selector => format!("uses its {noun}s to select other objects"),
-            TagSupport::Other => format!("has no {noun}s that gantrycd reads"),
+            TagSupport::Other => format!("has no {noun}s that gantrycd can read"),
         }
     }
 }

@@ -84,7 +84,10 @@ impl Workspace {
         let files = self.problems().filter(|(path, _)| still_exists(path));
         let mut warnings: Vec<_> = files.map(|(path, reason)| line(path, reason)).collect();
         for (path, reason) in self.unreadable_directories() {
-            warnings.push(line(path, &format!("{reason}: nothing in it was read")));
+            warnings.push(line(
+                path,
+                &format!("{reason}, so this directory was skipped"),
+            ));
         }
         let without_cache = self
             .tops()
@@ -97,19 +100,19 @@ impl Workspace {
         let github_cache = damaged.iter().map(|it| &**it);
         let records = self.packages.unreadable_records();
         for path in self.schemas.unreadable().chain(github_cache).chain(records) {
-            let reason = "it is damaged or from a newer gantrycd-ls, so it is not used";
+            let reason = "ignored, because it is corrupt or was written by a newer gantrycd-ls";
             warnings.push(line(path, reason));
         }
         for (root, file) in &self.workspace_file.nested {
             if file.settings.identity.has_any_off() && self.top_of(root) != &**root {
                 warnings.push(line(
                     &root.join(WORKSPACE_FILE),
-                    "`identity` counts only at the root of the workspace",
+                    "`identity` only takes effect at the workspace root",
                 ));
             }
             if file.settings.has_scope_labels() {
-                let reason = "a label in `scopes` counts only in its own repository. To compare new \
-                              resources with other repositories, set the id";
+                let reason = "a label in `scopes` only applies within its own repository. To \
+                    compare new resources across repositories, use the real ID";
                 warnings.push(line(&root.join(WORKSPACE_FILE), reason));
             }
         }
@@ -119,12 +122,12 @@ impl Workspace {
         let passed = &self.listing.passed_files;
         for pattern in &passed.missing_provider_files {
             warnings.push(format!(
-                "{WORKSPACE_FILE}: there is no provider file \"{pattern}\""
+                "{WORKSPACE_FILE}: no provider file matches \"{pattern}\""
             ));
         }
         for pattern in passed.unmatched_patterns() {
             warnings.push(format!(
-                "{WORKSPACE_FILE}: no stack has a file \"{pattern}\""
+                "{WORKSPACE_FILE}: no stack has a file that matches \"{pattern}\""
             ));
         }
         warnings

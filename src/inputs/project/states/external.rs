@@ -160,12 +160,14 @@ impl Workspace {
                 }
             }
             let problem = match walk.next() {
-                Some(_) => "covers too many files, so states may be missing: use a narrower path",
-                None if is_unmatched => "matches no file",
+                Some(_) => {
+                    "covers too many files, so some state may be missing: use a narrower path"
+                }
+                None if is_unmatched => "doesn't match any files",
                 None => continue,
             };
             files.problems.insert(format!(
-                "the path of external {:?} {problem}",
+                "the `path` in `external {:?}` {problem}",
                 external.name
             ));
         }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_base::text::quote;
 use gantrycd_identity::{Address, Mode};
 
 use crate::config::{BackendConfig, Module};
@@ -16,17 +17,20 @@ use crate::state::{ObjectSet, State};
 /// Why a plan does not fit a stack.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum PlanMisfit {
-    #[error("it was made without a state, but the stack has one")]
+    #[error("it was created without state, but the stack has state")]
     NoState,
-    #[error("it seems to belong to another stack: it lacks most objects of this stack's state")]
+    #[error(
+        "it seems to belong to another stack: most objects in this stack's state are missing from \
+         it"
+    )]
     OtherObjects,
     #[error("it seems to belong to another stack: most of its blocks are not in this directory")]
     OtherBlocks,
-    #[error("it is older than this stack's state, and lacks its {0}")]
+    #[error("it is older than this stack's state, and doesn't include {}", quote(.0))]
     OlderState(String),
-    #[error("it was made from other configuration: it still has {0}")]
+    #[error("it was created from a different configuration, which still had {}", quote(.0))]
     DeletedBlock(String),
-    #[error("it was made from other configuration: it lacks {0}")]
+    #[error("it was created from a different configuration, which didn't have {}", quote(.0))]
     AddedBlock(String),
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::quote;
 use gantrycd_identity::mention::find_lost_ids;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::search::{SearchType, TextHash};
@@ -171,7 +172,7 @@ pub(super) fn read_change(
     }
     let address = Address::parse(&entry.address).ok_or_else(malformed)?;
     let action = ResourceAction::parse(&entry.change.actions)
-        .ok_or_else(|| PlanFileError::UnknownAction(address.to_string()))?;
+        .ok_or_else(|| PlanFileError::UnknownAction(quote(&address)))?;
     let change = entry.into_change(address, action, is_needed);
     change.ok_or_else(malformed).map(Some)
 }

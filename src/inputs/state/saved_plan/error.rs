@@ -10,31 +10,35 @@ use serde_json::value::RawValue;
 pub enum PlanFileError {
     #[error("the file cannot be read: {0}")]
     Unreadable(#[from] io::Error),
-    #[error("the file ends before its JSON does")]
+    #[error("the file is truncated, so its JSON is incomplete")]
     Truncated,
     #[error("the JSON has unexpected content at byte {0}")]
     Unexpected(usize),
     #[error("the file is empty. The command that wrote it may have failed")]
     Empty,
-    #[error("this is a binary plan, not its JSON")]
+    #[error("this is a binary plan file, not a JSON plan")]
     Binary,
-    #[error("this is an encrypted plan or state, not the JSON of a plan")]
+    #[error("this is an encrypted plan or state file, not a JSON plan")]
     Encrypted,
-    #[error("this is the log of `plan -json`, which has no attributes of resources")]
+    #[error("this is the log output of `plan -json`, which doesn't include resource attributes")]
     Log,
-    #[error("this is a state, not a plan. Without a plan file, `show -json` prints the state")]
+    #[error(
+        "this is state, not a plan. `show -json` prints the state unless you pass it a plan file"
+    )]
     State,
-    #[error("no line of the file starts a JSON object")]
+    #[error("none of the file's lines starts a JSON object")]
     NotJson,
     #[error("this JSON is not a plan")]
     NotAPlan,
-    #[error("the file has more text after the plan")]
+    #[error("the file contains extra text after the plan")]
     TrailingText,
-    #[error("the plan failed (`errored` is true), so it may lack changes. Fix its errors first")]
+    #[error("the plan failed (`errored` is true), so it may be incomplete. Fix its errors first")]
     Errored,
-    #[error("format_version {0} is newer than this gantrycd-ls. Update gantrycd-ls")]
+    #[error("`format_version` {0} is too new for this version. Update gantrycd-ls")]
     NewFormat(u64),
-    #[error("the plan has an unknown action for {0}, so its harm is unknown. Update gantrycd-ls")]
+    #[error(
+        "the plan has an unrecognized action for {0}, so its impact is unknown. Update gantrycd-ls"
+    )]
     UnknownAction(String),
 }
 

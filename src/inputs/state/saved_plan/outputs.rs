@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::quote;
 use serde::Deserialize;
 
 use super::{PlanFileError, ResourceAction};
@@ -71,7 +72,8 @@ impl OutputReader {
         let kept = prior.into_iter().map(|name| (name, ResourceAction::Keep));
         let mut actions: BTreeMap<_, _> = kept.into_iter().collect();
         for (name, entry) in &self.changes {
-            let unknown = || PlanFileError::UnknownAction(format!("output {name:?}"));
+            let unknown =
+                || PlanFileError::UnknownAction(format!("output {}", quote(name.escape_debug())));
             actions.insert(name.clone(), entry.action().ok_or_else(unknown)?);
         }
         Ok(actions)
