@@ -8,7 +8,7 @@ use parking_lot::RwLock;
 /// The system has refused a thread, as a container with a limit of processes does.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the system refused a thread, so raise its limit of processes (`ulimit -u`, or that of the container): {0}"
+    "couldn't start a thread; raise the process limit (`ulimit -u`, or the container's limit): {0}"
 )]
 pub struct RefusedThread(#[from] pub io::Error);
 

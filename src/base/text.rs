@@ -146,7 +146,7 @@ pub enum DecodeError {
     #[error("the file is UTF-16; save it as UTF-8")]
     Utf16,
     /// The file has more than 4 GiB, the limit of a [`Span`].
-    #[error("the file is longer than 4 GiB")]
+    #[error("the file is larger than 4 GiB")]
     TooLong,
 }
 

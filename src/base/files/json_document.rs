@@ -18,7 +18,7 @@ pub enum DocumentError {
     Unreadable(#[from] io::Error),
     #[error("the file is empty")]
     Empty,
-    #[error("no line starts with `{{`")]
+    #[error("expected a JSON object, but no line starts with `{{`")]
     NoObject,
     #[error("there is more text after the end of the JSON object")]
     TrailingText,

@@ -67,7 +67,10 @@ pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFi
     fs::OpenOptions::new().write(true).open(file)?;
     let mut new =
         NamedTempFile::with_prefix_in(UNFINISHED_PREFIX, directory_of(file)).map_err(|error| {
-            io::Error::other(format!("cannot create a file beside it: {}", error.kind()))
+            io::Error::other(format!(
+                "can't create a temporary file next to it: {}",
+                error.kind()
+            ))
         })?;
     fill(&mut new, |file| file.write_all(content))?;
     #[cfg(unix)]

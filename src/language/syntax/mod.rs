@@ -192,29 +192,33 @@ impl SyntaxError {
         match self {
             Self::UnclosedQuote(at) => (at, "this quote is not closed on its line"),
             Self::UnclosedBracket(at) => (at, "this bracket is not closed"),
-            Self::UnmatchedBracket(at) => (at, "this bracket has no opening bracket"),
-            Self::UnclosedHeredoc(at) => (at, "this heredoc has no line with only its end marker"),
+            Self::UnmatchedBracket(at) => (at, "this bracket has no matching opening bracket"),
+            Self::UnclosedHeredoc(at) => (
+                at,
+                "this heredoc is not closed; its end marker must be alone on a line",
+            ),
             Self::HeredocEndNotAlone(at) => {
                 (at, "the end marker of a heredoc must be alone on its line")
             }
             Self::UnclosedComment(at) => (at, "this comment is not closed"),
-            Self::MissingBrace(at) => (at, "a `{` must follow on the same line"),
+            Self::MissingBrace(at) => (at, "expected `{` on the same line"),
             Self::NotOnOwnLine(at) => (at, "this must be on a line of its own"),
-            Self::Unexpected(at) => (at, "this is neither a block nor an argument"),
+            Self::Unexpected(at) => (at, "expected a block or an argument"),
             Self::InvalidJson(at) => (at, "this is not a JSON object"),
             Self::InvalidYaml(at) => (at, "this is not valid YAML"),
             Self::Missing(at, name) => (at, name),
             Self::RepeatedAttribute(at) => (at, "this argument is already set"),
-            Self::InvalidNumber(at) => (at, "this is not a number"),
-            Self::LegacyIndex(at) => (at, "two indexes in a row need brackets: `[0][1]`"),
-            Self::InvalidEscape(at) => (
-                at,
-                "this escape does not exist; write `\\\\` for a backslash",
-            ),
-            Self::UnmatchedDirective(at) => (at, "this template directive has no counterpart"),
-            Self::InvalidUtf8(at) => (at, "this is not UTF-8"),
-            Self::TooDeep(at) => (at, "this has too many levels to be analysed"),
-            Self::TooLarge(at) => (at, "this has too many values to be analysed"),
+            Self::InvalidNumber(at) => (at, "this is not a valid number"),
+            Self::LegacyIndex(at) => (at, "consecutive indexes need brackets, as in `[0][1]`"),
+            Self::InvalidEscape(at) => {
+                (at, "invalid escape sequence; write `\\\\` for a backslash")
+            }
+            Self::UnmatchedDirective(at) => {
+                (at, "this template directive has no matching start or end")
+            }
+            Self::InvalidUtf8(at) => (at, "this is not valid UTF-8"),
+            Self::TooDeep(at) => (at, "this is nested too deeply to analyze"),
+            Self::TooLarge(at) => (at, "this contains too many values to analyze"),
         }
     }
 }
