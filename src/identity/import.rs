@@ -42,23 +42,23 @@ pub struct ImportRule {
 /// Why a row gets no import id. Its text can follow a list of addresses and a colon.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub enum ImportRefusal {
-    #[error("no template for the import id of this type is known")]
+    #[error("the import ID format for this type is unknown")]
     NoTemplate,
     #[error("the provider cannot import this type")]
     Unsupported,
     #[error("{0}")]
     Harmful(&'static str),
-    #[error("an import does not use `{0}`, so it would look for another object")]
+    #[error("an import ignores `{0}`, so it would look for a different object")]
     RefusedWith(&'static str),
-    #[error("the provider imports this type only from version {0} on")]
+    #[error("importing this type requires provider version {0} or later")]
     OldProvider(&'static str),
-    #[error("the import id would show a sensitive value")]
+    #[error("the import ID would reveal a sensitive value")]
     Sensitive,
-    #[error("the import id needs `{0}`, which can name a person and is only stored as a hash")]
+    #[error("the import ID needs `{0}`, which may identify a person and is only stored as a hash")]
     Personal(&'static str),
-    #[error("the stored state lacks a value that the import needs")]
+    #[error("the cached state is missing a value that the import needs")]
     NotStored,
-    #[error("the state lacks a value that the import id needs")]
+    #[error("the state is missing a value that the import ID needs")]
     NotRecorded,
 }
 

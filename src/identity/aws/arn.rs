@@ -68,7 +68,7 @@ impl<'a> Arn<'a> {
             return if arn.is_unique_without_account() {
                 Ok(arn)
             } else {
-                Err("it has no account, so it may not be unique")
+                Err("it has no account ID, so it may not be unique")
             };
         }
         if is_stand_in(account) {
@@ -78,7 +78,7 @@ impl<'a> Arn<'a> {
             return Err("it belongs to AWS, not to an account");
         }
         if !is_account(account) {
-            return Err("its account does not have twelve digits");
+            return Err("its account ID is not 12 digits long");
         }
         Ok(arn)
     }

@@ -46,14 +46,14 @@ const RULES: &[IdentityRule] = &[
     DECLARED_ID,
     IdentityRule {
         name: "terraform-identity",
-        question: |_| "Does its Terraform identity decide?".into(),
+        question: |_| "Is it identified by its Terraform resource identity?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![consulted_terraform_identity(input)],
         apply: identity_from_terraform_identity,
     },
     IdentityRule {
         name: "foreign-arn",
-        question: |_| "Does its arn belong to another object?".into(),
+        question: |_| "Does its ARN belong to another object?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_type()],
         apply: |input| {
@@ -64,7 +64,7 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "other-catalog",
-        question: |_| "Is it in the catalog of another account?".into(),
+        question: |_| "Is it in another account's Glue catalog?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| {
             let mut consulted = vec![input.consulted_type()];
@@ -77,28 +77,28 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "arn-attribute",
-        question: |_| "Does an ARN in another attribute decide?".into(),
+        question: |_| "Is it identified by an ARN in another attribute?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, has_arn_attribute(input)),
         apply: |input| has_arn_attribute(input).then(|| identity_from_arn(input)),
     },
     IdentityRule {
         name: "queue-url",
-        question: |_| "Does the URL of its queue decide?".into(),
+        question: |_| "Is it identified by its queue URL?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, input.id_source.name() == QUEUE_URL),
         apply: |input| {
             (input.id_source.name() == QUEUE_URL).then(|| {
                 input.identity_from_id(QUEUE_URL, |url| match parse_queue_url(url) {
                     Some(_) => Ok(url.clone()),
-                    None => Err("it is not the URL of a queue in AWS"),
+                    None => Err("it is not an AWS queue URL"),
                 })
             })
         },
     },
     IdentityRule {
         name: "arn",
-        question: |_| "Does its arn identify one object?".into(),
+        question: |_| "Does its ARN identify a single object?".into(),
         answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute("arn")],
         apply: |input| Some(identity_from_arn(input)),
@@ -128,7 +128,7 @@ fn identity_from_terraform_identity(input: &RuleInput) -> Option<IdentityResult>
 fn consulted_terraform_identity(input: &RuleInput) -> ConsultedSection {
     let absent = match (input.id_source, input.known_type.unread_identity) {
         (IdSource::TerraformIdentity(_), _) => "absent or null",
-        (_, Some(reason)) => &format!("not read: {reason}"),
+        (_, Some(reason)) => &format!("not used: {reason}"),
         (_, None) => return input.consulted_type(),
     };
     let text = input
@@ -158,8 +158,12 @@ fn other_catalog(input: &RuleInput) -> Option<NoIdentity> {
     let arn = Arn::parse(row.attributes.arn.as_ref()?).ok()?;
     let detail = match row.attributes.text(CATALOG) {
         Some(catalog) if catalog == arn.account => return None,
-        Some(catalog) => format!("catalog {catalog}, but the arn has {}", arn.account).into(),
-        None => "the state has no catalog_id".into(),
+        Some(catalog) => format!(
+            "its catalog is {catalog}, but its ARN is in account {}",
+            arn.account
+        )
+        .into(),
+        None => "the state has no `catalog_id`".into(),
     };
     Some(NoIdentity::OtherCatalog(detail))
 }

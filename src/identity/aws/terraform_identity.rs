@@ -26,10 +26,10 @@ pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String
     let account = value(ACCOUNT);
     let region = value(REGION);
     if !is_account(account) {
-        return refuse("its account does not have twelve digits");
+        return refuse("its account ID is not 12 digits long");
     }
     if !region.is_empty() && partition_of_region(region).is_none() {
-        return refuse("its region is not a region of AWS");
+        return refuse("its region is not an AWS region");
     }
     let pairs: Vec<_> = identity
         .iter()

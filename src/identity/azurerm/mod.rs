@@ -44,7 +44,7 @@ const RULES: &[IdentityRule] = &[
     FOREIGN_ID,
     IdentityRule {
         name: "id",
-        question: |_| "Does its id identify one object?".into(),
+        question: |_| "Does its ID identify a single object?".into(),
         answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute("id")],
         apply: |input| Some(input.identity_from_id("id", |id| normalize_azure_id(id))),
@@ -77,7 +77,7 @@ fn check_subscription(subscription: &str) -> Result<(), &'static str> {
         return Err("its subscription is not a GUID");
     }
     if digits.all(|c| c == '0') {
-        return Err("its subscription has only zeros, as in examples and emulators");
+        return Err("its subscription ID is all zeros, as in examples and emulators");
     }
     Ok(())
 }

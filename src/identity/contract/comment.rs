@@ -79,12 +79,13 @@ fn parse_short_form(comment: &str) -> Option<IgnoreDirective> {
         return None;
     }
     let (error, intended) = if found.name("code").is_some() {
-        let error = "it takes no code; `gantrycd-ls: allow CODE` hides one finding";
+        let error = "an ignore comment doesn't take a check code; to suppress one finding, use \
+                     `gantrycd-ls: allow CODE`";
         (error.to_owned(), None)
     } else {
         let value = found.name("value");
         (
-            format!("gantrycd does not know the form `{}`", all.as_str()),
+            format!("gantrycd doesn't recognize `{}`", all.as_str()),
             value.map_or(Some(true), |it| parse_bool(it.as_str())),
         )
     };
@@ -158,9 +159,9 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     }
     let span = Span::new(key.start(), end);
     let error = match (name.as_str(), value) {
-        _ if !has_key => format!("the key is `{IDENTITY_TAG}`, not `{}`", key.as_str()),
+        _ if !has_key => format!("the key must be `{IDENTITY_TAG}`, not `{}`", key.as_str()),
         ("ignore", _) if !is_assigned => MISSING_VALUE.to_owned(),
-        _ if !has_colon => format!("a colon is missing behind `{IDENTITY_TAG}`"),
+        _ if !has_colon => format!("a colon is missing after `{IDENTITY_TAG}`"),
         ("ignore", "true" | "false") => {
             let ignore = value == "true";
             return Some(IgnoreDirective::Ignore { ignore, span });

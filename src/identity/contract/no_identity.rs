@@ -128,43 +128,44 @@ impl std::fmt::Display for NoIdentity {
         f.write_str(match self {
             NoIdentity::UnsupportedProvider => "gantrycd has no identity rules for this provider",
             NoIdentity::ProviderOff(name) => {
-                return write!(f, "gantrycd.hcl sets identity.{name} to \"off\"");
+                return write!(f, "`gantrycd.hcl` sets `identity.{name}` to \"off\"");
             }
             NoIdentity::OptedOutByTag(TagScheme {
                 noun, identity_key, ..
             }) => {
-                return write!(f, "the {noun} {identity_key} opts this resource out");
+                return write!(f, "the `{identity_key}` {noun} opts this resource out");
             }
             NoIdentity::OptedOutByComment => "an ignore comment opts this resource out",
             NoIdentity::IdentityInDefaultTags(scheme) => {
                 let defaults = scheme.defaults_name();
                 return write!(
                     f,
-                    "its id is in {defaults}, and one id cannot identify all resources"
+                    "its ID is set in `{defaults}`, which would give every resource the same ID"
                 );
             }
             NoIdentity::MalformedRealm(error) if *error == RealmError::Sensitive.to_string() => {
                 return f.write_str("the realm is sensitive, so gantrycd can't read it");
             }
             NoIdentity::MalformedRealm(_) => "the realm is malformed",
-            NoIdentity::ForeignArn(_) => "the arn of this resource type belongs to another object",
-            NoIdentity::OtherCatalog(_) => "the object is in another catalog",
-            NoIdentity::DataSource => "a data source reads an object, but does not manage it",
-            NoIdentity::NoArn => "the state records no arn",
-            NoIdentity::UnanchoredArn(_) => "the arn does not identify one object",
+            NoIdentity::ForeignArn(_) => "this resource type's ARN belongs to another object",
+            NoIdentity::OtherCatalog(_) => "the object may be in another account's Glue catalog",
+            NoIdentity::DataSource => "a data source only reads an object and doesn't manage it",
+            NoIdentity::NoArn => "it has no ARN in the state",
+            NoIdentity::UnanchoredArn(_) => "the ARN doesn't identify a single object",
             NoIdentity::NoRecordedIdentity => {
-                "the state has no Terraform identity for it. Apply once with Terraform or OpenTofu \
-                 1.12 or later and a current provider"
+                "the state has no Terraform resource identity for it. Apply once with Terraform or \
+                 OpenTofu 1.12 or later and a recent provider version"
             }
             NoIdentity::UnanchoredIdentity(_) => {
-                "the Terraform identity does not identify one object"
+                "its Terraform resource identity doesn't identify a single object"
             }
-            NoIdentity::NoId => "the state records no id",
+            NoIdentity::NoId => "it has no ID in the state",
             NoIdentity::OlderInventory => {
-                "an older gantrycd-ls stored this state without the id. Run `gantrycd-ls refresh`"
+                "an older version of gantrycd-ls cached this state without the ID. Run \
+                 `gantrycd-ls refresh`"
             }
-            NoIdentity::UnanchoredId(_) => "the id does not identify one object",
-            NoIdentity::ForeignId(_) => "several resources of this type can have the same id",
+            NoIdentity::UnanchoredId(_) => "the ID doesn't identify a single object",
+            NoIdentity::ForeignId(_) => "several resources of this type can share the same ID",
             NoIdentity::OtherUniverse => {
                 "the object is outside googleapis.com, where another project can have the same name"
             }

@@ -12,17 +12,18 @@ pub struct Realm(ArcStr);
 /// Why a text is no realm. The message continues "The realm is malformed: ".
 #[derive(PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RealmError {
+    /// Cached state stores this message, and `NoIdentity` compares it, so it must not change.
     #[error("its value is sensitive")]
     Sensitive,
     #[error("it is empty")]
     Empty,
     #[error("it is longer than {max} characters", max = Realm::MAX_LENGTH)]
     TooLong(usize),
-    #[error("it has a space")]
+    #[error("it contains a space")]
     Space,
-    #[error("it has the control character U+{0:04X}")]
+    #[error("it contains the control character U+{0:04X}")]
     ControlCharacter(u32),
-    #[error("it has the character `{0}`")]
+    #[error("it contains the character `{0}`")]
     Character(char),
     #[error("{0}")]
     RefusedByCloud(String),

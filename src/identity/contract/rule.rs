@@ -197,7 +197,7 @@ const PROVIDER_RULE: IdentityRule = IdentityRule {
 
 const COMMENT_RULE: IdentityRule = IdentityRule {
     name: "comment",
-    question: |_| "Does an ignore comment opt its block out?".into(),
+    question: |_| "Does an ignore comment opt it out?".into(),
     answer_if_passed: "no",
     consulted_sections: |input| {
         let comment = input
@@ -218,7 +218,7 @@ const COMMENT_RULE: IdentityRule = IdentityRule {
 
 const INVENTORY_RULE: IdentityRule = IdentityRule {
     name: "inventory",
-    question: |_| "Which identity does the stored state have?".into(),
+    question: |_| "What identity does it have in the cached state?".into(),
     answer_if_passed: "none",
     consulted_sections: |input| {
         let id = input

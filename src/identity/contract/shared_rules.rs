@@ -22,7 +22,7 @@ pub(crate) const OPT_OUT_TAG: IdentityRule = IdentityRule {
 
 pub(crate) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
     name: "default-tags-id",
-    question: |scheme| format!("Is its id only in {}?", scheme.defaults_name()),
+    question: |scheme| format!("Is its ID declared only in `{}`?", scheme.defaults_name()),
     answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
@@ -41,7 +41,7 @@ pub(crate) const REALM: IdentityRule = IdentityRule {
 
 pub(crate) const DECLARED_ID: IdentityRule = IdentityRule {
     name: "declared-id",
-    question: |scheme| format!("Does its own {} declare an id?", scheme.noun),
+    question: |scheme| format!("Does its own {} declare an ID?", scheme.noun),
     answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
@@ -52,7 +52,7 @@ pub(crate) const DECLARED_ID: IdentityRule = IdentityRule {
 
 pub(crate) const FOREIGN_ID: IdentityRule = IdentityRule {
     name: "foreign-id",
-    question: |_| "Can other resources have the same id?".into(),
+    question: |_| "Can other resources share its ID?".into(),
     answer_if_passed: "no",
     consulted_sections: |input| vec![input.consulted_type()],
     apply: |input| {
@@ -74,10 +74,10 @@ pub(crate) fn check_literal(text: &str) -> Result<(), &'static str> {
         return Err("its value is sensitive");
     }
     if text.trim() != text || text.contains(char::is_control) {
-        return Err("it has surrounding white space or a control character");
+        return Err("it has leading or trailing whitespace, or contains a control character");
     }
     if text.contains(['*', '?', '{', '}', '<', '>']) || text.contains("...") {
-        return Err("it has a pattern or a placeholder");
+        return Err("it contains a wildcard or a placeholder");
     }
     Ok(())
 }
@@ -139,7 +139,7 @@ impl RuleInput<'_> {
         let RowAttributes { tags, tags_all, .. } = &self.row.attributes;
         if self.has_unread_tags() {
             let reason = &format!(
-                "not read: the resource has no {}",
+                "not used: the resource has no `{}`",
                 self.scheme.all.unwrap_or(self.scheme.own)
             );
             return vec![ConsultedSection::new(self.scheme.own, None, reason)];

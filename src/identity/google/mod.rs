@@ -77,7 +77,7 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "id",
-        question: |_| "Does its id identify one object?".into(),
+        question: |_| "Does its ID identify a single object?".into(),
         answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute(input.id_source.name())],
         apply: |input| {
@@ -91,12 +91,12 @@ const RULES: &[IdentityRule] = &[
 /// Accepts `SCOPE/SEGMENT[/SEGMENT…]`, and the link of a bucket.
 fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     if id.contains(char::is_whitespace) || id.contains(['"', '\'', '\\']) {
-        return Err("it has white space, a quote or a backslash");
+        return Err("it contains whitespace, a quote or a backslash");
     }
     if resource_type == BUCKET {
         return match id.strip_prefix("https://www.googleapis.com/storage/v1/b/") {
             Some(name) if is_name(name) && !name.contains('/') => Ok(()),
-            _ => Err("its self_link is not the link of a bucket"),
+            _ => Err("its `self_link` is not a bucket URL"),
         };
     }
     let mut segments = id.split('/');
@@ -120,7 +120,7 @@ fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
         (Some(_), ..) | (_, "google_project", "projects") | (_, "google_folder", "folders") => {
             Ok(())
         }
-        _ => Err("it names no object within its scope"),
+        _ => Err("it names a scope, but no object inside it"),
     }
 }
 

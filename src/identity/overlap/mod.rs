@@ -97,7 +97,7 @@ pub enum RuleEvidence {
 
 /// The types of a rule in a provider file.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "`type` must be a text or a list of texts")]
+#[serde(untagged, expecting = "`type` must be a string or a list of strings")]
 pub enum RuleTypes {
     One(&'static str),
     Several(Vec<&'static str>),

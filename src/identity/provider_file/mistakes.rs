@@ -65,7 +65,7 @@ impl FileMistake {
             .map_or(&*message, |(start, _)| start);
         Self {
             span: Span::new(offset + start, offset + read.len()),
-            message: capitalize(&message.replace("a borrowed string", "a text")),
+            message: capitalize(&message.replace("a borrowed string", "a string")),
         }
     }
 }
@@ -91,7 +91,7 @@ impl ProviderFile {
         require(
             is_name(name) && !name.contains('_'),
             name,
-            "`provider` must be the first word of its types",
+            "`provider` must be the prefix of its resource types, up to the first `_`",
         )?;
         require(!self.sources.is_empty(), name, "`sources` is empty")?;
         for source in &self.sources {
@@ -100,7 +100,7 @@ impl ProviderFile {
             require(
                 is_valid,
                 source,
-                "Write `namespace/type` or `host/namespace/type`, in lower case",
+                "A source must be `namespace/type` or `host/namespace/type`, in lowercase",
             )?;
         }
         let provider = ProviderRules::with_only_keys(name, &[]);
@@ -137,12 +137,12 @@ impl ProviderFile {
             Adopts, AdoptsIfEqual, Breaks, Deletes, DeletesOrFails, Empty, Fails, Shares,
         };
         let at = self.anchor(rule);
-        require(!rule.types.names().is_empty(), at, "A rule has no `type`")?;
+        require(!rule.types.names().is_empty(), at, "A rule needs a `type`")?;
         match rule.scope {
             Some(scope) => require(
                 self.scopes.contains_key(scope),
                 scope,
-                "`scopes` lacks this name",
+                "This scope isn't defined in `scopes`",
             )?,
             None => require(
                 !rule.key.is_empty(),
@@ -153,13 +153,13 @@ impl ProviderFile {
         require(
             !rule.is_range,
             at,
-            "The values of a provider file are hashed, so it cannot compare ranges",
+            "A provider file can't compare ranges, because its values are hashed",
         )?;
         let is_list = rule.role == OverlapRole::List;
         require(
             rule.list.is_some() == is_list,
             at,
-            "The role `list` needs the field `list`, and no other role has it",
+            "The `list` field is required for the `list` role, and not allowed for other roles",
         )?;
         require(
             rule.entry.len() <= MAX_ENTRY_PARTS,
@@ -180,19 +180,31 @@ impl ProviderFile {
         require(
             effects.contains(&rule.effect),
             at,
-            &format!("The `effect` of this role is {names}"),
+            &format!("For this role, `effect` must be {names}"),
         )?;
-        self.templates(rule).flat_map(ValueTemplate::inputs).try_for_each(|(input, _)| match input {
-            KeyInput::Attribute(path) | KeyInput::Written(path) | KeyInput::Provider(path) => require(
-                path == "." || path.split('.').all(is_name),
-                path,
-                "This is no attribute. Write `block.name` without an index, and `, ` between alternatives",
-            ),
-            KeyInput::Placement(PlacementPart::Account | PlacementPart::Declared) | KeyInput::Host => {
-                require(self.endpoint.is_some(), at, "The rule needs an endpoint, but the file has no `endpoint`")
-            }
-            KeyInput::Placement(_) | KeyInput::Id | KeyInput::Service => require(false, at, "Only `@endpoint` and `@declared` start with `@`"),
-        })
+        self.templates(rule)
+            .flat_map(ValueTemplate::inputs)
+            .try_for_each(|(input, _)| match input {
+                KeyInput::Attribute(path) | KeyInput::Written(path) | KeyInput::Provider(path) => {
+                    require(
+                        path == "." || path.split('.').all(is_name),
+                        path,
+                        "Invalid attribute path. Write `block.name` without an index, and separate \
+                 alternatives with `, `",
+                    )
+                }
+                KeyInput::Placement(PlacementPart::Account | PlacementPart::Declared)
+                | KeyInput::Host => require(
+                    self.endpoint.is_some(),
+                    at,
+                    "The rule needs an endpoint, but the file has no `endpoint`",
+                ),
+                KeyInput::Placement(_) | KeyInput::Id | KeyInput::Service => require(
+                    false,
+                    at,
+                    "Only `@endpoint` and `@declared` may start with `@`",
+                ),
+            })
     }
 
     fn check_groups(&self) -> FirstMistake {
@@ -204,7 +216,7 @@ impl ProviderFile {
                 .entry((rule.role.relation().as_str(), group))
                 .or_insert(length);
             let message = format!(
-                "The rules of the group `{group}` never meet, because their keys differ in length"
+                "The rules in group `{group}` can never match, because their keys differ in length"
             );
             require(first == length, self.anchor(rule), &message)?;
         }
@@ -234,7 +246,8 @@ impl ProviderFile {
                     require(
                         !differs,
                         path,
-                        "This attribute is stored as a hash, so it needs the same forms in each rule",
+                        "This attribute is stored as a hash, so every rule must use the same forms \
+                         for it",
                     )?;
                     uses.push((name, forms));
                 }
@@ -253,20 +266,20 @@ impl ProviderFile {
         require(
             !is_taken(self.provider),
             self.provider,
-            "This provider is built in",
+            "This provider is built in and can't be redefined",
         )?;
         for source in &self.sources {
             require(
                 !ProviderRules::built_in().any(|it| it.has_source(source)),
                 source,
-                "This source is built in",
+                "This source belongs to a built-in provider",
             )?;
         }
         if let Some(endpoint) = &self.endpoint {
             require(
                 !is_taken(endpoint.kind),
                 endpoint.kind,
-                "This kind is built in",
+                "This endpoint kind is reserved for a built-in provider",
             )?;
             require(
                 endpoint.objects.is_empty(),
@@ -307,7 +320,7 @@ impl ProviderFile {
             require(
                 load_all_rules().all(|it| *it.group != *group),
                 at,
-                &format!("The group `{group}` is built in"),
+                &format!("The group `{group}` is reserved for built-in rules"),
             )?;
             require(
                 !rule.joins_paths,
@@ -318,7 +331,8 @@ impl ProviderFile {
                 .templates(rule)
                 .flat_map(ValueTemplate::inputs)
                 .flat_map(|(_, forms)| forms);
-            let message = "Use only the forms `api-group`, `dns`, `last`, `lower`, `no-dot`, `no-scheme` and `path`";
+            let message = "A provider file can only use the forms `api-group`, `dns`, `last`, \
+                           `lower`, `no-dot`, `no-scheme` and `path`";
             require(forms.all(|form| USER_FORMS.contains(form)), at, message)?;
         }
         Ok(())

@@ -118,7 +118,10 @@ fn read_all<'a>(
         match own.find(|name| !names.insert(*name)) {
             Some(name) => Err(FileMistake::at_word(
                 text,
-                (name, "This provider already has a file".to_owned()),
+                (
+                    name,
+                    "Another file already defines this provider".to_owned(),
+                ),
             )),
             None => Ok((file, digest)),
         }
