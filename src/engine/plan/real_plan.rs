@@ -134,7 +134,7 @@ fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
         .and_then(|it| it.row.compared_import_id());
     let replacement = (change.action == Action::Replace).then(|| {
         let cause = change.evidence.describe_cause();
-        cause.unwrap_or_else(|| "its block differs from the object".to_owned())
+        cause.unwrap_or_else(|| "its configuration differs from the existing object".to_owned())
     });
     PendingImport {
         id: id.map(Into::into),

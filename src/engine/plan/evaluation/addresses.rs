@@ -170,7 +170,7 @@ pub(super) fn opaque_address(
     let realm = identity.realm.map(|realm| format!(" in realm {realm}"));
     let object = ObjectAddress {
         resource_type: resource.resource_type.to_string(),
-        resource: format!("{resource} of {stack}"),
+        resource: format!("{resource} in {}", stack.label()),
         scope: format!("{}{}", identity.id, realm.unwrap_or_default()),
     };
     Some(Value::opaque(&serde_json::to_string(&object).ok()?))

@@ -10,6 +10,7 @@
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
+use gantrycd_base::text::quote;
 use gantrycd_identity::{CLOUDS, IdSource, Mode, ResourceType, TagScheme};
 use gantrycd_inputs::project::{ProviderSchema, TagSupport, TagSupportEntry};
 use gantrycd_inputs::state::RecordedRow;
@@ -72,9 +73,14 @@ impl Evidence {
 impl std::fmt::Display for Evidence {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Evidence::Row(address) => write!(f, "as {address} in this stack's state shows"),
-            Evidence::Schema(provider) => write!(f, "according to the schema of {provider}"),
-            Evidence::Bundled(provider, date) => write!(f, "according to {provider} of {date}"),
+            Evidence::Row(address) => {
+                write!(f, "judging by {} in this stack's state", quote(address))
+            }
+            Evidence::Schema(provider) => write!(
+                f,
+                "according to the schema of the installed provider {provider}"
+            ),
+            Evidence::Bundled(provider, date) => write!(f, "according to {provider}, as of {date}"),
         }
     }
 }
@@ -156,7 +162,7 @@ impl EvidenceRef<'_> {
                 ..
             }) => {
                 let (_, name) = provider.split_once('/').unwrap_or(("", provider));
-                Evidence::Schema(format!("{name} {provider_version}, which is installed"))
+                Evidence::Schema(format!("{name} {provider_version}"))
             }
             EvidenceRef::Bundled(TagSupportTable {
                 provider,

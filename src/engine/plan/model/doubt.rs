@@ -10,6 +10,7 @@ use std::path::Path;
 
 use arcstr::ArcStr;
 use gantrycd_base::files::path_text;
+use gantrycd_base::text::quote;
 use gantrycd_inputs::config::{MissingFiles, Module};
 use gantrycd_inputs::project::{NodeId, StackInput};
 use gantrycd_inputs::terragrunt::UnitGap;
@@ -23,52 +24,56 @@ use super::gap::GapReason;
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Doubt {
-    #[error("{0} is not installed")]
+    #[error("`{0}` is not installed")]
     ModuleNotInstalled(ArcStr),
-    #[error("{0} is outdated")]
+    #[error("the installed copy of `{0}` is outdated")]
     OutdatedModule(ArcStr),
     /// A local module is missing or excluded, or the source of the call is unknown.
-    #[error("{0} was not read")]
+    #[error("`{0}` couldn't be read")]
     UnreadModule(ArcStr),
     /// The source is a path into `.terraform/modules`, which only the tool fills.
-    #[error("{0} is not installed")]
+    #[error("`{0}` is not installed")]
     ModuleInDownload(ArcStr),
     #[error("{0}")]
     UnreadUnit(UnitGap),
-    #[error("{0} has a syntax error")]
+    #[error("`{0}` has a syntax error")]
     SyntaxError(ArcStr),
-    #[error("a file of its configuration cannot be read")]
+    #[error("one of its configuration files can't be read")]
     UnreadableFile,
     #[error("its configuration is not in this workspace")]
     NoConfiguration,
     /// A root variable has no value, or only a default that may be overridden.
-    #[error("the value of var.{0} is unknown")]
+    #[error("the value of `var.{0}` is unknown")]
     UnknownVariable(ArcStr),
-    /// Holds the address of the resource, followed by the name of the argument.
-    #[error("the value of {0} is unknown")]
+    /// Holds the address of the resource, followed by the name of the argument. If there is no
+    /// single argument to name, it holds a phrase such as "a key of `outputs`".
+    #[error("the value of {} is unknown", describe_argument(.0))]
     UnknownArgument(ArcStr),
-    #[error("the name of {0} is unknown")]
+    #[error("the name that `{0}` uses is unknown")]
     UnknownName(ArcStr),
-    #[error("the instances of {0} are unknown")]
+    #[error("the instances of `{0}` are unknown")]
     UnknownInstances(ArcStr),
-    #[error("the address of the state that {0} reads is not fully known")]
+    #[error("the location of the state that `{0}` reads is not fully known")]
     UnknownState(ArcStr),
-    #[error("an unknown value decides whether the reference is evaluated")]
+    #[error("whether the reference is evaluated depends on an unknown value")]
     UnknownCondition,
     /// Holds the expression of `enabled` in a `dependency` block.
-    #[error("the dependency is on only if `{0}`")]
+    #[error("the dependency is only enabled if `{0}`")]
     UnknownEnabled(ArcStr),
     #[error("its state is empty")]
     EmptyState,
-    #[error("its stored state lacks the name that it has found")]
+    #[error("its cached state doesn't include the name that the lookup found")]
     UnrecordedName,
     /// Holds an argument of the resource that has the doubt.
-    #[error("`{0}` may differ from its recorded value")]
+    #[error("`{0}` may differ from the value in the state")]
     UnconfirmedArgument(ArcStr),
-    #[error("its provider has another region or account than its object")]
+    #[error("its provider uses a different region or account from the existing object")]
     OtherPlacement,
     /// For example, Terraform destroys it and OpenTofu forgets it.
-    #[error("the tool or an unknown setting decides whether its object stays")]
+    #[error(
+        "whether the object is kept depends on an unknown setting, or on whether you use Terraform \
+         or OpenTofu"
+    )]
     UnknownRemoval,
 }
 
@@ -131,6 +136,17 @@ impl Doubt {
             Self::NoConfiguration => GapReason::NoConfiguration,
             _ => GapReason::UnknownValue,
         }
+    }
+}
+
+/// Quotes the address of an argument, but not a phrase. An address can only contain a space inside
+/// an instance key.
+fn describe_argument(argument: &str) -> String {
+    let before_key = argument.split('[').next().unwrap_or_default();
+    if before_key.contains(' ') {
+        argument.to_owned()
+    } else {
+        quote(argument)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The reasons for predicted changes.
 //!
-//! They give the words for findings and explanations, such as "its block is gone" or "count is 0".
+//! They provide the wording for findings and explanations, such as "`count` is 0".
 
 use gantrycd_identity as identity;
 use gantrycd_inputs::config::MissingFiles;
@@ -106,8 +106,8 @@ impl PlanReason {
         let cause = match self {
             PlanReason::Deposed => "it is deposed",
             PlanReason::InstanceExcluded(exclusion) => exclusion.describe(),
-            PlanReason::Removed => "a `removed` block covers it",
-            PlanReason::Undeclared => "its block is gone",
+            PlanReason::Removed => "a `removed` block targets it",
+            PlanReason::Undeclared => "it is no longer in the configuration",
             PlanReason::Tainted => "it is tainted",
             PlanReason::Replaced(argument) | PlanReason::Renamed(argument) => {
                 return Some(format!("`{argument}` changes"));
@@ -121,37 +121,45 @@ impl PlanReason {
     pub fn describe(self, scheme: &identity::TagScheme) -> String {
         let noun = scheme.noun;
         let text: &str = match self {
-            PlanReason::Configured => &format!("from its configured {noun}s"),
+            PlanReason::Configured => &format!("based on the {noun}s in its configuration"),
             PlanReason::UnknownTags => &format!(
-                "its configured {noun}s are unknown before the apply, so the recorded ones count"
+                "its configured {noun}s are unknown until the apply, so the ones in the state are \
+                 used"
             ),
             PlanReason::DefaultsOnly => &format!(
-                "its configured {noun}s depend on the default of a variable, which the environment can \
-                 override, so the recorded ones count"
+                "its configured {noun}s depend on a variable default that the environment can \
+                 override, so the ones in the state are used"
             ),
             PlanReason::NoGantrycdTags => {
                 &format!("this stack's configuration has no gantrycd {noun}s")
             }
             PlanReason::TakesNoTags => &format!(
-                "its type has no {}, so no {noun} reaches the state",
+                "its type has no `{}` attribute, so {noun}s never reach the state",
                 scheme.all.unwrap_or(scheme.own)
             ),
-            PlanReason::IgnoresChanges => &format!("ignore_changes keeps recorded {noun}s"),
-            PlanReason::IgnoresTags => &format!("ignore_tags of its provider may hide its {noun}s"),
+            PlanReason::IgnoresChanges => {
+                &format!("`ignore_changes` keeps the {noun}s that are in the state")
+            }
+            PlanReason::IgnoresTags => {
+                &format!("its provider's `ignore_tags` may hide its {noun}s")
+            }
             PlanReason::Inventory => {
-                &format!("the stored state has the identity, but not the {noun}s behind it")
+                &format!("the cached state contains the identity, but not the {noun}s it came from")
             }
             PlanReason::DataSource => "every plan reads the data source again",
-            PlanReason::IdArgument => "an argument has the id of its object",
+            PlanReason::IdArgument => "one of its arguments contains the object's ID",
             PlanReason::Deposed => "its object is deposed",
-            PlanReason::InstanceExcluded(_) => "count, for_each or enabled excludes this instance",
+            PlanReason::InstanceExcluded(_) => {
+                "`count`, `for_each` or `enabled` excludes this instance"
+            }
             PlanReason::UnreadFiles(MissingFiles::Terragrunt) => {
-                "its block excludes it, but Terragrunt may add a file that moves it"
+                "the configuration excludes this instance, but Terragrunt may add a file that \
+                 moves it"
             }
             PlanReason::UnreadFiles(MissingFiles::Unreadable) => {
-                "its block excludes it, but a file that could not be read may move it"
+                "the configuration excludes this instance, but an unreadable file may move it"
             }
-            PlanReason::Removed => "a `removed` block covers it",
+            PlanReason::Removed => "a `removed` block targets it",
             PlanReason::Undeclared => "the configuration does not declare it",
             PlanReason::BlockNotFound(MissingFiles::Terragrunt) => {
                 "its block was not found, but Terragrunt may add files"
@@ -160,31 +168,28 @@ impl PlanReason {
                 "its block was not found, but some files could not be read"
             }
             PlanReason::OutdatedModule => {
-                "the installed module differs from the called one, or its source is unknown, so the \
-                 recorded identity counts until the next init"
+                "the installed module doesn't match the module call, or its source is unknown, so \
+                 the identity in the state is used until the next `init`"
             }
             PlanReason::NoConfiguration => "its stack has no configuration in this workspace",
-            PlanReason::Declared => &format!("its own {noun} declares an id"),
-            PlanReason::Imported => "an import block names its id",
-            PlanReason::Named => "its arguments decide its id",
+            PlanReason::Declared => &format!("its own {noun} declares an ID"),
+            PlanReason::Imported => "an `import` block specifies its ID",
+            PlanReason::Named => "its arguments determine its ID",
             PlanReason::OnlyKeys => {
-                "its id is unknown, so only its arguments are compared with other stacks"
+                "its ID is unknown, so only its arguments are compared with other stacks"
             }
             PlanReason::Tainted => "its object is tainted, so the apply replaces it",
-            PlanReason::Replaced(argument) => {
-                &format!("{argument} changes, so the apply replaces its object")
-            }
+            PlanReason::Replaced(argument) => &format!("changing `{argument}` forces replacement"),
             PlanReason::PreventDestroy => {
-                "the plan fails, because prevent_destroy protects its object"
+                "the plan fails because `prevent_destroy` protects the object"
             }
-            PlanReason::Renamed(argument) => {
-                &format!("{argument} changes, so the apply renames its object")
-            }
+            PlanReason::Renamed(argument) => &format!("changing `{argument}` renames the object"),
             PlanReason::OtherRegionOrAccount => {
-                "its provider has another region or account than its object"
+                "its provider uses a different region or account from the existing object"
             }
             PlanReason::UnknownTool => {
-                "a module call gained or lost count, so OpenTofu moves it and Terraform destroys it"
+                "`count` was added to or removed from a module call, so OpenTofu moves the \
+                 resource but Terraform destroys it"
             }
         };
         text.to_owned()
@@ -206,12 +211,12 @@ pub enum Exclusion {
 impl Exclusion {
     fn describe(self) -> &'static str {
         match self {
-            Exclusion::ZeroCount => "count is 0",
-            Exclusion::Count => "count excludes it",
-            Exclusion::ForEach => "`for_each` no longer has its key",
-            Exclusion::Disabled => "enabled is false",
-            Exclusion::NoRepetition => "its block has no count or for_each",
-            Exclusion::ModuleCall => "its module instance is gone",
+            Exclusion::ZeroCount => "`count` is 0",
+            Exclusion::Count => "its index is out of range for `count`",
+            Exclusion::ForEach => "its key is no longer in `for_each`",
+            Exclusion::Disabled => "`enabled` is false",
+            Exclusion::NoRepetition => "its block no longer uses `count` or `for_each`",
+            Exclusion::ModuleCall => "its module instance no longer exists",
         }
     }
 }

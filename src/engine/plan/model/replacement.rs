@@ -3,6 +3,7 @@
 //! For example, a new `cidr_block` replaces a VPC. Its subnets are replaced for their new `vpc_id`,
 //! and have the VPC as the origin of this cascade.
 
+use gantrycd_base::text::quote;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::RowId;
 
@@ -55,14 +56,15 @@ impl Replacement {
         let Some(CascadeOrigin { address, event }) = &self.origin else {
             return format!("`{argument}` changes");
         };
+        let address = quote(address);
         let first = match event {
-            OriginEvent::Edited(_, edited) => format!("`{edited}` of {address} changes"),
+            OriginEvent::Edited(_, edited) => format!("`{edited}` changes in {address}"),
             OriginEvent::Tainted => format!("{address} is tainted"),
             OriginEvent::Created => format!("{address} is new"),
         };
         match argument {
-            TRIGGER => format!("{first}, which sets off `{TRIGGER}`"),
-            _ => format!("{first}, which leads to a new `{argument}`"),
+            TRIGGER => format!("{first}, which triggers `{TRIGGER}`"),
+            _ => format!("{first}, which changes `{argument}`"),
         }
     }
 }
@@ -72,8 +74,10 @@ impl ReplacementDoubt {
     pub fn describe(self) -> String {
         match self {
             Self::Unknown(TRIGGER) => format!("a resource in `{TRIGGER}` may change"),
-            Self::Unknown(argument) => format!("{argument} may differ from its recorded value"),
-            Self::Differs(argument) => format!("{argument} differs from its recorded value"),
+            Self::Unknown(argument) => {
+                format!("`{argument}` may differ from the value in the state")
+            }
+            Self::Differs(argument) => format!("`{argument}` differs from the value in the state"),
         }
     }
 }

@@ -52,16 +52,18 @@ impl std::fmt::Display for UnknownReason {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             UnknownReason::NoValue => {
-                "has no default, and no .tfvars file or gantrycd.hcl gives a value"
+                "has no default and isn't set in a `.tfvars` file or `gantrycd.hcl`"
             }
             UnknownReason::MayHaveValue => {
-                "may get its value from -var-file, a workflow or an unreadable file"
+                "may be set by `-var-file`, a workflow or an unreadable file"
             }
             UnknownReason::ProviderValue => "is known only to the provider",
-            UnknownReason::OtherState => "is known only to the state of another stack",
-            UnknownReason::UnknownInstances => "depends on unknown instances",
-            UnknownReason::UnreadModule => "belongs to a module that was not read",
-            UnknownReason::Function => "has no result that gantrycd-ls can compute",
+            UnknownReason::OtherState => "comes from another stack's state",
+            UnknownReason::UnknownInstances => {
+                "depends on a `count` or `for_each` whose instances are unknown"
+            }
+            UnknownReason::UnreadModule => "belongs to a module that couldn't be read",
+            UnknownReason::Function => "can't be evaluated by gantrycd-ls",
             UnknownReason::Undeclared => "is not declared",
             UnknownReason::RuntimeValue => "is known only when Terraform runs",
         })

@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::quote;
 use gantrycd_identity::naming::{id_has_name, is_name_argument};
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_identity::search::SearchType;
@@ -213,7 +214,7 @@ pub(crate) fn explain_replacement(
         }
     });
     let argument = argument.or_else(|| find_other_scope(evaluations, row, address))?;
-    Some(format!("{argument} changes"))
+    Some(format!("`{argument}` changes"))
 }
 
 /// The argument by which a block names another project than the object has.
@@ -279,7 +280,10 @@ pub(crate) fn explain_regenerated_name(
                 .collect::<Vec<_>>()
                 .join(".");
             if regenerated.contains(&block) {
-                return Some(format!("{argument} gets a new value from {block}"));
+                return Some(format!(
+                    "`{argument}` gets a new value from {}",
+                    quote(block)
+                ));
             }
         }
     }

@@ -115,7 +115,7 @@ impl WrittenName {
         for (argument, qualifier) in &self.qualifiers {
             match qualifier {
                 Qualifier::Own | Qualifier::Unknown => parts.push(format!("`{argument}`")),
-                Qualifier::Variable(name) => parts.push(format!("var.{name}")),
+                Qualifier::Variable(name) => parts.push(format!("`var.{name}`")),
                 Qualifier::Unset | Qualifier::Known(_) => {}
             }
         }

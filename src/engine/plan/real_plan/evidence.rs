@@ -1,7 +1,7 @@
 //! The cause that a real plan gives for a change.
 //!
-//! For example, the `action_reason` `delete_because_no_resource_config` becomes "its block is
-//! gone".
+//! For example, the `action_reason` `delete_because_no_resource_config` becomes "it is no longer
+//! in the configuration".
 
 use arcstr::ArcStr;
 use gantrycd_inputs::state::saved_plan::ResourceChange;
@@ -16,15 +16,19 @@ impl PlanEvidence {
         let cause = match entry.reason.as_deref() {
             _ if entry.deposed.is_some() => "it is deposed",
             Some("replace_because_tainted") => "it is tainted",
-            Some("replace_by_request") => "the plan was made with -replace",
-            Some("replace_by_triggers") => "a value in replace_triggered_by changes",
-            Some("delete_because_no_resource_config") => "its block is gone",
-            Some("delete_because_no_module") => "its module instance is gone",
-            Some("delete_because_no_move_target") => "it moves to an address without a block",
-            Some("delete_because_wrong_repetition") => "its block gained or lost count or for_each",
-            Some("delete_because_count_index") => "count excludes its index",
-            Some("delete_because_each_key") => "`for_each` no longer has its key",
-            Some("delete_because_enabled_false") => "enabled is false",
+            Some("replace_by_request") => "the plan was made with `-replace`",
+            Some("replace_by_triggers") => "a value in `replace_triggered_by` changes",
+            Some("delete_because_no_resource_config") => "it is no longer in the configuration",
+            Some("delete_because_no_module") => "its module instance no longer exists",
+            Some("delete_because_no_move_target") => {
+                "it moves to an address that isn't in the configuration"
+            }
+            Some("delete_because_wrong_repetition") => {
+                "`count` or `for_each` was added to or removed from its block"
+            }
+            Some("delete_because_count_index") => "its index is out of range for `count`",
+            Some("delete_because_each_key") => "its key is no longer in `for_each`",
+            Some("delete_because_enabled_false") => "`enabled` is false",
             _ => {
                 return Self::from_arguments(
                     &entry

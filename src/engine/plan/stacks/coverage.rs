@@ -210,7 +210,7 @@ impl StackCoverage {
         let of_unit = stack.unit.iter().flat_map(|unit| &unit.outside_readers);
         for reader in stack.footprint.outside_readers.iter().chain(of_unit) {
             let reader = relative(&stack.root, reader);
-            let cause = format!("{reader} reads a file outside of the repository");
+            let cause = format!("{reader} reads a file outside the repository");
             self.gap(GapReason::UnknownValue).add_cause(&cause);
         }
     }

@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use gantrycd_base::text::quote;
 use gantrycd_identity::search::{
     FILTER_BLOCK, Property, PropertyKind, SearchType, TAG_FILTER, TextHash, to_attribute_form,
 };
@@ -148,7 +149,7 @@ pub(super) fn read_search(
     let configured = ConfiguredSearch::read(evaluation, &instance, search_type);
     let unknown = configured.find_unknown_part();
     let doubt = if is_instantiated(evaluation, &instance) {
-        unknown.map(|part| Doubt::UnknownArgument(format!("{part} in {address}").into()))
+        unknown.map(|part| Doubt::UnknownArgument(format!("{part} in {}", quote(address)).into()))
     } else {
         Some(Doubt::UnknownInstances(address.to_string().into()))
     };
@@ -267,7 +268,7 @@ impl ConfiguredSearch {
     fn find_unknown_part(&self) -> Option<String> {
         let mut unknown = self.criteria.values().filter(|it| it.values.is_none());
         let tag = unknown.find_map(|criterion| criterion.label.strip_prefix(TAG_FILTER));
-        let tag = tag.map(|key| format!("the tag {key}"));
+        let tag = tag.map(|key| format!("the `{key}` tag"));
         tag.or(self.unknown_argument.map(|name| format!("`{name}`")))
     }
 

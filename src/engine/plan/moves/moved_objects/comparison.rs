@@ -136,7 +136,7 @@ impl MoveSearch<'_, '_, '_> {
             && let Some(record) = self.old.record(object.old_row)
             && let Some(path) = find_replacing_argument(evaluations, &record.row, address)
         {
-            object.arrival = Arrival::Replaced(format!("{path} changes"));
+            object.arrival = Arrival::Replaced(format!("`{path}` changes"));
             object.mismatch = Some(Mismatch::OtherValues);
         }
         if object.arrival == Arrival::Imported && !object.risks.unread.is_empty() {
