@@ -2,21 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_base::text::{capitalize, count_noun, join_names};
+use gantrycd_base::text::{capitalize, count_noun, join_names, stack_label};
 use gantrycd_checks::{format_age, published_age};
 
 use crate::report::RelationElsewhere;
-use crate::report::markdown::{code, link, stack_name};
+use crate::report::markdown::{code, link, stack_with_noun};
 
-/// `read by 4 stacks, 3 of them elsewhere`. `related` is not empty and has one relation, which `here`
-/// stacks of the workspace have too.
+/// `read by 4 stacks, 3 outside this workspace`. `related` is not empty and has one relation, which
+/// `here` stacks of the workspace have too.
 pub(super) fn lens_title(related: &[RelationElsewhere], here: usize) -> String {
     let stacks: BTreeSet<_> = related.iter().map(|it| it.row.stack.state_key).collect();
     let who = match (here, stacks.len()) {
-        (0, 1) => related[0].row.stack.describe(),
-        (0, count) => format!("{count} stacks elsewhere"),
+        (0, 1) => stack_label(&related[0].row.stack.full_name()),
+        (0, count) => format!("{count} stacks in other repositories"),
         (_, count) => format!(
-            "{}, {count} of them elsewhere",
+            "{}, {count} outside this workspace",
             count_noun(here + count, "stack")
         ),
     };
@@ -36,9 +36,9 @@ pub(super) fn hover_text(
     } else {
         outdated_by
     };
-    lines.extend(
-        outdated.map(|age| format!("The index does not answer. Its last answer is {age} old")),
-    );
+    lines.extend(outdated.map(|age| {
+        format!("The organization index isn't responding, so this information is {age} old")
+    }));
     (!lines.is_empty()).then(|| lines.join("  \n"))
 }
 
@@ -46,9 +46,9 @@ fn hover_line(related: &RelationElsewhere) -> String {
     let row = &related.row;
     let phrase = capitalize(related.relation.phrase());
     let stack = if row.stack.is_hidden() {
-        row.stack.describe()
+        row.stack.full_name()
     } else {
-        stack_name(&row.stack.full_name())
+        stack_with_noun("stack", &row.stack.full_name())
     };
     let target = match (row.position(), row.url()) {
         (Some(position), Some(url)) => link(&format!("{stack} · {}", code(position)), &url),
@@ -58,7 +58,7 @@ fn hover_line(related: &RelationElsewhere) -> String {
     let ask = row
         .stack
         .person_to_ask()
-        .map(|it| format!(", ask {}", code(it)));
+        .map(|it| format!("; contact {}", code(it)));
     let age = format_age(published_age(row));
     format!(
         "{phrase} {target} (published {age} ago{})",

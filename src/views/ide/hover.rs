@@ -31,7 +31,7 @@ use gantrycd_language::syntax::BlockId;
 use gantrycd_plan::{OutputSource, ProviderConfig, Tag};
 
 use super::{elsewhere, settings};
-use crate::report::markdown::{self, code, prose, stack_name, stack_with_noun};
+use crate::report::markdown::{self, code, prose, stack_with_noun};
 use crate::report::uses::{end_name, locate_end};
 use crate::report::{RelatedRow, block_relations_elsewhere, related_to_block, used_by_block};
 use crate::setup::environment_advice;
@@ -214,14 +214,14 @@ fn tag_locations<'a>(
 }
 
 /// The diagnostic of the comment has the reason.
-const ORDINARY_COMMENT: &str = "gantrycd reads this as an ordinary comment.";
+const ORDINARY_COMMENT: &str = "gantrycd treats this as an ordinary comment, so it has no effect.";
 
-const OUTSIDE_STACKS: &str = "No identity: this directory looks like a module or an example, and no \
-    stack calls it. If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.";
+const OUTSIDE_STACKS: &str = "No identity: this directory looks like a module or an example, and \
+    no stack calls it. If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.";
 
-const COMMENT_AT_CALL: &str = "gantrycd-ls reports no duplicates for the resources of this module, \
-    unless an apply destroys or renames the object. They keep their identities and dependencies, \
-    because gantrycd itself reads the comment only at a resource.";
+const COMMENT_AT_CALL: &str = "gantrycd-ls doesn't report duplicates in this module, unless an \
+    apply destroys or renames the object. The module's resources keep their identities and \
+    dependencies, because gantrycd itself only reads this comment on a resource.";
 
 struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
@@ -261,11 +261,15 @@ impl<'a> HoverPrinter<'a> {
         }
         let rows = self.snapshot.rows_of(file, block.id).len();
         let instances = match rows {
-            0 => "No state has an instance of it.".to_owned(),
-            n => format!("It covers {} in the states.", count_noun(n, "instance")),
+            0 => "It has no instances in any known state.".to_owned(),
+            n => format!(
+                "This applies to {} in the state.",
+                count_noun(n, "instance")
+            ),
         };
         format!(
-            "gantrycd gives {} no identity, for duplicates and for dependencies. {instances}",
+            "This comment opts {} out of having an identity, so gantrycd ignores it when looking \
+             for duplicates and dependencies. {instances}",
             code(format!("{resource_type}.{name}"))
         )
     }
@@ -302,7 +306,7 @@ impl<'a> HoverPrinter<'a> {
         let Some(at) = self.snapshot.nodes_of_file(file).first() else {
             return match environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it)) {
                 Some(advice) => Some(format!(
-                    "No known stack uses this module. If a unit does, {}.",
+                    "No known stack uses this module. If a Terragrunt unit does, {}.",
                     prose(&advice.to_string())
                 )),
                 None => ProviderRules::for_type(block.label()?)
@@ -338,7 +342,9 @@ impl<'a> HoverPrinter<'a> {
             return Some(format!("No identity: {}.", NoIdentity::OptedOutByComment));
         }
         if let Some(problem) = describe_malformed_realm(self.snapshot, file, block.id) {
-            return Some(prose(&format!("No identity after the apply. {problem}.")));
+            return Some(prose(&format!(
+                "No identity after the next apply. {problem}."
+            )));
         }
         let mut lines = self.describe_in_callers(file, block, |stack, id| {
             self.describe_known_parts(stack, id, None)
@@ -347,32 +353,35 @@ impl<'a> HoverPrinter<'a> {
         Some(lines.join("  \n"))
     }
 
-    /// `a, b of x, c of y`: only the last row of a stack names it.
+    /// `a, b in stack x, c in stack y`: only the last row of a stack names it.
     fn row_links(&self, rows: &[&RelatedRow]) -> String {
         let links = rows.iter().enumerate().map(|(position, related)| {
             let end = &related.end;
             let next = rows.iter().take(MAX_NAMES).nth(position + 1);
             let mut name = code(end_name(end, self.snapshot));
             if next.is_none_or(|next| next.end.stack() != end.stack()) {
-                name += &format!(" of {}", stack_name(end.stack().name()));
+                name += &format!(" in {}", stack_phrase(end.stack().name()));
             }
             let link = match end.row() {
                 Some(row) => self.markdown_link(name, self.snapshot.location(row)),
                 None => self.markdown_link(name, locate_end(end, self.snapshot)),
             };
-            link + &related.attribute_suffix(|it| code(it))
+            match related.attribute_suffix(|it| code(it)).trim_start() {
+                "" => link,
+                attributes => format!("{link} ({attributes})"),
+            }
         });
         join_names(links, ", ")
     }
 
     fn row_link(&self, row: RowRef) -> String {
-        let stack = stack_name(row.stack.name());
-        let name = format!("{} of {stack}", code(self.snapshot.address(row)));
+        let stack = stack_phrase(row.stack.name());
+        let name = format!("{} in {stack}", code(self.snapshot.address(row)));
         self.markdown_link(name, self.snapshot.location(row))
     }
 
     fn stack_link(&self, owner: RowOrStack) -> String {
-        let name = stack_name(owner.stack.name());
+        let name = stack_phrase(owner.stack.name());
         self.markdown_link(name, self.snapshot.target_location(owner))
     }
 
@@ -422,28 +431,44 @@ impl<'a> HoverPrinter<'a> {
     fn provider(&self, provider: &ProviderConfig, nodes: &[ModuleNodeRef]) -> String {
         let tags = &provider.default_tags;
         let scheme = provider.scheme;
-        let subject = format!("every resource of this provider that has {}s", scheme.noun);
+        let subject = format!(
+            "every resource that uses this provider and supports {}s",
+            scheme.noun
+        );
         let mut lines = describe_tags(scheme, Some(&tags.identity), Some(&tags.realm), &subject);
         if tags.realm.unknown_references().is_some() {
             lines.push(format!(
-                "The value of its {} is unknown",
+                "The value of `{}` is unknown",
                 scheme.defaults_name()
             ));
         } else if scheme.defaults == DefaultTagsSyntax::None {
             lines.push(format!(
-                "Has no default {}s: each resource declares its own realm",
+                "This provider has no default {}s, so each resource sets its own realm",
                 scheme.noun
             ));
         } else if lines.is_empty() {
-            lines.push("Declares no realm".to_owned());
+            lines.push("This provider doesn't set a realm".to_owned());
         }
         let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
         stacks.dedup();
         if !stacks.is_empty() {
-            let names = stacks.iter().map(|stack| stack_name(stack.name()));
-            lines.push(format!("Part of {}", join_names(names, ", ")));
+            let names = stacks.iter().map(|stack| stack.name());
+            lines.push(format!("Used in {}", stack_list(names)));
         }
         lines.join("  \n")
+    }
+}
+
+/// Names a stack in a Markdown sentence: ``stack `live/web` ``, or `the root stack`.
+fn stack_phrase(name: &str) -> String {
+    stack_with_noun("stack", name)
+}
+
+/// Names one or more stacks in a Markdown sentence: ``stacks `a`, `b` ``.
+fn stack_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    match Vec::from_iter(names)[..] {
+        [only] => stack_phrase(only),
+        ref names => format!("stacks {}", join_names(names.iter().map(code), ", ")),
     }
 }
 
@@ -456,19 +481,24 @@ fn describe_tags(
 ) -> Vec<String> {
     let mut lines = Vec::new();
     match identity.and_then(Tag::text) {
-        Some(value) if opts_out(value) => lines.push(format!("Opts out {subject}")),
+        Some(value) if opts_out(value) => {
+            lines.push(format!("Turns off the identity of {subject}"))
+        }
         Some(value) if subject.starts_with("every") => lines.push(format!(
-            "The id {} is not allowed here: {}",
+            "The ID {} isn't allowed here, because `{}` would give every resource the same ID",
             code(value),
-            NoIdentity::IdentityInDefaultTags(scheme)
+            scheme.defaults_name()
         )),
-        Some(value) => lines.push(format!("Id {}", code(value))),
+        Some(value) => lines.push(format!("Sets the ID {} for {subject}", code(value))),
         None => {}
     }
     if let Some(value) = realm.and_then(Tag::text) {
         lines.push(match scheme.parse_realm(value) {
-            Ok(_) => format!("Realm {} of {subject}", code(value)),
-            Err(_) => format!("Realm {} removes the identity of {subject}", code(value)),
+            Ok(_) => format!("Sets realm {} for {subject}", code(value)),
+            Err(_) => format!(
+                "Realm {} is malformed, which removes the identity of {subject}",
+                code(value)
+            ),
         });
     }
     lines

@@ -102,7 +102,11 @@ pub fn join_lens_titles(parts: &[Lens]) -> String {
     {
         titles.splice(
             ..2,
-            [format!("{}read and used by {stack}", timing_prefix(timing))],
+            [format!(
+                "{}read and used by {}",
+                timing_prefix(timing),
+                stack.label()
+            )],
         );
     }
     titles.join("; ")
@@ -146,7 +150,7 @@ fn lens_within_workspace(
     let (title, targets) = if block.keyword == "output" {
         output_readers::lens(snapshot, file, block)?
     } else if let Some(states) = ReadStates::new(snapshot, &objects.rows) {
-        let title = states.describe(|owner| owner.stack.to_string());
+        let title = states.describe(|owner| owner.stack.label());
         (title, targets(snapshot, states.0.into_keys()))
     } else {
         let rows = find_shown_rows(snapshot, &objects, relation)?;
@@ -193,7 +197,7 @@ fn find_shown_rows(
 /// The name of the only stack, or else `3 stacks`.
 pub(super) fn name_or_count(stacks: &BTreeSet<StackId>) -> String {
     match stacks.first() {
-        Some(only) if stacks.len() == 1 => only.to_string(),
+        Some(only) if stacks.len() == 1 => only.label(),
         _ => count_noun(stacks.len(), "stack"),
     }
 }
@@ -229,7 +233,11 @@ fn title(
     let other_stacks = &stacks - &own_stacks;
     let who = match related {
         [owner] if relation == RowRelation::Owner => {
-            format!("{} → {}", owner.end.stack(), end_name(&owner.end, snapshot))
+            format!(
+                "{} → {}",
+                owner.end.stack().label(),
+                end_name(&owner.end, snapshot)
+            )
         }
         _ if !other_stacks.is_empty() => name_or_count(&other_stacks),
         _ if stacks.len() > 1 => count_noun(stacks.len(), "stack"),

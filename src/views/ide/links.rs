@@ -96,7 +96,7 @@ impl<'a> ArnFinder<'a> {
             (!is_own_block).then(|| ArnLink {
                 span,
                 target: target.clone(),
-                tooltip: format!("Owned by {}", join_names(names, ", ")),
+                tooltip: format!("Managed by {}", join_names(names, ", ")),
             })
         })
     }

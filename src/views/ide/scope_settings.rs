@@ -58,9 +58,9 @@ impl<'a> ScopePosition<'a> {
             for value in known {
                 let about = || {
                     format!(
-                        "The {} of {}.",
+                        "The {} used by {}.",
                         scope_noun(key),
-                        markdown::stack_name(stack.name())
+                        markdown::stack_with_noun("stack", stack.name())
                     )
                 };
                 values.entry(value).or_insert_with(about);
@@ -87,16 +87,21 @@ impl<'a> ScopePosition<'a> {
             .map(|stack| markdown::stack_name(&stack.name))
             .collect();
         let meaning = if names.is_empty() && word == "null" {
-            return Some(format!("Names that need this {noun} are not compared."));
+            return Some(format!(
+                "Resources whose names are only unique within this {noun} aren't compared."
+            ));
         } else if provider_rules(key).behavior.is_scope_id(word) {
-            format!("The id of the {noun}.")
+            format!("The {noun} ID.")
         } else {
-            format!("A label. Stacks of this repository with equal labels have one {noun}.")
+            format!("A label. Stacks in this repository with the same label share the same {noun}.")
         };
         let count = count_noun(names.len(), "stack");
         Some(match names.len() {
-            0 => format!("{meaning} No stack has it."),
-            length => format!("{meaning}\n\n{count}: {}", join_briefly(length, names)),
+            0 => format!("{meaning} No stack uses it."),
+            length => format!(
+                "{meaning}\n\nUsed by {count}: {}",
+                join_briefly(length, names)
+            ),
         })
     }
 }
@@ -123,7 +128,7 @@ fn describe_key(key: &str) -> String {
         None => format!("{} without an alias", markdown::code(key)),
     };
     format!(
-        "The {} of the provider {configuration}: an id, a label or `null`.",
+        "The {} used by provider {configuration}. Set it to an ID, a label or `null`.",
         scope_noun(key)
     )
 }

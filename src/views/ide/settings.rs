@@ -57,7 +57,7 @@ pub(super) fn hover(
 fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> String {
     let source = |name: &str| match settings.location(&format!("checks.{}.{name}", check.code)) {
         Some(location) => format!("set {}", markdown::link("here", &link(location))),
-        None => "set by the editor".to_owned(),
+        None => "set in your editor settings".to_owned(),
     };
     let default = check.severity.as_str();
     let in_editor = check.severity_in_editor().as_str();
@@ -68,7 +68,7 @@ fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> Stri
             format!("Severity `{severity}`, {}", source("severity"))
         }
         None if default == in_editor => format!("Default severity `{default}`"),
-        None => format!("Default severity `{default}`, in editors `{in_editor}`"),
+        None => format!("Default severity `{default}` (`{in_editor}` in editors)"),
     };
     if let Some(exclude) = check_settings.and_then(|it| it.exclude.as_ref()) {
         let globs = exclude
@@ -77,7 +77,7 @@ fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> Stri
             .map(markdown::code)
             .collect::<Vec<_>>()
             .join(", ");
-        text += &format!("  \nHidden in {globs}, {}", source("exclude"));
+        text += &format!("  \nNot reported in {globs}, {}", source("exclude"));
     }
     format!("{text}\n\n{}", check.description())
 }

@@ -52,7 +52,7 @@ fn complete_keyword(file: &ConfigFile, offset: u32) -> Option<Completion> {
         .find(|comment| comment.span.touches(offset))?;
     let span = Span::new(offset as usize - typed.len(), offset as usize);
     let documentation =
-        "Hides the findings with the given codes on this line, or in the block below.";
+        "Suppresses findings with the given codes on this line, or in the block below.";
     let rest = source.slice(offset..comment.span.end);
     rest.trim()
         .is_empty()

@@ -20,8 +20,9 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> O
         ),
         None => (span_in_comment(file, offset)?, IGNORE_TRUE.to_owned()),
     };
-    let about = "gantrycd gives the resources of this block no identity, for duplicates and for \
-                 dependencies. This works without tags, too.";
+    let about = "Opts this resource out of having an identity, so gantrycd ignores its instances \
+                 when looking for duplicates and dependencies. Works even if the resource \
+                 type doesn't support tags.";
     would_opt_out(snapshot, file, span, &new_text).then(|| Completion {
         detail: Some("gantrycd: opt out".to_owned()),
         ..Completion::new(&new_text, CompletionKind::Comment, about, span)

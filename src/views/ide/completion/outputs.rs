@@ -33,7 +33,7 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
         for name in owner.outputs.planned() {
             let block = owner.module().and_then(|root| root.outputs.get(name));
             completions.entry(name).or_insert_with(|| Completion {
-                detail: Some(format!("output of {}", owner.id)),
+                detail: Some(format!("output of {}", owner.id.label())),
                 documentation: block.and_then(description).unwrap_or_default(),
                 ..Completion::new(name, CompletionKind::Key, "", span)
             });

@@ -313,23 +313,25 @@ fn all_keys(snapshot: &Snapshot) -> impl Iterator<Item = &'static str> {
 fn describe_key(is_realm: bool, destination: &TagDestination) -> &'static str {
     match (is_realm, destination.own_tags) {
         (true, _) => {
-            "Keeps resources apart that have the same id but are different objects, for example in \
-             two emulators."
+            "Distinguishes resources that have the same ID but are different objects, for example \
+             in two emulators."
         }
         (_, true) => {
-            "The id of this resource for gantrycd, instead of the recorded one. `\"null\"` opts it out."
+            "Sets the ID that gantrycd uses for this resource, overriding the one in the state. \
+             `\"null\"` opts it out."
         }
         (_, false) => {
-            "Here only `\"null\"` is allowed. It opts out all resources of this provider."
+            "Only `\"null\"` is allowed here. It opts out every resource that uses this provider."
         }
     }
 }
 
 fn describe_opt_out(destination: &TagDestination) -> &'static str {
     if destination.own_tags {
-        "gantrycd gives this resource no identity, for duplicates and for dependencies."
+        "Opts this resource out of having an identity, so gantrycd ignores it when looking for \
+         duplicates and dependencies."
     } else {
-        "gantrycd gives the resources of this provider no identity, for duplicates and for \
-         dependencies."
+        "Opts this provider's resources out of having an identity, so gantrycd ignores them when \
+         looking for duplicates and dependencies."
     }
 }

@@ -73,8 +73,8 @@ fn describe(
     GithubSymbol { scope, variable }: &GithubSymbol,
 ) -> String {
     let mut lines = vec![match (variable.map(code), scope.environment().map(code)) {
-        (Some(name), Some(environment)) => format!("Variable {name} of environment {environment}"),
-        (Some(name), None) => format!("Variable {name} of the repository"),
+        (Some(name), Some(environment)) => format!("Variable {name} in environment {environment}"),
+        (Some(name), None) => format!("Repository variable {name}"),
         (None, environment) => format!("Environment {}", environment.unwrap_or_default()),
     }];
     let declared = variable.and_then(|name| repository.find_variable(scope, name));
@@ -86,9 +86,9 @@ fn describe(
                 None => count_noun(cached.names().count(), "variable"),
             };
             let age = format_age(cached.read_at().elapsed().unwrap_or_default());
-            format!("On GitHub: {value}, read {age} ago")
+            format!("On GitHub: {value}, as of {age} ago")
         }
-        None => "On GitHub: unknown. `gantrycd-ls github export` reads it.".to_owned(),
+        None => "On GitHub: unknown. Run `gantrycd-ls github export` to fetch it.".to_owned(),
     });
     lines.join("  \n")
 }

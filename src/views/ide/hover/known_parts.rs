@@ -7,7 +7,7 @@ use gantrycd_inputs::project::{ResourceId, StackId};
 use gantrycd_plan::object_noun;
 use gantrycd_plan::predict::{KnownParts, find_known_parts};
 
-use super::{HoverPrinter, code, prose, stack_name, stack_with_noun};
+use super::{HoverPrinter, code, prose, stack_phrase};
 use crate::report::{Markup, describe_missing_identity};
 use crate::setup::{Advisor, NextStep};
 
@@ -29,7 +29,7 @@ impl HoverPrinter<'_> {
             let line = id.and_then(|id| describe(node.stack, id));
             lines.extend(line.map(|line| match nodes {
                 [_] => line,
-                _ => format!("In {}: {line}", stack_name(node.stack.name())),
+                _ => format!("In {}: {line}", stack_phrase(node.stack.name())),
             }));
         }
         if !lines.is_empty() && nodes.len() > MAX_CALLERS {
@@ -48,7 +48,7 @@ impl HoverPrinter<'_> {
             None,
         )?;
         Some(format!(
-            "Name {}. Its provider has no identities.",
+            "Named {}. This provider's resources don't have identities.",
             format_names(&known)?
         ))
     }
@@ -80,7 +80,7 @@ impl HoverPrinter<'_> {
     /// it can offer that.
     pub(super) fn describe_absence(&self, stack: StackId) -> Option<String> {
         let stack = self.snapshot.stacks.lazy(stack);
-        let name = stack_with_noun("stack", &stack.name);
+        let name = stack_phrase(&stack.name);
         if stack.state.is_some() {
             return Some(format!("Not in the state of {name} yet"));
         }
@@ -99,7 +99,7 @@ impl HoverPrinter<'_> {
             }
             Some(step) => step,
             None if stack.is_never_applied() => {
-                return Some(capitalize(&format!("{name} was never applied")));
+                return Some(capitalize(&format!("{name} has never been applied")));
             }
             None => return Some(capitalize(&format!("{name} has no state"))),
         };
@@ -120,7 +120,7 @@ fn format_names(known: &KnownParts) -> Option<String> {
         text += &format!(" in {}", prose(region));
     }
     if known.uses_default {
-        text += ", with the defaults of its variables";
+        text += ", assuming variable defaults";
     }
     Some(text)
 }

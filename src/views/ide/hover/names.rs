@@ -11,11 +11,11 @@ use gantrycd_language::syntax::{Body, SyntaxPath};
 
 use crate::ide::file_syntax::{ArgumentKind, read_body};
 use crate::ide::namespace::Namespace;
-use crate::report::markdown::{code, stack_name};
+use crate::report::markdown::code;
 use crate::report::{BlockObjects, used_by_rows};
 
 use super::units::claiming_rows;
-use super::{Hover, HoverPrinter};
+use super::{Hover, HoverPrinter, stack_phrase};
 
 /// The objects of a module call are listed for at most this many module nodes, which need a plan.
 const MAX_NODES: usize = 16;
@@ -125,7 +125,7 @@ impl HoverPrinter<'_> {
                 .call_instances(at.node, name)
             {
                 None => "unknown instances".to_owned(),
-                Some(paths) if paths.is_empty() => "no instance".to_owned(),
+                Some(paths) if paths.is_empty() => "no instances".to_owned(),
                 Some(paths) => join_names(paths.iter().map(code), ", "),
             };
             let tree = stack.tree.as_ref()?;
@@ -143,10 +143,10 @@ impl HoverPrinter<'_> {
             let own: Vec<_> = claiming_rows(stack).filter(is_inside).collect();
             let unread = tree
                 .child(at.node, name)
-                .map_or("; the module was not read", |_| "");
+                .map_or("; the module couldn't be read", |_| "");
             lines.push(format!(
-                "{}: {instances}, with {}{unread}",
-                stack_name(&stack.name),
+                "In {}: {instances}, managing {}{unread}",
+                stack_phrase(&stack.name),
                 count_noun(own.len(), "known object")
             ));
             rows.extend(own);

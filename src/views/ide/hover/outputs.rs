@@ -10,11 +10,11 @@ use gantrycd_language::syntax::{Body, SyntaxPath};
 
 use crate::ide::output_readers::find_reads;
 use crate::ide::remote_output::reads_at;
-use crate::report::markdown::{code, prose, stack_name};
+use crate::report::markdown::{code, prose};
 use crate::report::{Markup, ResourceReport};
 
 use super::names::join_paragraphs;
-use super::{Hover, HoverPrinter};
+use super::{Hover, HoverPrinter, stack_phrase};
 
 /// In characters. A longer description is cut.
 const MAX_DESCRIPTION: usize = 300;
@@ -36,9 +36,9 @@ impl HoverPrinter<'_> {
             .into_iter()
             .rev()
             .collect();
-        let links = readers
-            .into_iter()
-            .map(|(stack, read)| self.markdown_link(stack_name(stack.name()), Some(read.location)));
+        let links = readers.into_iter().map(|(stack, read)| {
+            self.markdown_link(stack_phrase(stack.name()), Some(read.location))
+        });
         let readers = (links.len() > 0).then(|| format!("Read by {}", join_names(links, ", ")));
         join_paragraphs([readers, self.elsewhere(file, block), value])
     }
@@ -68,7 +68,7 @@ impl HoverPrinter<'_> {
             .collect();
         let paragraphs = outputs.iter().map(|&(owner, name)| {
             let owner_link = self.stack_link(owner.into());
-            self.describe_output(owner, name, &format!(" of {owner_link}"))
+            self.describe_output(owner, name, &format!(" in {owner_link}"))
         });
         (!outputs.is_empty()).then(|| Hover {
             markdown: join_names(paragraphs, "\n\n"),
@@ -144,7 +144,7 @@ impl HoverPrinter<'_> {
             );
             let identity = ResourceReport::new(self.snapshot, row).recorded;
             text += &format!(
-                "  \nIt names {address}: {}",
+                "  \nRefers to {address}: {}",
                 identity.describe(Markup::Markdown)
             );
         }

@@ -11,20 +11,20 @@ use gantrycd_identity::{
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use crate::report::markdown::{code, prose, stack_name, stack_with_noun};
+use crate::report::markdown::{code, prose};
 use crate::report::{
     EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, RowRelation,
     describe_state, group_by_phrase, related_and_used_rows, related_rows,
 };
 
-use super::HoverPrinter;
+use super::{HoverPrinter, stack_phrase};
 
 impl HoverPrinter<'_> {
     pub(super) fn row(&self, at: RowRef) -> String {
         let stack = self.snapshot.stack(at);
         let report = ResourceReport::new(self.snapshot, at);
         let record = stack.record(at.row);
-        let name = stack_with_noun("stack", &stack.name);
+        let name = stack_phrase(&stack.name);
         let mut lines = Vec::new();
         match report.recorded {
             IdentityStatus::NotInState => {}
@@ -42,7 +42,7 @@ impl HoverPrinter<'_> {
             status => lines.push(capitalize(&status.describe(Markup::Markdown))),
         }
         if record.is_some_and(|it| it.row.deposed.is_some()) {
-            lines.push("Deposed: the next apply destroys it".to_owned());
+            lines.push("This object is deposed, so the next apply destroys it".to_owned());
         }
         lines.extend(
             report
@@ -56,7 +56,7 @@ impl HoverPrinter<'_> {
         lines.extend(self.missing_owner_lines(&report));
         if record.is_some() {
             let state = describe_state(stack, Some(&self.states));
-            lines.push(format!("Recorded in the state of {name}{state}"));
+            lines.push(format!("In the state of {name}{state}"));
         } else {
             lines.extend(self.describe_absence(at.stack));
         }
@@ -87,7 +87,7 @@ impl HoverPrinter<'_> {
 
     pub(super) fn endpoint_line(&self, stack: StackId, address: &Address) -> Option<String> {
         let report = EndpointReport::new(self.snapshot, stack, address)?;
-        Some(format!("Endpoint {}", report.describe(|it| code(it))))
+        Some(format!("Endpoint: {}", report.describe(|it| code(it))))
     }
 
     /// Where the id and the realm come from.
@@ -100,9 +100,9 @@ impl HoverPrinter<'_> {
             None => IdSource::for_type(&address.resource_type, address.mode),
         };
         let id = match identity.origin {
-            IdOrigin::Declared => format!("declared by its {}", scheme.noun),
-            IdOrigin::Discovered => format!("discovered from its `{}`", source.name()),
-            IdOrigin::Inventory => "from the stored state".to_owned(),
+            IdOrigin::Declared => format!("ID declared in its identity {}", scheme.noun),
+            IdOrigin::Discovered => format!("ID taken from its `{}` in the state", source.name()),
+            IdOrigin::Inventory => "ID taken from cached state".to_owned(),
         };
         let Some(realm) = &identity.realm else {
             return format!("{id}, no realm");
@@ -115,7 +115,7 @@ impl HoverPrinter<'_> {
             Some((_, Section::Default)) => {
                 let name = scheme.defaults_name();
                 let location = self.default_realm_location(at, realm);
-                format!(" from {}", self.markdown_link(name.to_owned(), location))
+                format!(" from {}", self.markdown_link(code(name), location))
             }
             None => String::new(),
         };
@@ -136,9 +136,9 @@ impl HoverPrinter<'_> {
 
     fn describe_unreached_tag(&self, at: RowRef) -> Option<String> {
         let unreached = unreached_tag(self.snapshot, at)?;
-        let name = format!("{} of {}", unreached.declaration, unreached.section());
+        let name = format!("{} from {}", unreached.declaration, unreached.section());
         let link = self.markdown_link(prose(&name), Some(unreached.location));
-        Some(format!("Without the {link}"))
+        Some(format!("The {link} doesn't apply to this resource type"))
     }
 
     /// The rows that are related to `rows`, in one line for each relation.
@@ -162,11 +162,11 @@ impl HoverPrinter<'_> {
         if matches!(status, IdentityStatus::Reads(_))
             && related_and_used_rows(self.snapshot, &[report.row]).is_empty()
         {
-            lines.push("No stack of this workspace owns it".to_owned());
+            lines.push("No stack in this workspace is known to manage it".to_owned());
             for other in report.other_realms().iter().take(MAX_NAMES) {
                 let name = self.row_link(other.row);
                 let relation = prose(&other.describe());
-                lines.push(format!("Another realm: {name} {relation}"));
+                lines.push(format!("Same ID in a different realm: {name} {relation}"));
             }
         }
         lines
@@ -180,7 +180,7 @@ impl HoverPrinter<'_> {
             let report = ResourceReport::new(self.snapshot, *row);
             let mut name = code(self.snapshot.address(*row));
             if !has_one_stack {
-                name += &format!(" of {}", stack_name(row.stack.name()));
+                name += &format!(" in {}", stack_phrase(row.stack.name()));
             }
             let mut lines = vec![name];
             // A state that was not read may have the resource.

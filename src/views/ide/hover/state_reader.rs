@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_base::text::{MAX_NAMES, capitalize, join_names};
+use gantrycd_base::text::{MAX_NAMES, capitalize};
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::ResourceId;
 
-use crate::report::markdown::{prose, stack_name};
+use crate::report::markdown::prose;
 use crate::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
 
-use super::HoverPrinter;
+use super::{HoverPrinter, stack_list};
 
 /// The block is evaluated again for at most this many of the module nodes that have it.
 const MAX_NODES: usize = 16;
@@ -33,8 +33,11 @@ impl HoverPrinter<'_> {
             .filter(|_| !is_owned_elsewhere)
             .take(MAX_NAMES);
         let reasons = reasons.map(|(reason, stacks)| {
-            let stacks = join_names(stacks.into_iter().map(stack_name), ", ");
-            format!("No owner in {stacks}: {}.", prose(&reason.message))
+            let stacks = stack_list(stacks);
+            format!(
+                "In {stacks}, this data source can't be linked to an upstream stack: {}.",
+                prose(&reason.message)
+            )
         });
         let paragraphs: Vec<_> = owners.into_iter().chain(reasons).collect();
         (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))

@@ -57,15 +57,15 @@ pub(super) fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
 fn describe_unit(stack: &Stack) -> String {
     let objects = count_noun(claiming_rows(stack).count(), "known object");
     let mut text =
-        capitalize(&stack_with_noun("the unit", &stack.name)) + &format!(" has {objects}.");
+        capitalize(&stack_with_noun("the unit", &stack.name)) + &format!(" manages {objects}.");
     if stack.is_never_applied() {
-        text += " It was never applied.";
+        text += " It has never been applied.";
     } else if stack.state.is_none() {
         text += " It has no state.";
     }
     if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {
         text += &format!(
-            " Its next apply is unknown, because {}.",
+            " Its next apply can't be predicted, because {}.",
             prose(&gap.to_string())
         );
     }

@@ -45,7 +45,7 @@ pub(super) fn hover(
             let tagging = tagging.describe(resource_type);
             hover.get_or_insert_with(|| Hover {
                 markdown: prose(&format!(
-                    "This {noun} has no effect: {resource_type} {tagging} ({}).",
+                    "This {noun} has no effect: `{resource_type}` {tagging} ({}).",
                     evidence.summary()
                 )),
                 span,

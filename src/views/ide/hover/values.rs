@@ -89,7 +89,8 @@ impl HoverPrinter<'_> {
             &format!("var.{name}"),
             &nodes,
         ))?;
-        let advice = "This file counts once the setting `var_files` names it. `gantrycd-ls init` proposes that.";
+        let advice = "gantrycd-ls only uses this file's values once it is listed in the \
+                      `var_files` setting, which `gantrycd-ls init` can suggest for you.";
         join_paragraphs([Some(values), lacks_setting.then(|| advice.to_owned())])
     }
 
@@ -123,7 +124,7 @@ impl HoverPrinter<'_> {
         if let Some(replacement) = self.find_override(file, path) {
             let link = self.markdown_link(code(file_name(&replacement.path)), Some(replacement));
             return Some(format!(
-                "This argument has no effect, because {link} replaces it."
+                "This argument has no effect, because {link} overrides it."
             ));
         }
         let variables = list_outer_variables(path)?;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use gantrycd_base::files::file_name;
+use gantrycd_base::text::quote;
 use gantrycd_checks::Edit;
 use gantrycd_inputs::config::{ConfigFile, is_test_file};
 use gantrycd_inputs::project::{is_editable, is_module_file};
@@ -68,7 +69,7 @@ impl Renamer<'_> {
                 && (is_link || !self.snapshot.nodes_of_directory(parent(name)).is_empty())
         });
         other.map_or(Ok(()), |name| {
-            Err(Obstacle::SharedText(self.snapshot.relative(name)).at(real.clone()))
+            Err(Obstacle::SharedText(quote(self.snapshot.relative(name))).at(real.clone()))
         })
     }
 
@@ -98,9 +99,8 @@ impl Renamer<'_> {
                     .iter()
                     .any(|it| self.has_own_use(it))
             {
-                return Err(
-                    Obstacle::SharedText(self.snapshot.relative(&module)).at(location.clone())
-                );
+                return Err(Obstacle::SharedText(quote(self.snapshot.relative(&module)))
+                    .at(location.clone()));
             }
         }
         Ok(())

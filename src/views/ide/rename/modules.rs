@@ -5,6 +5,7 @@ use std::path::Path;
 
 use gantrycd_analysis::ModuleNodeRef;
 use gantrycd_base::files::file_name;
+use gantrycd_base::text::quote;
 use gantrycd_inputs::project::{StackId, is_editable, is_module_file, real_path, source_patterns};
 use gantrycd_plan::LazyStack;
 
@@ -55,7 +56,7 @@ impl<'a> Renamer<'a> {
             if !self.directories.contains(other)
                 && resolve(other).is_some_and(|it| own.contains(&it))
             {
-                return Err(Obstacle::SharedText(self.snapshot.relative(other)).into());
+                return Err(Obstacle::SharedText(quote(self.snapshot.relative(other))).into());
             }
         }
         Ok(())
@@ -161,7 +162,8 @@ impl<'a> Renamer<'a> {
     pub(super) fn note_unknown_callers(&mut self) {
         let mut roots = self.root_stacks().into_values();
         if !roots.any(|stack| stack.completeness.is_root_module()) {
-            let note = "Calls of this module from other repositories, or by a remote address, keep the old name.";
+            let note = "Calls to this module from other repositories, or through a remote source, \
+                        still use the old name.";
             self.notes.push(note.to_owned());
         }
     }

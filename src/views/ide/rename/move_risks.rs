@@ -112,7 +112,8 @@ impl Renamer<'_> {
         self.notes
             .push("Run `init` before the next plan.".to_owned());
         if has_unread_module {
-            let note = "A called module was not read. If its resources store `path.module`, the plan changes them.";
+            let note = "A child module couldn't be read. If its resources store `path.module`, \
+                        the next plan will show changes to them.";
             self.notes.push(note.to_owned());
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! The reasons why a rename is refused.
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_language::eval::Location;
@@ -19,61 +20,68 @@ pub(super) struct LocatedObstacle(Obstacle, Option<Location>);
 /// Each message follows "Cannot rename NAME:".
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Obstacle {
-    #[error("a name starts with a letter or `_`, and has only letters, digits, `_` and `-`")]
+    #[error(
+        "a name must start with a letter or `_`, and contain only letters, digits, `_` and `-`"
+    )]
     InvalidName,
     #[error("Terraform reserves the new name")]
     ReservedName,
     #[error("the new name is already in use")]
     NameInUse,
-    #[error("the state of {0} already has the new name")]
+    #[error("the new name is already in the state of {0}")]
     NameInState(StackId),
     #[error(
-        "your change deletes a block with the new name. While that is still deployed, a `moved` \
-         block has no effect and the apply destroys this resource. Merge and apply the deletion first"
+        "your change deletes a block with the new name. While that block is still deployed, a \
+         `moved` block has no effect and the apply destroys this resource. Merge and apply the \
+         deletion first"
     )]
     NameInBase,
-    #[error("no block of the module declares it")]
+    #[error("it isn't declared in the module")]
     Undeclared,
-    #[error("a syntax error may hide a reference")]
+    #[error("a syntax error may be hiding a reference to it")]
     SyntaxError,
-    #[error("an unreadable file may have a reference")]
+    #[error("an unreadable file may refer to it")]
     UnreadableFile,
     #[error("its module is not in this workspace")]
     UnreadModule,
-    #[error("an installed module has the name, and the next download would undo the edit")]
+    #[error("the name appears in a downloaded module, and the next download would undo the edit")]
     InstalledModule,
-    #[error("a file outside of the workspace has the name")]
+    #[error("the name appears in a file outside the workspace")]
     OutsideFile,
-    #[error("generated code has the name")]
+    #[error("the name appears in generated code")]
     GeneratedCode,
     #[error("a string in a Terragrunt file mentions it, and the rename cannot edit that string")]
     TerragruntText,
-    #[error("{0} may have unknown references, because {1}")]
+    #[error("some references in {0} may be missed, because {1}")]
     IncompleteUnit(StackId, UnitGap),
-    #[error("{0} has an unknown `source`, and may use this module")]
+    #[error("{0} has an unknown `source`, so it may use this module")]
     UnknownSource(StackId),
-    #[error("a call with a computed or indirect `source` may use this module")]
+    #[error("a module call with a computed or indirect `source` may use this module")]
     UnknownCall,
-    #[error("the rename would edit a file that {0} also uses. {0} may need the old name")]
-    SharedText(Box<str>),
-    #[error("other Terragrunt files can read the locals of this file")]
+    #[error("the rename would edit a file shared with {0}, which may still need the old name")]
+    SharedText(String),
+    #[error("other Terragrunt files may read this file's locals")]
     SharedLocals,
-    #[error("a computed key may select it")]
+    #[error("it may be accessed through a computed key")]
     ComputedKey,
-    #[error("it is part of an object that is used as a whole, whose value could change")]
+    #[error(
+        "it is part of an object that is used as a whole, so renaming it could change that value"
+    )]
     WholeUse,
-    #[error("it is unknown whether a reference reads it, or another output with the same name")]
+    #[error("a reference could mean either this output or another one with the same name")]
     AmbiguousRead,
     #[error(
-        "another stack would use a fallback such as `try` until you apply this one. Remove the fallback first"
+        "a downstream stack reads it with a fallback such as `try`, and would use that fallback \
+         until you apply this stack. Remove the fallback first"
     )]
     Fallback,
     #[error("{0} reads it from another repository")]
     ReaderElsewhere(String),
-    #[error("the keys of a mock are computed")]
+    #[error("a mock uses computed keys, which the rename can't update")]
     ComputedMock,
     #[error(
-        "no known file sets it for {0}, so a pipeline may pass the old name. Name its variable files in `var_files`"
+        "no known file sets it for {0}, so a pipeline may still pass the old name. List the \
+         stack's variable files in the `var_files` setting"
     )]
     UnsetVariable(StackId),
     #[error("HCP Terraform may set it for {0}")]
@@ -81,20 +89,23 @@ pub(super) enum Obstacle {
     #[error("its name is passed in a way that the rename cannot follow")]
     IndirectInput,
     #[error(
-        "a variable file sets it, and no `var_files` setting says for which stack. Add the file to `var_files`"
+        "it is set in a variable file that isn't assigned to any stack. Add the file to the \
+         `var_files` setting"
     )]
     UnassignedFile,
-    #[error("{0} uses a Terraform older than 1.1, which has no `moved` block")]
+    #[error("{0} uses a Terraform version older than 1.1, which doesn't support `moved` blocks")]
     OldTerraform(StackId),
     #[error(
-        "a `moved` block would destroy an object, because of a change of `count`. Apply {0} first"
+        "a change to `count` hasn't been applied yet, so adding a `moved` block would destroy an \
+         object. Apply {0} first"
     )]
     PendingCount(StackId),
     #[error(
-        "one `moved` block moves objects into it, and another out of it. A third could change their order"
+        "one `moved` block moves objects into it and another moves objects out of it, so adding a \
+         third could change their order"
     )]
     CrossingMoves,
-    #[error("a downloaded module uses `path.module`, which contains the name of the call")]
+    #[error("a downloaded module uses `path.module`, whose value includes the module call's name")]
     ModulePath,
 }
 
@@ -123,7 +134,8 @@ impl RenameRefusal {
     ) -> Self {
         let hint = (location.as_ref()).map(|it| format!(" See {}.", snapshot.describe_line(it)));
         Self(format!(
-            "Cannot rename {subject}: {obstacle}.{}",
+            "Cannot rename {}: {obstacle}.{}",
+            quote(subject),
             hint.unwrap_or_default()
         ))
     }

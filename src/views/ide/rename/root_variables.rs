@@ -142,8 +142,7 @@ impl<'a> Renamer<'a> {
             .try_for_each(|key| self.check_tests_below(key))?;
         if !stacks.is_empty() {
             self.check_commands()?;
-            let note =
-                "Scripts and the settings of your pipeline were not searched for the old name.";
+            let note = "Scripts and pipeline settings weren't searched for the old name.";
             self.notes.push(note.to_owned());
         }
         keys.into_iter()
@@ -222,7 +221,7 @@ impl<'a> Renamer<'a> {
             if may_declare {
                 for key in old.of_stack(stack).iter().map(real) {
                     if edited.contains(&key) {
-                        return Err(Obstacle::SharedText(stack.id.to_string().into()).at(key));
+                        return Err(Obstacle::SharedText(stack.id.to_string()).at(key));
                     }
                     unassigned.remove(&key);
                 }

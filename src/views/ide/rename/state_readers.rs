@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_identity::InstanceKey;
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{StackId, StateAddress};
@@ -59,9 +59,9 @@ impl<'a> Renamer<'a> {
         }
         self.rename_in_dependent_units()?;
         if self.edits.len() > edit_count {
-            let owners = join_briefly(owners.len(), &owners);
+            let owners = describe_stacks(owners.len(), owners.iter().map(|it| it.name()));
             self.notes.push(format!(
-                "Apply {owners} first: the readers cannot plan before."
+                "Apply {owners} first. Downstream stacks can't plan until then."
             ));
         }
         Ok(())

@@ -47,7 +47,7 @@ impl<'a> Renamer<'a> {
                 .filter_map(|it| by_file.get(&**it))
                 .flatten()
                 .copied();
-            Obstacle::SharedText(stack.to_string().into())
+            Obstacle::SharedText(stack.to_string())
                 .refuse_at(read.find(|it| !own.contains(it)).cloned())?;
         }
         Ok(())

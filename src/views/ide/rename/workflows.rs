@@ -34,7 +34,7 @@ impl Renamer<'_> {
         if !lines.is_empty() {
             let lines = join_names(lines.iter(), ", ");
             self.notes.push(format!(
-                "A workflow still has the old name, so its command may fail. Check {lines}."
+                "A workflow still uses the old name, so its command may fail. Check {lines}."
             ));
         }
     }

@@ -103,7 +103,7 @@ pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> 
     let (label, description) = match node {
         TreeNode::ReadsFrom(_) => ("Reads from", count_noun(count, "stack")),
         TreeNode::ReadBy(_) => ("Read by", count_noun(count, "stack")),
-        TreeNode::Uses(_) => ("Uses objects of", count_noun(count, "stack")),
+        TreeNode::Uses(_) => ("Uses objects from", count_noun(count, "stack")),
         TreeNode::UsedBy(_) => ("Used by", count_noun(count, "stack")),
         TreeNode::Claims(_) => ("With identity", count.to_string()),
         TreeNode::Others(_) => ("Without identity", count.to_string()),
@@ -269,7 +269,7 @@ pub(super) fn line_of_dependency(
             TreeLineKind::Resource,
             &owner_name,
             location,
-            format!("is read by {reader_name}"),
+            format!("read by {reader_name}"),
         )
     };
     let mut tooltip = describe_dependency(snapshot, dependency);
