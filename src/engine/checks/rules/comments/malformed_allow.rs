@@ -56,7 +56,11 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
     if comment.codes.is_empty() {
         let location = Location::new(&file.path, comment.keyword);
         let finding = CHECK.finding(location, super::NO_EFFECT);
-        return Some(finding.with_label("it names no check").with_help(usage));
+        return Some(
+            finding
+                .with_label("it doesn't name a check to suppress")
+                .with_help(usage),
+        );
     }
     let source = file.source();
     let span = comment
@@ -67,8 +71,8 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
     let code = source.slice(span);
     let location = Location::new(&file.path, span);
     let finding = CHECK
-        .finding(location.clone(), format!("There is no check `{code}`"))
-        .with_label("this hides nothing");
+        .finding(location.clone(), format!("Unknown check `{code}`"))
+        .with_label("nothing is suppressed by this name");
     let Some(near) = nearest(code, CHECK_CODES.iter().copied()) else {
         return Some(finding.with_help(usage));
     };

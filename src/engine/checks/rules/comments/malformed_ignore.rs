@@ -7,7 +7,7 @@
 //! ```hcl
 //! #- main.tf
 //! # gantrycd.resource-identity: ignore=true
-//!   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: the key is `gantrycd:resource-identity`
+//!   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: the key must be `gantrycd:resource-identity`
 //! resource "aws_autoscaling_group" "web" {
 //!   min_size = 1
 //! }

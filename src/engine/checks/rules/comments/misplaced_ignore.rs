@@ -9,7 +9,7 @@
 //! ```hcl
 //! #- main.tf
 //! # gantrycd:resource-identity: ignore=true
-//!   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it belongs to no resource or data block
+//!   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it isn't attached to a `resource` or `data` block
 //!
 //! resource "aws_autoscaling_group" "web" {
 //!   min_size = 1
@@ -58,7 +58,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         let reason = misplaced_reason(snapshot, file, comment)?;
         let finding = CHECK.finding(Location::new(path, comment.span), super::NO_EFFECT);
         Some(finding.with_label(reason).with_help(
-            "write it directly above a resource or data block, at the end of its first line, or \
+            "put it directly above a `resource` or `data` block, at the end of its first line, or \
              directly in its body",
         ))
     });
@@ -80,7 +80,7 @@ fn misplaced_reason(
         | CommentPosition::Body(id) => id,
         CommentPosition::Nested(_) => return Some("it is in a nested block or value".to_owned()),
         CommentPosition::Elsewhere => {
-            return Some("it belongs to no resource or data block".to_owned());
+            return Some("it isn't attached to a `resource` or `data` block".to_owned());
         }
     };
     let block = file.find_block(id)?;
@@ -91,9 +91,11 @@ fn misplaced_reason(
                 .then(|| "it is in an override file".to_owned())
         }
         "module" => Some(
-            "it does not exclude the resources of the module, whose blocks you can edit".to_owned(),
+            "on a module call, it only works for downloaded modules, and you can edit this \
+             module's resources directly"
+                .to_owned(),
         ),
-        keyword => Some(format!("a {keyword} block has no identity")),
+        keyword => Some(format!("it doesn't apply to `{keyword}` blocks")),
     }
 }
 

@@ -27,6 +27,7 @@
 //! ```
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{IdSource, NoIdentity};
@@ -73,7 +74,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             let mut finding = CHECK
                 .finding(location, super::NO_EFFECT)
                 .with_label(format!(
-                    "{address} has no identity anyway, because {reason}"
+                    "{} has no identity anyway, because {reason}",
+                    quote(address)
                 ))
                 .with_help("you can remove the comment")
                 .with_row(snapshot, row);

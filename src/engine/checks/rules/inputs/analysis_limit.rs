@@ -34,7 +34,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, cut_searches};
 use gantrycd_base::limits::Limit;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -117,15 +117,15 @@ fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn search_finding(location: Location, stacks: &BTreeSet<StackId>, limit: Limit) -> Finding {
-    let names = join_briefly(stacks.len(), stacks);
+    let names = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
     CHECK
         .finding(
             location,
-            format!("The search for harm in {names} is incomplete"),
+            format!("The check for breaking changes in {names} is incomplete"),
         )
         .with_label(format!("it exceeds the limit of {limit}"))
-        .with_note("an apply may break another stack without a finding")
-        .with_help("check by hand which stacks need the objects and outputs that change")
+        .with_note("an apply may break another stack without being reported")
+        .with_help("check by hand which stacks use the objects and outputs that change")
 }
 
 fn move_finding(
@@ -134,12 +134,12 @@ fn move_finding(
     stacks: &BTreeSet<StackId>,
     limit: Limit,
 ) -> Finding {
-    let names = join_briefly(stacks.len(), stacks);
+    let names = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
     let finding = CHECK
-        .finding(location, "The search for moved resources is incomplete")
+        .finding(location, "The check for moved resources is incomplete")
         .with_label(format!("it exceeds the limit of {limit}"))
         .with_note(format!(
-            "other stacks may create the objects again that leave {names}"
+            "objects removed from {names} may be recreated by other stacks"
         ))
         .with_help("split the change into smaller ones");
     // A common type alone is too little evidence of a move to fail the check.
@@ -150,7 +150,7 @@ fn move_finding(
     {
         return finding
             .with_severity(Severity::Warning)
-            .with_note("the next apply destroys data that may be meant to move");
+            .with_note("the next apply destroys data that you may have meant to move");
     }
     finding
 }
@@ -179,7 +179,7 @@ fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {
     CHECK
         .finding(
             location,
-            format!("A part of {subject} is too large to be analysed"),
+            format!("Part of {subject} is too large to analyze"),
         )
         .with_label(format!("this exceeds the limit of {limit}"))
         .with_note("everything beyond the limit is unknown, so findings may be missing")

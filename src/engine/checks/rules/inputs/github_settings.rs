@@ -100,10 +100,12 @@ fn check_total_size(repository: &GithubRepository) -> Option<Finding> {
     let finding = CHECK
         .finding(
             first_beyond.name_location.clone(),
-            "Workflows see only some variables of the repository",
+            "Workflows can't see all of the repository's variables",
         )
-        .with_label(format!("the variables have more than {limit} in total"))
-        .with_help("move some to environments");
+        .with_label(format!(
+            "the variables exceed GitHub's limit of {limit} in total"
+        ))
+        .with_help("move some of the variables to environments");
     Some(finding.with_severity(Severity::Warning))
 }
 

@@ -56,8 +56,14 @@ fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {
     let location = locate_key(snapshot.workspace_file()?, &block.label, key)?;
     let counting = format!("`stack {}`", string_literal(&counting.label));
     let finding = CHECK
-        .finding(location, format!("No stack gets this `{key}`"))
-        .with_label(format!("for {}, only {counting} counts", stack.id))
+        .finding(
+            location,
+            format!("This `{key}` setting doesn't apply to any stack"),
+        )
+        .with_label(format!(
+            "the block {counting} takes precedence for {}",
+            stack.id
+        ))
         .with_help(format!("move the values into {counting}"));
     Some(finding.with_severity(Severity::Warning))
 }

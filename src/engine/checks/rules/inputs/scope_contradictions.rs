@@ -14,7 +14,7 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{ScopeContradiction, Snapshot, find_scope_contradictions};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{capitalize, describe_stacks};
 use gantrycd_identity::ProviderRules;
 use gantrycd_language::eval::Location;
 
@@ -50,22 +50,24 @@ fn finding(location: &Location, contradictions: &[ScopeContradiction]) -> Findin
         Some((other, other_id)) => CHECK
             .finding(
                 location.clone(),
-                format!("This label stands for more than one {noun}"),
+                format!("This scope label refers to more than one {noun}"),
             )
-            .with_label(format!("{stack} has {id}, but {other} has {other_id}"))
-            .with_note("the other stacks with this label are compared with neither of them")
+            .with_label(format!(
+                "{stack} uses `{id}`, but {other} uses `{other_id}`"
+            ))
+            .with_note("other stacks with this label aren't compared with either of them")
             .with_help(format!("give each {noun} its own label")),
         None => {
             let stacks = contradictions.iter().map(|it| it.stack);
             CHECK
                 .finding(
                     location.clone(),
-                    format!("{stack} has another {noun}: {id}"),
+                    capitalize(&format!("{stack} uses a different {noun}: `{id}`")),
                 )
                 .with_label("the provider block or the state contradicts this value")
                 .with_note(format!(
-                    "it is ignored for {}",
-                    join_briefly(stacks.len(), stacks)
+                    "the value is ignored for {}",
+                    describe_stacks(stacks.len(), stacks.map(|it| it.name()))
                 ))
                 .with_help("correct the value, or set `scopes` in a `stack` block")
         }

@@ -61,7 +61,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
             finding.severity = Severity::Hint;
         } else if *is_old {
             finding = finding.with_severity(Severity::Hint).with_note(
-                "Terraform 0.11 may accept it, but gantrycd-ls reads only the later syntax",
+                "this may be valid in Terraform 0.11, but gantrycd-ls only reads the syntax of \
+                 0.12 and later",
             );
         } else if is_unused(snapshot, path) {
             // Such a file is often a template, and breaks no apply.

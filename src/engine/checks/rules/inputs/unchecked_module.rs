@@ -103,9 +103,9 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
         return None;
     }
     let label = match (old.needs_download, new.needs_download) {
-        (true, true) => format!("neither it nor the version of {base} is downloaded"),
-        (true, false) => format!("the version of {base} is not downloaded"),
-        (false, true) => "it is not downloaded".to_owned(),
+        (true, true) => format!("neither this version nor the one in {base} has been downloaded"),
+        (true, false) => format!("the version in {base} hasn't been downloaded"),
+        (false, true) => "this version hasn't been downloaded".to_owned(),
         (false, false) => return None,
     };
     let location = match new.caller {
@@ -117,7 +117,7 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
         Caller::Unit(unit) => locate_unit_source(snapshot, unit, old.source, new.source),
     };
     let finding = CHECK
-        .finding(location, "This version of the module is not checked")
+        .finding(location, "This module change isn't checked")
         .with_label(label)
         .with_help(Command::download(["--since", base]));
     Some(finding)

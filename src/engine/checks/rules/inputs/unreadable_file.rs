@@ -48,7 +48,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         UnreadContent::Resources => ("file", "the resources in it are not checked"),
         UnreadContent::Values => ("file", "nothing that depends on its values is checked"),
     };
-    let title = format!("The {noun} {} cannot be read", snapshot.relative(path));
+    let title = format!("The {noun} `{}` cannot be read", snapshot.relative(path));
     let finding = CHECK
         .finding(Location::new(path, Span::empty_at(0)), title)
         .with_label(unread.reason.clone())

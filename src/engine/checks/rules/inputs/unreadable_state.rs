@@ -51,20 +51,23 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = snapshot.stacks.plan(stack);
     for unreadable in &stack.unreadable {
         let consequence = match &stack.state {
-            _ if unreadable.is_partly_read => "only its other resources are compared".to_owned(),
+            _ if unreadable.is_partly_read => "only the readable resources are checked".to_owned(),
             Some(state) if state.path == unreadable.path => {
                 "the last state that could be read is used instead".to_owned()
             }
-            Some(state) => format!("{} is used instead", snapshot.relative(&state.path)),
-            None => "its resources are unknown, so their duplicates are not found".to_owned(),
+            Some(state) => format!("`{}` is used instead", snapshot.relative(&state.path)),
+            None => "its resources are unknown, so they aren't checked for duplicates".to_owned(),
         };
         let path = snapshot.relative(&unreadable.path);
         let subject = if unreadable.is_partly_read {
-            "A part of the"
+            "Part of the"
         } else {
             "The"
         };
-        let title = format!("{subject} state {path} of {} cannot be read", stack.id);
+        let title = format!(
+            "{subject} state file `{path}` for {} cannot be read",
+            stack.id
+        );
         let state = Location::new(&unreadable.path, Span::empty_at(0));
         let location = stack.backend_location().unwrap_or_else(|| state.clone());
         let finding = CHECK

@@ -12,6 +12,7 @@
 use std::cell::LazyCell;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::describe_stack;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
 use gantrycd_inputs::settings::{Settings, StackSettings, compile_glob};
@@ -21,8 +22,8 @@ use super::hidden_settings::locate_key;
 use super::workspace_file::{CHECK, settings_problems};
 use crate::model::{Finding, Severity};
 
-const WITHOUT_WORKSPACES: &str = "a directory gets no Terraform workspaces if it has backend \
-    environments, or if its backend has only one state";
+const WITHOUT_WORKSPACES: &str = "Terraform workspaces are ignored in a directory that has a \
+    backend configuration per environment, or whose backend supports only one state";
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let files = snapshot
@@ -82,9 +83,14 @@ fn check_depth(
         .map(|it| settings.stack.local_name(&it.name));
     let missed = names.find(|name| deep.is_match(&**name) && !block.matches(name))?;
     let finding = CHECK
-        .finding(header, format!("This block does not cover {missed}"))
-        .with_label("before `@`, `**` stands for only one directory")
-        .with_help(format!("to cover all directories below, write \"{label}\""));
+        .finding(
+            header,
+            format!("This block doesn't match {}", describe_stack(&missed)),
+        )
+        .with_label("directly before `@`, `**` only matches one directory level")
+        .with_help(format!(
+            "to match directories at any depth, write \"{label}\""
+        ));
     Some(finding.with_severity(Severity::Information))
 }
 
@@ -102,11 +108,14 @@ fn reaches(settings: &Settings, block: &StackSettings, stack: &StackDefinition) 
 fn report_block(header: Location, block: &StackSettings) -> Finding {
     let is_glob = block.label.contains(['*', '?', '[', '{']);
     let help = if block.label.ends_with("@default") {
-        "remove `@default`: that stack has the name of its directory".to_owned()
+        "remove `@default`: the default workspace's stack is named after its directory alone"
+            .to_owned()
     } else if is_glob || !block.label.contains('@') {
-        "list the Terraform workspaces in `workspaces`, in the block of their directory".to_owned()
+        "if it is meant for Terraform workspaces, list them in `workspaces` in their directory's \
+         `stack` block"
+            .to_owned()
     } else {
-        format!("use a name from `gantrycd-ls status`: {WITHOUT_WORKSPACES}")
+        format!("use a stack name from `gantrycd-ls status`. {WITHOUT_WORKSPACES}")
     };
     CHECK
         .finding(header, "This block matches no stack, so it has no effect")
@@ -117,7 +126,7 @@ fn report_block(header: Location, block: &StackSettings) -> Finding {
 fn report_list(file: &ConfigFile, block: &StackSettings) -> Option<Finding> {
     let location = locate_key(file, &block.label, "workspaces")?;
     let finding = CHECK
-        .finding(location, "This `workspaces` gives no stack")
+        .finding(location, "This `workspaces` setting doesn't add any stacks")
         .with_note(WITHOUT_WORKSPACES);
     Some(finding.with_severity(Severity::Warning))
 }

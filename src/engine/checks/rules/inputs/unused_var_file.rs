@@ -53,8 +53,14 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let edits = unused.filter_map(|file| snapshot.first_typed_line(&file.path));
     let findings = edits.map(|location| {
         CHECK
-            .finding(location, "This edit isn't checked, because no stack is known to use this file")
-            .with_help("run `gantrycd-ls init`, or list the file in `var_files` or `backend_files` in gantrycd.hcl")
+            .finding(
+                location,
+                "This edit isn't checked, because no stack is known to use this file",
+            )
+            .with_help(
+                "run `gantrycd-ls init`, or list the file in `var_files` or `backend_files` in \
+                 `gantrycd.hcl`",
+            )
     });
     findings.collect()
 }

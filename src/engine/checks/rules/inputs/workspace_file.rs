@@ -13,7 +13,7 @@
 //! #- gantrycd.hcl
 //! checks {
 //!   untagable-type     = "off"
-//!   ^^^^^^^^^^^^^^ workspace-file: There is no check `untagable-type`. Note: it is ignored. Help: did you mean `untaggable-type`?
+//!   ^^^^^^^^^^^^^^ workspace-file: Unknown check `untagable-type`. Note: it is ignored. Help: did you mean `untaggable-type`?
 //!   duplicate-identity = { severity = "warn", exclude = ["sandbox/**"] }
 //!                                      ^^^^ workspace-file: did you mean "warning"?
 //! }
@@ -83,7 +83,7 @@ fn check_unread_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
     });
     let unreadable = snapshot.unreadable_provider_files().map(|path| {
         let title = format!(
-            "The provider file {} cannot be read",
+            "The provider file `{}` cannot be read",
             snapshot.relative(path)
         );
         (title, "check its permissions, and save it as plain UTF-8")
@@ -91,7 +91,7 @@ fn check_unread_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
     let findings = missing.chain(unreadable).map(|(title, help)| {
         CHECK
             .finding(setting.clone(), title)
-            .with_note("the resources of its provider are not compared")
+            .with_note("that provider's resources aren't checked")
             .with_help(help)
     });
     findings.collect()
@@ -117,7 +117,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     let syntax_errors = file.main_syntax_errors().map(|(error, span)| {
         let consequence = match (error, file.block_at(span.start)) {
             (_, Some(_)) => "this block is ignored",
-            (SyntaxError::RepeatedAttribute(_), None) => "the last one counts",
+            (SyntaxError::RepeatedAttribute(_), None) => "the last value is used",
             (_, None) => "it is ignored",
         };
         CHECK

@@ -95,12 +95,14 @@ fn finding(
     let location = Location::new(&key_location.path, value.span);
     let mut finding = CHECK
         .finding(location, format!("Terraform ignores this {noun}"))
-        .with_label(format!("{key} is null"));
+        .with_label(format!("`{key}` is null"));
     if key == scheme.identity_key {
-        return Some(finding.with_help("to opt out, write `\"null\"` in quotes"));
+        return Some(
+            finding.with_help("to opt out of duplicate detection, write `\"null\"` in quotes"),
+        );
     }
     finding.fix_data = FixData::RealmKey(scheme.realm_key.into());
-    let help = format!("write the name of a realm in quotes, or remove the {noun}");
+    let help = format!("write a realm name in quotes, or remove the {noun}");
     Some(finding.with_help(help))
 }
 

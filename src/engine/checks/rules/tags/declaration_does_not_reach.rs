@@ -16,7 +16,7 @@
 //! }
 //!
 //! resource "aws_kms_alias" "app" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm localstack-alice
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `localstack-alice`
 //!   name = "alias/app"
 //! }
 //! #- emulators/alice/terraform.tfstate
@@ -48,6 +48,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, Identity};
 use gantrycd_inputs::project::{StackId, is_editable};
@@ -146,14 +147,18 @@ fn finding(
             format!("{module}{resource_type}.{name}")
         }
     };
+    let declaration = quote_declaration(&tag.declaration);
+    let section = match tag.provider {
+        Some(_) => quote(tag.section()),
+        None => tag.section().to_owned(),
+    };
     let title = format!(
-        "The {} in {} does not apply to {address}",
-        tag.declaration,
-        tag.section()
+        "The {declaration} in {section} doesn't apply to {}",
+        quote(&address)
     );
     let identity = match find_identity(stack, configured) {
-        Some(Identity { id, .. }) => format!("its identity is {id} without a realm"),
-        None => "it gets an identity without a realm".to_owned(),
+        Some(Identity { id, .. }) => format!("its identity is `{id}`, without a realm"),
+        None => "its identity won't include a realm".to_owned(),
     };
     let mut finding = CHECK
         .finding(
@@ -165,12 +170,13 @@ fn finding(
             tag.tagging,
             &tag.evidence,
         ))
-        .with_note("an object with the same id in another stack would be reported as a duplicate")
+        .with_note("an object with the same ID in another stack would be reported as a duplicate")
         .with_detail(identity)
         .with_help(if is_editable(&block.file.path) {
             tag_keys::advise_ignore_comment()
         } else {
-            "to hide the duplicates of this module, add an ignore comment above its call".to_owned()
+            "to suppress duplicates in this module, add an ignore comment above the module call"
+                .to_owned()
         });
     finding.further_sources = vec![stack.id];
     finding.address = Some(address);
@@ -183,10 +189,18 @@ fn finding(
         None => stack.id.into(),
     }];
     let related = match &tag.provider {
-        Some(provider) => format!("the {} of provider {provider:?}", tag.declaration),
-        None => format!("the {} in the shared map", tag.declaration),
+        Some(provider) => format!("provider `{provider}` sets the {declaration} here"),
+        None => format!("the shared map sets the {declaration} here"),
     };
     Some(finding.with_related(related, tag.location.clone()))
+}
+
+/// Quotes the name in `realm NAME`. The declaration itself stays plain, because JSON output has it.
+fn quote_declaration(declaration: &str) -> String {
+    match declaration.split_once(' ') {
+        Some((kind, name)) => format!("{kind} {}", quote(name)),
+        None => declaration.to_owned(),
+    }
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
@@ -226,6 +240,6 @@ pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<F
     let edits: Vec<_> = comments.flat_map(|fix| fix.edits).collect();
     let count = edits.len();
     let sections = sections.into_iter().collect::<Vec<_>>().join(" and ");
-    let title = format!("Ignore all {count} resources of this file that {sections} do not reach");
+    let title = format!("Ignore all {count} resources in this file that can't inherit {sections}");
     (count > 1).then(|| Fix::new(title, edits))
 }

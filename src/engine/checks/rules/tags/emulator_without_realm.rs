@@ -39,6 +39,7 @@
 //! ```
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, Identity, TagScheme};
 use gantrycd_inputs::project::{ProviderLookup, StackId, is_editable};
@@ -93,7 +94,7 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
     let mut finding = CHECK
         .finding(
             location,
-            format!("Provider {name:?} seems to use an emulator"),
+            format!("Provider `{name}` seems to use an emulator, but sets no realm"),
         )
         .with_label(format!("{endpoint:?} is a local or private address"))
         .with_note("emulated objects can look like duplicates of real ones")
@@ -107,7 +108,7 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
 
 fn advise_realm(scheme: &TagScheme) -> String {
     format!(
-        "choose a name for this emulator, and add `{:?} = \"my-emulator\"` to {}",
+        "choose a name for this emulator, and add `{:?} = \"my-emulator\"` to `{}`",
         scheme.realm_key,
         scheme.defaults_name()
     )
@@ -136,9 +137,12 @@ fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
     let finding = CHECK
         .finding(location, "A resource in an emulator has no realm")
         .with_label(format!(
-            "{address} is in account {EMULATOR_ACCOUNT}, which every emulator uses"
+            "{} is in account {EMULATOR_ACCOUNT}, which every emulator uses",
+            quote(address)
         ))
-        .with_note("it looks the same as objects with an equal ARN elsewhere")
+        .with_note(
+            "without a realm, it looks like a duplicate of any object with the same ARN elsewhere",
+        )
         .with_help(advise_realm(TagScheme::for_type(&address.resource_type)));
     Some(finding.with_row(snapshot, row))
 }

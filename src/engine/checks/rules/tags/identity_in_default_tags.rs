@@ -11,7 +11,7 @@
 //!   default_tags {
 //!     tags = {
 //!       "gantrycd:resource-identity" = "net/main"
-//!                                       ^^^^^^^^ identity-in-default-tags: The id "net/main"
+//!                                       ^^^^^^^^ identity-in-default-tags: The ID "net/main"
 //!     }
 //!   }
 //! }
@@ -64,10 +64,15 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             let mut finding = CHECK
                 .finding(
                     location,
-                    format!("The id {id:?} in {defaults} applies to every resource"),
+                    format!("The ID {id:?} in `{defaults}` applies to every resource"),
                 )
-                .with_label("gantrycd gives no resource of this provider an identity")
-                .with_help(format!("set the id in the {own} of one resource"));
+                .with_label(
+                    "an ID must be unique, so resources that inherit it aren't checked for \
+                     duplicates",
+                )
+                .with_help(format!(
+                    "set the ID in the `{own}` of a single resource instead"
+                ));
             finding
                 .text
                 .related

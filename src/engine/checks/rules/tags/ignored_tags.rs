@@ -84,12 +84,12 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 fn ignored_tag(ignored: &IgnoredTags, key: &str, location: &Location) -> Option<Finding> {
     let (entry, entry_location) = ignored.matching_entry(key)?;
     let mut finding = CHECK
-        .finding(location.clone(), format!("{key} has no effect"))
-        .with_label(format!("ignore_tags of the provider has {entry:?}"))
+        .finding(location.clone(), format!("`{key}` has no effect"))
+        .with_label(format!("the provider's `ignore_tags` contains {entry:?}"))
         .with_note("this keeps the tag out of the state")
-        .with_help(format!("remove {entry:?} from ignore_tags"));
+        .with_help(format!("remove {entry:?} from `ignore_tags`"));
     let related = entry_location
-        .map(|location| RelatedLocation::new("the entry in ignore_tags", location.clone()));
+        .map(|location| RelatedLocation::new("the entry in `ignore_tags`", location.clone()));
     finding.text.related.extend(related);
     Some(finding)
 }
@@ -128,10 +128,13 @@ fn ignored_change(
     };
     let entry = Location::new(&entry.file.path, entry.value.span);
     let finding = CHECK
-        .finding(location, format!("{key} = {planned:?} is never applied"))
-        .with_label(format!("ignore_changes has this {noun}"))
+        .finding(
+            location,
+            format!("The value {planned:?} of `{key}` is never applied"),
+        )
+        .with_label(format!("`ignore_changes` covers this {noun}"))
         .with_note(format!("the state of {} {recorded}", stack.id))
-        .with_help(format!("remove the {noun} from ignore_changes"))
-        .with_related("the entry in ignore_changes", entry);
+        .with_help(format!("remove the {noun} from `ignore_changes`"))
+        .with_related("the entry in `ignore_changes`", entry);
     Some(finding)
 }

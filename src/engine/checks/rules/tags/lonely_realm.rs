@@ -43,7 +43,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Realm;
 use gantrycd_inputs::project::{StackId, is_editable};
@@ -119,14 +119,14 @@ fn finding(
     (stack, realm): (StackId, &str),
     (similar, others): (&str, &RealmUsage),
 ) -> Finding {
-    let names = join_briefly(others.len(), others.iter());
+    let names = describe_stacks(others.len(), others.iter().map(|it| it.name()));
     let mut finding = CHECK
         .finding(
             location.clone(),
             format!("Only this stack uses the realm {realm:?}"),
         )
         .with_label(format!("{names} use {similar:?}"))
-        .with_note("gantrycd finds no duplicates between different realms")
+        .with_note("resources in different realms are never reported as duplicates")
         .with_help(format!("if this is a typo, write {similar:?}"));
     finding.parties = vec![stack.into()];
     let first_use = |stack: &StackId| realm_locations(snapshot, *stack, similar).pop_first();

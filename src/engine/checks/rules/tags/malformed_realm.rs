@@ -14,7 +14,7 @@
 //!   default_tags {
 //!     tags = {
 //!       "gantrycd:resource-identity-realm" = "localstack/bob"
-//!                                             ^^^^^^^^^^^^^^ malformed-realm: it has the character `/`
+//!                                             ^^^^^^^^^^^^^^ malformed-realm: it contains the character `/`
 //!     }
 //!   }
 //! }
@@ -76,7 +76,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 const CONSEQUENCE: &str =
-    "resources with this realm have no identity, so their duplicates are not found";
+    "resources with this realm have no identity, so they aren't checked for duplicates";
 
 /// Whether gantrycd reads a realm tag.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -202,7 +202,7 @@ fn check_tag(
             finding = finding.with_related("this workflow passes the realm", line.clone());
         }
         if let Some(key) = &tag.key {
-            finding = finding.with_related("this tag gets the realm", key.clone());
+            finding = finding.with_related("this tag receives the realm", key.clone());
         }
     }
     Some(finding)
@@ -233,7 +233,7 @@ impl MalformedRealm {
         };
         let error = scheme.parse_realm(&text).err()?;
         let title = match realm {
-            None => "The realm is malformed for each value of its unknown parts".to_owned(),
+            None => "The realm is malformed, whatever its unknown parts evaluate to".to_owned(),
             // A computed realm does not appear literally in the text.
             Some(_) if origin.is_computed => {
                 format!("The realm evaluates to {text:?}, which is malformed")
@@ -274,7 +274,7 @@ fn finding(
 ) -> Option<Finding> {
     let consequence = match realm_use {
         RealmUse::Unread => return None,
-        RealmUse::Unknown => "gantrycd does not accept it",
+        RealmUse::Unknown => "gantrycd rejects this value as a realm",
         RealmUse::Read => CONSEQUENCE,
     };
     let finding = CHECK.finding(origin.location.clone(), title);
@@ -282,19 +282,22 @@ fn finding(
         Some(refusal) => finding
             .with_label(refusal)
             .with_note("the apply would fail")
-            .with_help("in the label, use only `a-z`, `0-9`, `_` and `-`"),
+            .with_help("give the label a value that contains only `a-z`, `0-9`, `_` and `-`"),
         None => finding
             .with_label(error.to_string())
             .with_note(consequence)
-            .with_help(format!("in the tag, use {}", describe_valid_realms(scheme))),
+            .with_help(format!(
+                "give the tag a value of {}",
+                describe_valid_realms(scheme)
+            )),
     })
 }
 
 fn describe_valid_realms(scheme: &TagScheme) -> &'static str {
     if scheme.has_strict_values {
-        "1 to 63 characters of `a-z 0-9 _ -`"
+        "1 to 63 characters from `a-z 0-9 _ -`"
     } else {
-        "1 to 64 characters of `A-Z a-z 0-9 . _ -`"
+        "1 to 64 characters from `A-Z a-z 0-9 . _ -`"
     }
 }
 

@@ -104,13 +104,13 @@ fn finding(
         return None;
     }
     let consequence = if key == scheme.identity_key {
-        "all resources with a sensitive id look like one object"
+        "all resources with a sensitive ID look like duplicates of each other"
     } else {
-        "resources with a sensitive realm have no identity"
+        "resources with a sensitive realm have no identity, so they aren't checked for duplicates"
     };
     let variable = sensitive_variable(snapshot, stack, &location);
     let mut finding = CHECK
-        .finding(location, format!("The value of {key} is sensitive"))
+        .finding(location, format!("The value of `{key}` is sensitive"))
         .with_label(format!("gantrycd only sees {SENSITIVE:?}"))
         .with_note(consequence)
         .with_help("use a value that is not sensitive");

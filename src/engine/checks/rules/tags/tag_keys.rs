@@ -7,6 +7,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{describe_resource, quote};
 use gantrycd_identity::TagScheme;
 use gantrycd_identity::comment::IGNORE_TRUE;
 use gantrycd_inputs::project::{TagSupport, is_editable};
@@ -69,7 +70,11 @@ pub(super) fn related_resource(
             format!("{resource_type}.{name}")
         }
     };
-    let message = format!("{name} of {} has this {}", stack.id, configured.scheme.noun);
+    let message = format!(
+        "{} has this {}",
+        describe_resource(name, stack.id.name()),
+        configured.scheme.noun
+    );
     let location = snapshot.resource_location(stack, configured.resource_id)?;
     Some(RelatedLocation::new(message, location))
 }
@@ -155,17 +160,18 @@ pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool 
     providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 
-/// Words a label such as `aws_kms_alias takes no tags`, with the evidence if it comes from the
-/// user's workspace.
+/// Words a label such as "`aws_kms_alias` doesn't support tags", with the evidence if it comes
+/// from the user's workspace.
 pub(super) fn describe_support(
     resource_type: &str,
     support: TagSupport,
     evidence: &Evidence,
 ) -> String {
     let support = support.describe(resource_type);
+    let resource_type = quote(resource_type);
     match evidence {
         Evidence::Bundled(..) => format!("{resource_type} {support}"),
-        Evidence::Row(_) => format!("{resource_type} {support} (as the state shows)"),
+        Evidence::Row(_) => format!("{resource_type} {support} (according to the state)"),
         Evidence::Schema(_) => format!("{resource_type} {support} ({evidence})"),
     }
 }
@@ -194,5 +200,5 @@ pub(super) fn editable_location(
 
 /// The help for a resource that no tag can opt out.
 pub(super) fn advise_ignore_comment() -> String {
-    format!("if this causes a false duplicate, write `# {IGNORE_TRUE}` above the `resource` line")
+    format!("if the resource is wrongly reported as a duplicate, add `# {IGNORE_TRUE}` above it")
 }

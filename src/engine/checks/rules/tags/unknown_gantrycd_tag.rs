@@ -28,6 +28,7 @@
 //! ```
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{join_with, quote};
 use gantrycd_identity::{LookalikeKey, TagScheme};
 use gantrycd_inputs::project::{StackId, is_editable};
 use gantrycd_language::eval::Location;
@@ -71,8 +72,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 
 fn finding(unrecognized: &UnrecognizedKey, scheme: &TagScheme) -> Finding {
     let advice = match unrecognized.intended_key {
-        Some(intended) => format!("did you mean {intended}?"),
-        None => format!("write {}", scheme.keys().join(" or ")),
+        Some(intended) => format!("did you mean `{intended}`?"),
+        None => format!("use {}", join_with("or", scheme.keys().map(quote))),
     };
     let noun = scheme.noun;
     let key = &unrecognized.key;
@@ -81,7 +82,7 @@ fn finding(unrecognized: &UnrecognizedKey, scheme: &TagScheme) -> Finding {
     } else {
         "it has no effect"
     };
-    let title = format!("gantrycd does not read the {noun} {key:?}");
+    let title = format!("Unknown gantrycd {noun} {key:?}");
     CHECK
         .finding(unrecognized.location.clone(), title)
         .with_label(consequence)

@@ -85,13 +85,13 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 }
 
 fn finding(snapshot: &Snapshot, key: &str, source: &str, location: Location) -> Finding {
-    let finding = CHECK.finding(location, format!("{key} has no effect"));
+    let finding = CHECK.finding(location, format!("`{key}` has no effect"));
     match snapshot.registry.provider(source) {
         Err(reason @ NoIdentity::ProviderOff(_)) => finding.with_label(reason.to_string()),
         _ => finding
-            .with_label(format!("gantrycd does not support the provider {source}"))
+            .with_label(format!("gantrycd does not support the provider `{source}`"))
             .with_note(format!(
-                "it supports these providers of the public registries: {}",
+                "it only supports these providers from the public registries: {}",
                 IdentityRegistry::sources().join(", ")
             )),
     }

@@ -13,7 +13,7 @@
 //!
 //!   tag {
 //!     key                 = "gantrycd:resource-identity"
-//!                            ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes tags as blocks
+//!                            ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks
 //!     value               = "null"
 //!     propagate_at_launch = false
 //!   }
@@ -102,7 +102,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         let fails = tagging == TagSupport::None && stack.resource(id).attribute(argument).is_some();
         for (key, location) in keys {
             let mut finding = CHECK
-                .finding(location.clone(), format!("{key} has no effect"))
+                .finding(location.clone(), format!("`{key}` has no effect"))
                 .with_label(tag_keys::describe_support(
                     resource_type,
                     tagging,
@@ -118,7 +118,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             let mut finding = match refusal {
                 None if fails => finding,
                 None => finding
-                    .with_note("the resource is compared without this tag")
+                    .with_note("the resource is checked for duplicates as if this tag weren't set")
                     .with_help(tag_keys::advise_ignore_comment()),
                 Some(reason) => {
                     finding.with_note(format!("this resource has no identity anyway: {reason}"))

@@ -60,7 +60,7 @@ pub(super) fn check(
         .with_label(error.to_string())
         .with_note(CONSEQUENCE)
         .with_help(format!(
-            "make sure that the next apply sets this {} to {}",
+            "make sure that the next apply gives this {} a value of {}",
             configured.scheme.noun,
             describe_valid_realms(configured.scheme)
         ));
