@@ -21,7 +21,7 @@ use crate::model::{Edit, Finding, Fix, FixKind};
 /// Adds the comment that accepts all harm of an edit. It is no repair, so only an editor offers it.
 pub(crate) fn acceptance_fix(snapshot: &Snapshot, location: &Location, codes: &str) -> Option<Fix> {
     let edit = insert_comment(snapshot, location, codes)?;
-    let fix = Fix::new("Accept this harm with a comment", vec![edit]);
+    let fix = Fix::new("Suppress this finding with a comment", vec![edit]);
     Some(fix.with_kind(FixKind::Comment).with_stack_count(snapshot))
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn allow_fix(
     let code = finding.code;
     let edit = insert_comment(snapshot, location, code)?;
     Some(
-        Fix::new(format!("Allow {code} here with a comment"), vec![edit])
+        Fix::new(format!("Suppress {code} here with a comment"), vec![edit])
             .with_kind(FixKind::Comment),
     )
 }

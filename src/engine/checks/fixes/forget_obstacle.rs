@@ -12,27 +12,36 @@ use crate::model::steps::Recipe;
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum ForgetObstacle {
     #[error(
-        "{0} asks for a version of its tool without these `removed` blocks. Allow Terraform 1.7 or OpenTofu 1.10"
+        "{0} requires a Terraform or OpenTofu version that doesn't support these `removed` \
+         blocks. Allow Terraform 1.7 or OpenTofu 1.10"
     )]
     OldTool(StackId),
     /// Terraform refuses a `moved` block from an instance that is still declared.
     #[error(
-        "another element of the `count` list takes its position in {0}, and no `moved` block can free a position. Change that block to `for_each`, and write a `moved` block for each element that stays"
+        "another `count` instance takes over its index in {0}, and a `moved` block can't free an \
+         index. Convert that block to `for_each`, and write a `moved` block for each instance \
+         that stays"
     )]
     ShiftedPosition(StackId),
     #[error(
-        "{0} still declares its address, and a `removed` block cannot name that. See {recipe}", recipe = Recipe::MoveByHand
+        "{0} still declares its address, so a `removed` block can't refer to it. See {recipe}",
+        recipe = Recipe::MoveByHand
     )]
     StillDeclared(StackId),
     #[error(
-        "its block stays in {0}, so no `removed` block can name it. See {recipe}", recipe = Recipe::MoveByHand
+        "its block is still in {0}, so a `removed` block can't refer to it. See {recipe}",
+        recipe = Recipe::MoveByHand
     )]
     BlockInUse(StackId),
-    #[error("a new module call of {0} is not installed, and may be the old one under another name")]
+    #[error(
+        "{0} has a new module call that isn't downloaded, which may be the old call under a new \
+         name"
+    )]
     UnreadCall(StackId),
     /// Holds the path, and the edit that it needs.
     #[error(
-        "no fix edits {0}, because it is generated, ignored by git, linked, installed or JSON; {1} yourself"
+        "the fix can't edit `{0}`, because it is generated, ignored by Git, symlinked, downloaded \
+         or JSON; {1} yourself"
     )]
     ForeignFile(Box<str>, &'static str),
 }

@@ -13,7 +13,7 @@
 //! belong in the heredoc.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::describe_root_stack;
+use gantrycd_base::text::{describe_root_stack, quote};
 use gantrycd_inputs::project::StackId;
 
 use crate::model::{Finding, Fix, RelatedLocation};
@@ -38,7 +38,8 @@ pub(crate) fn add_related_unit(snapshot: &Snapshot, finding: &mut Finding, stack
         && snapshot.is_terragrunt_file(&finding.location.path)
     {
         let name = describe_root_stack(stack.name());
-        let message = name.unwrap_or_else(|| format!("the unit {stack}")) + " uses this";
+        let message =
+            name.unwrap_or_else(|| format!("unit {}", quote(stack.name()))) + " uses this";
         finding
             .text
             .related

@@ -33,12 +33,14 @@ use crate::model::steps::Recipe;
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(crate) enum IgnoreRefusal {
     #[error(
-        "an import cannot read {0}, and the fix cannot edit this block, which is downloaded, generated, overridden or in JSON; add `ignore_changes` at its source, or see {recipe}",
+        "an import cannot read {0}, and the fix can't edit this block because it is downloaded, \
+         generated, overridden or in JSON; add `ignore_changes` at its source, or see {recipe}",
         recipe = Recipe::MoveByHand
     )]
     NotEditable(String),
     #[error(
-        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, which has the same module. See {recipe}",
+        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, \
+         which uses the same module. See {recipe}",
         recipe = Recipe::MoveByHand
     )]
     SharedSecret(String, StackId),

@@ -64,7 +64,7 @@ fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> 
     }
     calls_download(snapshot, block).then(|| {
         format!(
-            "Ignore the duplicates of all resources in {}",
+            "Ignore duplicates for all resources in {}",
             describe_call(block)
         )
     })
@@ -75,7 +75,7 @@ pub(crate) fn describe_call(call: &BlockRef) -> String {
     let header = call.block();
     match header.label() {
         Some(name) if header.keyword == "module" => format!("module.{name}"),
-        _ => "the module of this unit".to_owned(),
+        _ => "this unit's module".to_owned(),
     }
 }
 

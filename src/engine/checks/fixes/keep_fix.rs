@@ -17,7 +17,7 @@
 
 use crate::model::steps::TakeFix;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, quote};
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::RowId;
 use gantrycd_plan::Action;
@@ -216,10 +216,12 @@ impl<'a> KeptObjects<'a> {
         };
         let stack = at.stack;
         let action = match self.moves.first() {
-            Some(Move { from, to }) if self.is_moved => format!("move {from} to {to} in {stack}"),
+            Some(Move { from, to }) if self.is_moved => {
+                format!("move {} to {} in {stack}", quote(from), quote(to))
+            }
             _ => format!(
-                "remove {} from {stack} with destroy = false",
-                self.removals.addresses[0]
+                "remove {} from {stack} with `destroy = false`",
+                quote(&self.removals.addresses[0])
             ),
         };
         format!("Keep the object: {action}{related}")

@@ -30,7 +30,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use gantrycd_analysis::{Snapshot, StackMove, find_move_candidates, stack_moves};
-use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_base::text::{count_noun, describe_stacks};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::ProviderRules;
 use gantrycd_inputs::config::ConfigFile;
@@ -106,11 +106,11 @@ impl<'a> DirectoryMove<'a> {
             .map(|it| &**it)
     }
 
-    /// Describes the moves: `3 resources from live/shop to live/orders`.
+    /// Describes the moves: "3 resources from stack `shop` to stack `orders`".
     pub fn describe(&self) -> String {
         let list = |end: fn(&StackMove) -> StackId| {
             let stacks: BTreeSet<_> = self.moves.iter().map(|it| end(it)).collect();
-            join_briefly(stacks.len(), stacks)
+            describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()))
         };
         let count = self.moves.iter().map(|it| it.objects.len()).sum();
         format!(
@@ -129,7 +129,7 @@ impl<'a> DirectoryMove<'a> {
         let kind = FixKind::Move([self.moves[0].from, self.moves[0].to]);
         let mut title = format!("Finish the move of {}", self.describe());
         if let Some(scope) = self.find_unproven_scope() {
-            title += &format!(" (only if both stacks use one {scope})");
+            title += &format!(" (only if both stacks use the same {scope})");
         }
         Ok(Fix::new(title, self.draft_edits()?).with_kind(kind))
     }

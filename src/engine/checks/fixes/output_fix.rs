@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_base::text::nearest::nearest;
 use gantrycd_claims::{MissingOutput, output_readers};
 use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
@@ -191,8 +191,8 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
         })
         .collect();
     let old = &output.name;
-    let owners = join_briefly(owners.len(), owners);
-    let title = format!("Update the readers of {old} to {name} (apply {owners} first)");
+    let owners = describe_stacks(owners.len(), owners.iter().map(|it| it.name()));
+    let title = format!("Update references from `{old}` to `{name}` (apply {owners} first)");
     let edits: Vec<_> = edited
         .into_iter()
         .map(|location| Edit::new(location, name))

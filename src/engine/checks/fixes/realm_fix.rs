@@ -100,7 +100,7 @@ pub(crate) fn computed_realm_fix(
         .map(wrap)
         .collect::<Option<_>>()?;
     Some(Fix::new(
-        "Replace the refused characters with `-` in the tag",
+        "Replace invalid characters with `-` in the tag",
         edits,
     ))
 }

@@ -49,10 +49,12 @@ impl UnsoundState {
         match self.gap {
             StateGap::Outdated => {
                 let stack = shell_word(stack);
-                format!("run `gantrycd-ls refresh {stack}`, with `--force` if the backend is right")
-                    .into()
+                format!(
+                    "run `gantrycd-ls refresh {stack}`, with `--force` if the backend is correct"
+                )
+                .into()
             }
-            _ => Phrase::from("repair the state, or ").then(Command::fetch([stack])),
+            _ => Phrase::from("fix the state, or ").then(Command::fetch([stack])),
         }
     }
 }

@@ -24,7 +24,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::{EditedFiles, Snapshot, SnapshotDiff};
-use gantrycd_base::text::Source;
+use gantrycd_base::text::{Source, quote};
 use gantrycd_base::work::Work;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{Refusal, RowId, StackId, WORKSPACE_FILE};
@@ -79,15 +79,15 @@ pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
 /// The reason why some edits are not safe.
 #[derive(Debug, thiserror::Error)]
 pub enum TrialFailure {
-    #[error("the edits do not fit the text of {0}")]
+    #[error("the edits can't be applied to `{0}`")]
     Misfit(Box<str>),
     #[error("{0} would have a syntax error")]
     SyntaxError(Box<str>),
-    #[error("{0} would get another state or another module")]
+    #[error("{0} would end up with a different state or module")]
     Unpredictable(StackId),
-    #[error("the plan of {0} would fail, because {1}")]
+    #[error("the plan for {0} would fail, because {1}")]
     Refused(StackId, Refusal),
-    #[error("the next apply of {stack} would {verb} {address}")]
+    #[error("the next apply in {stack} would {verb} {}", quote(.address))]
     Removal {
         stack: StackId,
         verb: &'static str,
@@ -196,7 +196,9 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
         }
         let errors = files[&old.path].syntax_errors();
         if !errors.is_empty() && errors.len() > old.syntax_errors().len() {
-            return Err(TrialFailure::SyntaxError(snapshot.relative(target)));
+            return Err(TrialFailure::SyntaxError(
+                quote(snapshot.relative(target)).into(),
+            ));
         }
     }
     Ok(files)
@@ -210,7 +212,7 @@ fn check_refusals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
     };
     if count_generated_errors(after) > count_generated_errors(before) {
         return Err(TrialFailure::SyntaxError(
-            format!("the generated code of {}", after.id).into(),
+            format!("the code generated for {}", after.id).into(),
         ));
     }
     let Some((old, new)) = before.tree.as_ref().zip(after.tree.as_ref()) else {

@@ -132,7 +132,7 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
     if new.needs_tool_older_than(version) {
         return Err(MoveRefusal::OldTool(
             new.id,
-            "these `import` blocks. They need version 1.5, and 1.7 with `for_each`",
+            "these `import` blocks, which need version 1.5, or 1.7 with `for_each`",
         ));
     }
     let mut comments = describe_unconfirmed(all);

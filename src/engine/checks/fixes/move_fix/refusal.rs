@@ -5,8 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_base::text::join_briefly;
-use gantrycd_base::text::shell_word;
+use gantrycd_base::text::{quote, quote_briefly, shell_word};
 use gantrycd_identity::{Address, ImportRefusal};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Doubt;
@@ -25,41 +24,50 @@ const BY_HAND: Recipe = Recipe::MoveByHand;
 /// of this tool.
 #[derive(Debug, thiserror::Error)]
 pub enum MoveRefusal {
-    #[error("some resources cannot move")]
+    #[error("some resources can't be moved")]
     Resources(Obstacles),
     #[error(
-        "{0} fits one of the resources equally well. Paste it into only one stack, or see {BY_HAND}"
+        "one of the resources could just as well have moved to or from {0}. Paste it into only \
+         one stack, or see {BY_HAND}"
     )]
     Ambiguous(StackId),
-    #[error("the import ids need the state of {0}")]
+    #[error("the import IDs come from the state of {0}")]
     NoState(StackId),
-    #[error("the block comes from {0}, whose stored state lacks the object")]
+    #[error("the block comes from {0}, but the object isn't in that stack's cached state")]
     OtherOrigin(StackId),
-    #[error("{0} and {1} have different logins, so the import may reach another account")]
+    #[error(
+        "{0} and {1} use different credentials, so the import may run against the wrong account"
+    )]
     OtherLogin(StackId, StackId),
     #[error(transparent)]
     UnsoundState(#[from] UnsoundState),
-    #[error("no workspace `{1}` of {0} is known")]
+    #[error("{0} has no known workspace `{1}`")]
     NoWorkspace(StackId, String),
     #[error("{0} and {1} seem to be different environments")]
     OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
     #[error(
-        "{0} asks for a version of its tool that lacks {1}. Allow such a version, or see {BY_HAND}"
+        "{0} requires a Terraform or OpenTofu version that doesn't support {1}. Allow such a \
+         version, or see {BY_HAND}"
     )]
     OldTool(StackId, &'static str),
     #[error(
-        "{0} has no file of its own that can take the blocks: generated, linked, JSON and override files cannot, nor those that git ignores. Create an empty file such as moves.tf in its directory"
+        "{0} has no file of its own to add the blocks to. The fix doesn't edit generated, \
+         symlinked, JSON, override or Git-ignored files. Create an empty file such as `moves.tf` \
+         in its directory"
     )]
     NoFile(StackId),
-    #[error("{1} uses the files of {0}, and would get the same blocks. See {BY_HAND}")]
+    #[error("{1} shares files with {0}, so it would get the same blocks. See {BY_HAND}")]
     SharedFile(StackId, StackId),
     #[error(
-        "the stacks in the directory of {0} need different ids, and no workspace or variable tells them apart. Add a variable with the name of the environment, and set it in the `var_files` of each"
+        "the stacks that share a directory with {0} need different import IDs, but no workspace \
+         or variable tells them apart. Add a variable for the environment name, and set it in \
+         each stack's `var_files`"
     )]
     NoSelector(StackId),
     #[error(
-        "the environments in the directory of {0} share its `import` and `removed` blocks, but they don't all move to or from one other directory. See {BY_HAND}"
+        "all environments in the same directory as {0} share its `import` and `removed` blocks, \
+         but they don't all move to or from the same directory. See {BY_HAND}"
     )]
     SplitEnvironments(StackId),
     #[error("{0}. See {BY_HAND}")]
@@ -74,56 +82,71 @@ pub(super) enum MoveObstacle {
     #[error(transparent)]
     Unread(IgnoreRefusal),
     #[error(
-        "its block has the old text, but in {0} that gives another name or another replacing argument. If the pasted block hasn't been applied yet, give it the values in the state"
+        "its block is unchanged, but in {0} its name or an argument that forces replacement \
+         evaluates differently. If the pasted block hasn't been applied yet, give it the values \
+         from the state"
     )]
     OtherValues(StackId),
     #[error(
-        "several resources fit equally well, so their objects may be mixed up. Paste them with their old labels and keys, or see {BY_HAND}"
+        "several resources match equally well, so their objects could get mixed up. Paste them \
+         with their old resource names and instance keys, or see {BY_HAND}"
     )]
     EqualBlocks,
     #[error(
-        "the apply would replace the imported object, because {0}. If the pasted block hasn't been applied yet, give it the values that the object has"
+        "the apply would replace the imported object, because {0}. If the pasted block hasn't \
+         been applied yet, give it the existing object's values"
     )]
     Replaced(String),
     #[error("{0}")]
     Unknown(Doubt, StackId),
     #[error(
-        "its name is unknown, so the apply may replace it. Also move the locals and variables that the name needs, write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
+        "its name is unknown, so the apply may replace it. Move the locals and variables that the \
+         name depends on too, copy the name from the state into its block, or set the variables \
+         for {0} in `gantrycd.hcl`"
     )]
     UnknownName(StackId),
     #[error(
-        "{0} uses another account or region. Give the block a provider for those of the object, or copy the data, because no import moves an object"
+        "{0} uses a different account or region, and an import can't relocate an object. Give the \
+         block a provider for the object's account and region, or copy the data"
     )]
     OtherPlacement(StackId),
     #[error(
-        "a moved object may need it, but {0} destroys it. Paste it into {1}, or give it a `removed` block with the `destroy` that you want"
+        "a moved object may need it, but {0} destroys it. Paste it into {1}, or give it a \
+         `removed` block that sets `destroy` to what you intend"
     )]
     LeftBehind(StackId, StackId),
     #[error(
-        "a `moved` block of {0} leads away from its address, so the plan would fail. Delete that block if all its stacks are applied, or choose another label"
+        "a `moved` block in {0} has this address as its `from`, so the plan would fail. Delete \
+         that block if every stack that uses it has been applied, or choose another resource name"
     )]
     MovedAway(StackId),
     #[error(transparent)]
     NotRemovable(ForgetObstacle),
     #[error(
-        "{0} would destroy it despite the new `removed` block. Correct the `moved` or `removed` block that names it there"
+        "{0} would destroy it despite the new `removed` block. Correct the `moved` or `removed` \
+         block that refers to it there"
     )]
     StillDestroyed(StackId),
     /// Holds the name and the alias of the provider.
     #[error(
-        "{0} needs the `provider` block of {1} to forget it, so its plan would fail. Put that block back, and keep it until {0} is applied"
+        "{0} needs the `provider` block for `{1}` to forget it, so its plan would fail. Put that \
+         block back, and keep it until {0} is applied"
     )]
     NoProvider(StackId, String),
     #[error(
-        "{0} needs the `provider` block in {1} to forget it, so its plan would fail. See {BY_HAND}"
+        "{0} needs the `provider` block in `{1}` to forget it, so its plan would fail. See \
+         {BY_HAND}"
     )]
     ProviderInCall(StackId, String),
     #[error(
-        "{0} would create it despite the new `import` block. Correct the `import` block that names it there, or set the variables that decide its key in gantrycd.hcl"
+        "{0} would create it despite the new `import` block. Correct the `import` block that \
+         refers to it there, or set the variables that determine its instance key in \
+         `gantrycd.hcl`"
     )]
     NotImported(StackId),
     #[error(
-        "{0} would forget it too, but no stack imports it. Paste its block too, and fetch the states of all environments. If it should go, first destroy it in a change of its own"
+        "{0} would forget it too, but no stack imports it. Paste its block too, and fetch state \
+         for all environments. If you no longer need it, destroy it first in a separate change"
     )]
     Orphaned(StackId),
 }
@@ -147,7 +170,7 @@ fn describe_import_remedy(refusal: &ImportRefusal) -> Phrase {
         ImportRefusal::Unsupported | ImportRefusal::Harmful(_) => {
             return format!("see {BY_HAND}").into();
         }
-        ImportRefusal::OldProvider(_) => "upgrade the provider of the new stack",
+        ImportRefusal::OldProvider(_) => "upgrade the provider in the new stack",
         ImportRefusal::NotStored => return Command::fetch([]).into(),
         ImportRefusal::NoTemplate
         | ImportRefusal::RefusedWith(_)
@@ -165,13 +188,14 @@ fn describe_remedy(doubt: &Doubt, stack: StackId) -> Phrase {
     Phrase::from(match doubt {
         Doubt::UnknownInstances(_) | Doubt::UnknownArgument(_) => {
             format!(
-                "if variables decide it, set those of {stack} in gantrycd.hcl. Otherwise see {BY_HAND}"
+                "if it depends on variables, set them for {stack} in `gantrycd.hcl`. Otherwise \
+                 see {BY_HAND}"
             )
         }
-        Doubt::UnreadModule(_) => "correct the `source` of the call".to_owned(),
+        Doubt::UnreadModule(_) => "correct the `source` of the module call".to_owned(),
         Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
         _ => format!(
-            "follow the advice of `gantrycd-ls check {}`, or see {BY_HAND}",
+            "follow the advice from `gantrycd-ls check {}`, or see {BY_HAND}",
             shell_word(stack.name())
         ),
     })
@@ -189,7 +213,7 @@ impl Obstacles {
     /// Describes the obstacles on one line, with a few addresses for each reason.
     fn describe(&self) -> Phrase {
         let parts = self.0.iter().map(|(obstacle, addresses)| {
-            Phrase::from(join_briefly(addresses.len(), addresses))
+            Phrase::from(quote_briefly(addresses.len(), addresses))
                 .then(": ")
                 .then(obstacle.describe())
         });
@@ -216,13 +240,13 @@ impl MoveRefusal {
             Self::NoState(stack) => cause.then(". ").then(Command::fetch([stack.name()])),
             Self::OtherOrigin(_) => cause.then(". ").then(Command::fetch(["--all"])),
             Self::OtherLogin(_, to) => cause
-                .then(". Name the accounts in gantrycd.hcl, or ")
+                .then(". Declare the accounts in `gantrycd.hcl`, or ")
                 .then(Command::fetch([to.name()])),
             Self::NoWorkspace(stack, _) => cause
                 .then(". Create it, and ")
                 .then(Command::fetch([stack.name(), "--all-workspaces"])),
             Self::OtherEnvironment(..) => cause
-                .then(". To get the states of all, ")
+                .then(". To get state for all of them, ")
                 .then(Command::fetch(["--all", "--all-workspaces"])),
             _ => cause,
         }
@@ -241,7 +265,7 @@ impl MoveRefusal {
         let lines = all.iter().flat_map(|(obstacle, addresses)| {
             addresses
                 .iter()
-                .map(move |address| format!("{address}: {}", obstacle.describe()))
+                .map(move |address| format!("{}: {}", quote(address), obstacle.describe()))
         });
         lines.collect()
     }

@@ -41,7 +41,7 @@ pub(super) fn find_removals(
         if !can_forget(old) {
             return Err(MoveRefusal::OldTool(
                 old.id,
-                "these `removed` blocks. They need Terraform 1.7 or OpenTofu 1.10",
+                "these `removed` blocks, which need Terraform 1.7 or OpenTofu 1.10",
             ));
         }
         if is_excluded_instance(old, at.row) {

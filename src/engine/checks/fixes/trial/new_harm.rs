@@ -17,6 +17,7 @@ use arcstr::ArcStr;
 use gantrycd_analysis::{
     Snapshot, SnapshotDiff, find_configured_losses, find_conflicts, stack_moves,
 };
+use gantrycd_base::text::describe_resource;
 use gantrycd_claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
 use gantrycd_identity::{Address, IdOrigin, Identity};
 use gantrycd_inputs::project::StackId;
@@ -135,7 +136,7 @@ fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
 
 fn describe_harm(snapshot: &Snapshot, harm: Harm, conflict: &Conflict) -> TrialFailure {
     let describe = |party: RowOrStack| match party.row().and_then(|it| snapshot.address_text(it)) {
-        Some(address) => format!("{address} of {}", party.stack),
+        Some(address) => describe_resource(address, party.stack.name()),
         None => party.stack.to_string(),
     };
     let cause = conflict.causes[0];
