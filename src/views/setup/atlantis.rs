@@ -35,7 +35,7 @@ pub(super) fn read_runs(snapshot: &Snapshot, proposal: &mut Proposal) -> Vec<Pip
         }
         Err(reason) => {
             proposal.ask(
-                format!("The projects of Atlantis were not read: {reason}"),
+                format!("The Atlantis projects couldn't be read: {reason}"),
                 FILE_NAME,
             );
             Vec::new()

@@ -86,11 +86,12 @@ impl fmt::Display for BackendExample {
         let setting = format!("backend_config = {{ {} }}", self.entries.join(", "));
         let label = string_literal(&self.label);
         match &self.place {
-            BlockPlace::Existing => write!(out, "add `{setting}` to the block `stack {label}`"),
+            BlockPlace::Existing => write!(out, "add `{setting}` to the `stack {label}` block"),
             BlockPlace::New => write!(out, "add `stack {label} {{ {setting} }}`"),
             BlockPlace::Hiding(other) => write!(
                 out,
-                "add `stack {label} {{ {setting} }}`, and repeat in it what it needs of `stack {}`",
+                "add `stack {label} {{ {setting} }}`, and copy over any settings it needs from \
+                 `stack {}`, which it overrides",
                 string_literal(other)
             ),
         }

@@ -7,13 +7,14 @@ use gantrycd_analysis::{
     ChangeReach, Coverage, EditObstacle, Gap, Snapshot, count_reviewed_coverage,
     count_stack_coverage,
 };
-use gantrycd_base::text::{count_noun, join_briefly, join_first};
+use gantrycd_base::text::{capitalize, count_noun, describe_stacks, join_briefly, join_first};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
 
 use super::remedy::GapRemedy;
 use super::{Advisor, Recommendation, RefreshScope};
+use crate::report::Markup;
 
 /// A summary prints at most this many gaps.
 const MAX_GAPS: usize = 3;
@@ -85,8 +86,8 @@ impl CoverageReport {
                 stack_names: Vec::new(),
                 command: proposal.remedy().command(),
                 refresh: None,
-                message: format!("Stacks are missing: {}", proposal.remedy()),
-                without_remedy: "Stacks are missing".to_owned(),
+                message: format!("Some stacks weren't discovered: {}", proposal.remedy()),
+                without_remedy: "Some stacks weren't discovered".to_owned(),
                 only_remedy: Some(discriminant(&proposal.remedy())),
             });
         }
@@ -253,14 +254,33 @@ pub(super) fn describe_extent(gap: &Gap) -> String {
     if !causes.is_empty() {
         text += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
     } else if !gap.stacks.is_empty() {
-        text += &format!(" ({})", join_briefly(gap.stacks.len(), &gap.main_stacks));
+        let names = gap.main_stacks.iter().map(|stack| stack.name());
+        let stacks = if counts_stacks(gap.reason) {
+            join_briefly(names.len(), names.map(|name| Markup::Plain.stack(name)))
+        } else {
+            describe_stacks(names.len(), names)
+        };
+        text += &format!(" ({stacks})");
     }
     text
+}
+
+/// Whether [`describe_size`] ends with a number of stacks, so that their names need no noun.
+fn counts_stacks(reason: GapReason) -> bool {
+    matches!(
+        reason,
+        GapReason::NoState
+            | GapReason::OldState
+            | GapReason::UnknownUses
+            | GapReason::UnknownReplacements
+            | GapReason::NoConfiguration
+    )
 }
 
 /// `117 resources are in 14 modules that are not installed`.
 fn describe_size(gap: &Gap) -> String {
     let stacks = count_noun(gap.stacks.len(), "stack");
+    let named_stacks = || describe_stacks(gap.stacks.len(), gap.stacks.iter().map(|it| it.name()));
     let causes = |noun| count_noun(gap.extent.causes.len().max(1), noun);
     let modules = |state: &str| match gap.extent.modules {
         0 | 1 => format!("1 module that is {state}"),
@@ -275,17 +295,23 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::NoState if gap.extent.resources > 0 => {
             let count = gap.extent.resources;
             let resources = count_noun(count, "resource");
-            let verb = if count == 1 { "is" } else { "are" };
-            return format!("At least {resources} {verb} not compared in {stacks} without a state");
+            let verb = if count == 1 { "wasn't" } else { "weren't" };
+            return format!(
+                "At least {resources} {verb} compared because there is no state for {stacks}"
+            );
         }
-        GapReason::NoState => (IN, format!("{stacks} without a state")),
-        GapReason::OldState => (IN, format!("{stacks} without a current state")),
+        GapReason::NoState => (IN, format!("{stacks} without state")),
+        GapReason::OldState => (IN, format!("{stacks} with outdated or incomplete state")),
         GapReason::UnknownUses => {
-            return format!("Uses are unknown in {stacks} that an older gantrycd-ls stored");
+            return format!(
+                "Dependencies may be missed because an older gantrycd-ls cached the state of \
+                 {stacks}"
+            );
         }
         GapReason::UnknownReplacements => {
             return format!(
-                "Replacements are unknown in {stacks} that an older gantrycd-ls stored"
+                "Replacements may be missed because an older gantrycd-ls cached the state of \
+                 {stacks}"
             );
         }
         GapReason::MayReplace => {
@@ -293,74 +319,83 @@ fn describe_size(gap: &Gap) -> String {
             return format!("An apply may replace {resources} that other stacks need");
         }
         GapReason::UnconfirmedImport => {
-            let stacks = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "An import of {stacks} may not read {}, so the apply may replace or change its object",
+                "An import in {} may not populate {}, so the apply may replace or change the \
+                 imported object",
+                named_stacks(),
                 causes("argument")
             );
         }
         GapReason::UnknownRead => {
-            let readers = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "{readers} may need {} that an apply may remove or change",
+                "{} may need {} that an apply could remove or change",
+                capitalize(&named_stacks()),
                 causes("output")
             );
         }
         GapReason::Limit => {
-            let stacks = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "Findings may be missing, because the analysis of {stacks} ends at {}",
+                "Findings may be missing because the analysis of {} hit {}",
+                named_stacks(),
                 causes("limit")
             );
         }
         GapReason::DeletedStack => {
             return format!(
-                "Other stacks may need objects of {} without a state",
+                "Other stacks may need objects managed by {} whose state isn't available",
                 causes("deleted stack")
             );
         }
         GapReason::HiddenParent => {
             return format!(
-                "An object that an apply removes may contain {}, whose state hides the name",
+                "An apply removes an object that may contain {} whose parent's name is marked \
+                 sensitive in the state",
                 causes("resource")
             );
         }
         GapReason::UnknownId => {
-            let users = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "{users} may use an object that an apply removes, through {}",
-                causes("unknown argument")
+                "An apply removes an object that {} may refer to in {} whose value is unknown",
+                named_stacks(),
+                causes("argument")
             );
         }
-        GapReason::NoConfiguration => (IN, format!("{stacks} without a configuration")),
+        GapReason::NoConfiguration => (IN, format!("{stacks} without configuration")),
         GapReason::ModuleNotInstalled => (IN, modules("not installed")),
         GapReason::ModuleNotFound => (IN, modules("missing, excluded or unknown")),
         GapReason::ModuleInDownload => (IN, modules("missing from `.terraform/modules`")),
-        GapReason::UnreadableFile => (IN, format!("{} that cannot be read", causes("file"))),
+        GapReason::UnreadableFile => (IN, format!("{} that can't be read", causes("file"))),
         GapReason::EncryptedFile => (IN, format!("{} encrypted by git-crypt", causes("file"))),
         GapReason::UnitFiles(unit_gap) => {
             let units = count_noun(gap.stacks.len(), "unit");
             (IN, format!("{units} where {unit_gap}"))
         }
         GapReason::UnreadUnits => {
-            let files = causes("stack file");
+            let files = causes("Terragrunt stack file");
             (
                 IN,
                 format!(
-                    "unread units of {files} with an error, or with a remote or unknown source"
+                    "units that couldn't be read from {files}, because of an error or a remote or \
+                     unknown source"
                 ),
             )
         }
         GapReason::UnreadableValues => {
-            return format!("The values in {} cannot be read", causes("file"));
+            return format!("The values in {} can't be read", causes("file"));
         }
         GapReason::UnnamedStack => (
             IN,
-            format!("{} without a backend or a caller", causes("directory")),
+            format!(
+                "{} with neither a backend nor a calling module",
+                causes("directory")
+            ),
         ),
-        GapReason::StackOrModule => (IN, format!("{} that nothing calls", causes("directory"))),
+        GapReason::StackOrModule => (
+            IN,
+            format!("{} that nothing calls as a module", causes("directory")),
+        ),
         GapReason::EmptySubmodule => (IN, causes("empty submodule")),
-        GapReason::SparseCheckout => (IN, "directories that this sparse checkout lacks".into()),
+        GapReason::SparseCheckout => (IN, "directories outside this sparse checkout".into()),
         GapReason::UnreadFormat => (IN, "files that gantrycd-ls does not read".into()),
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
             (IN, "an unknown account, project or subscription".into())
@@ -369,11 +404,14 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnknownZone => (IN, "an unknown zone".into()),
         GapReason::UnknownEndpoint => (IN, "an unknown cluster, server or organization".into()),
         GapReason::UnknownValue => (DEPEND, "unknown values".into()),
-        GapReason::UnconfirmedDefault => (DEPEND, "defaults that the pipeline may override".into()),
+        GapReason::UnconfirmedDefault => (
+            DEPEND,
+            "variable defaults that your pipeline may override".into(),
+        ),
         GapReason::InvalidTag => (HAVE, "an invalid gantrycd tag".into()),
-        GapReason::UnsupportedProvider => (HAVE, "a provider without rules".into()),
-        GapReason::LegacyProvider => (IN, "a state that lacks their `provider` source".into()),
-        GapReason::NoRule => (HAVE, "no known id".into()),
+        GapReason::UnsupportedProvider => (HAVE, "an unsupported provider".into()),
+        GapReason::LegacyProvider => (IN, "state with no `provider` source address".into()),
+        GapReason::NoRule => (HAVE, "an ID that gantrycd-ls can't determine".into()),
     };
     match gap.extent.resources {
         0 => format!("More resources may {infinitive} {object}"),

@@ -37,7 +37,7 @@ use backend_config::ArgumentTexts;
 use backend_files::BackendChoice;
 use directory_placeholders::add_directory_placeholders;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_base::text::{count_noun, join_names, quote};
 use gantrycd_inputs::project::LikelyRole;
 use gantrycd_inputs::settings::Tool;
 use gap_remedies::find_missing_var_file;
@@ -87,20 +87,18 @@ struct NewSettings {
 /// A choice that only the user can make.
 #[derive(Clone, Debug, thiserror::Error)]
 enum FileQuestion {
-    #[error(
-        "It is not clear which of these backend files belong together: {0}. Set `backend_files`"
-    )]
+    #[error("It's unclear which of these backend files belong together: {0}. Set `backend_files`")]
     MixedBackendFiles(String),
     #[error(
-        "{0}, and no backend file fits. Set `backend_config` or `backend_files`, or list the \
-         directory in `exclude` if it is no stack"
+        "{0}, and no matching backend file was found. Set `backend_config` or `backend_files`, or \
+         add the directory to `exclude` if it isn't a stack"
     )]
     NoBackendFile(String),
-    #[error("gantrycd-ls cannot fetch the states of this backend type. Use `import-state`")]
+    #[error("gantrycd-ls can't fetch state from this backend type. Use `import-state`")]
     UnsupportedBackend,
     #[error(
-        "Only variable files show the environments. Remove those from `backend_environments` that \
-         you do not apply"
+        "The environments were guessed from variable files alone. Remove any that you don't apply \
+         from `backend_environments`"
     )]
     GuessedEnvironments,
     #[error(
@@ -109,35 +107,40 @@ enum FileQuestion {
     )]
     GuessedWorkspaces,
     #[error(
-        "It seems to use Terraform workspaces, but no file names them. List them in `workspaces`"
+        "The configuration seems to use Terraform workspaces, but their names weren't found in \
+         any file. List them in `workspaces`"
     )]
     UnnamedWorkspaces,
     #[error(
-        "A pipeline combines backend files with Terraform workspaces, which no setting describes. \
-         Use `import-state`"
+        "A pipeline combines backend files with Terraform workspaces, which gantrycd.hcl can't \
+         express. Use `import-state`"
     )]
     BackendFilesWithWorkspaces,
     #[error(
-        "A pipeline passes a secret or computed value for {0}. Set it in `backend_config`, without a login"
+        "A pipeline passes a secret or computed value for {0}. Set it in `backend_config`, \
+         leaving out any credentials"
     )]
     ComputedArguments(String),
     #[error(
-        "Pipelines pass different backend arguments, and no word in them names the environments. \
-         Set `backend_config` in a block `DIRECTORY@NAME` for each"
+        "Pipelines pass different backend arguments, but environment names can't be derived from \
+         them. For each environment, set `backend_config` in a `stack` block labeled \
+         `DIRECTORY@NAME`"
     )]
     UnnamedEnvironments,
     #[error(
-        "It is not clear which stacks get these variable files: {0}. Set `var_files`, and \
+        "It's unclear which stacks use these variable files: {0}. Set `var_files`, and also \
          `workspaces` if each file is for a Terraform workspace"
     )]
     UnassignedVariableFiles(String),
     #[error(
-        "It is not clear which stacks get the variable files of each pipeline. Set `var_files`"
+        "It's unclear which stacks use the variable files that each pipeline passes. Set \
+         `var_files`"
     )]
     DifferentVariableFiles,
     #[error(
-        "No file shows which of the shared backend files {0} each directory uses, so it gets a stack \
-         for each. If it uses only some, name them in `backend_files`"
+        "It's unclear which of the shared backend files {0} each directory uses, so every \
+         directory gets one stack per file. If a directory only uses some of them, list those in \
+         `backend_files`"
     )]
     SharedBackendFiles(String),
 }
@@ -171,8 +174,9 @@ impl Proposal {
                 .or_default();
         }
         for name in snapshot.list_unused(LikelyRole::Unclear) {
-            let question = "Nothing calls it, and nothing shows that it is a stack. If you apply it, add \
-                            `stack \"DIRECTORY\" {}`. If it is a module or a copy, list it in `exclude`";
+            let question = "Nothing calls this directory as a module, and nothing shows that it's \
+                a stack. If you apply it, add `stack \"DIRECTORY\" {}`. If it's a module or a \
+                copy, add it to `exclude`";
             self.ask(question, &name);
         }
     }
@@ -223,8 +227,8 @@ impl Proposal {
         let directories = count_noun(self.completed_count(), "directory");
         let (options, key) = self.missing_options();
         format!(
-            "The {options} of {directories} are not in `{key}`, so stacks and their \
-             states are missing. Run `gantrycd-ls init` to add them to gantrycd.hcl."
+            "The {options} for {directories} aren't listed in `{key}`, so some stacks and their \
+             state can't be found. Run `gantrycd-ls init` to add them to gantrycd.hcl."
         )
     }
 
@@ -248,9 +252,9 @@ impl Proposal {
         }
         if !names.is_empty() {
             let question = format!(
-                "No file gives these variables a value: {}. They stay unknown, unless you set \
-                 `variables` or extend `var_files`",
-                join_names(names.into_iter(), ", ")
+                "No file sets these variables: {}. They stay unknown unless you set `variables` \
+                 or add a file to `var_files`",
+                join_names(names.into_iter().map(quote), ", ")
             );
             self.questions.insert(question, directories);
         }

@@ -132,7 +132,7 @@ impl<'a> Advisor<'a> {
             return None;
         }
         let advice = self.advise_on_states(&missing)?.describe(self.medium);
-        Some(format!("{stacks} without a state: {advice}."))
+        Some(format!("there is no state for {stacks}: {advice}."))
     }
 
     /// The steps for stacks without a current state. `None` if no command of this workspace helps.
@@ -288,29 +288,32 @@ impl NextStep {
             .address_gap()
             .map(|it| describe_gap("the backend", &it));
         if let Some(address) = stack.former_address() {
-            return format!("its backend has changed, and the stored state is from {address}");
+            return format!("its backend has changed, and the cached state is from {address}");
         }
         match (self, gap) {
-            (Self::DeleteCopy, _) => "its directory is gone or has no configuration. To delete \
-                                      the stored state"
-                .to_owned(),
+            (Self::DeleteCopy, _) => {
+                "its directory is gone or has no configuration. To delete the cached state"
+                    .to_owned()
+            }
             (Self::Refresh, _) if stack.has_left_over_state() => {
-                "this file does not come from its backend".to_owned()
+                "this state file doesn't come from the stack's backend".to_owned()
             }
             (Self::Refresh, _) if stack.has_outdated_copy() => {
-                "`refresh` found another state in its backend, or none".to_owned()
+                "`refresh` found that its backend has different state, or none".to_owned()
             }
             (Self::Refresh, _) if stack.is_never_applied() => {
                 "it may have been applied since then".to_owned()
             }
-            (Self::ImportGenerated(name), _) => format!("the files of {name} are not read"),
-            (Self::RefreshWorkspaces, _) => "it may be in other Terraform workspaces".to_owned(),
-            (Self::Refresh, _) | (Self::Import, None) if stack.state.is_some() => {
-                "the stored state is outdated".to_owned()
+            (Self::ImportGenerated(name), _) => format!("{name} files aren't supported"),
+            (Self::RefreshWorkspaces, _) => {
+                "its state may be in other Terraform workspaces".to_owned()
             }
-            (Self::Refresh, _) => "it was not fetched".to_owned(),
+            (Self::Refresh, _) | (Self::Import, None) if stack.state.is_some() => {
+                "the cached state is outdated".to_owned()
+            }
+            (Self::Refresh, _) => "its state hasn't been fetched".to_owned(),
             (Self::Init | Self::Import, Some(gap)) => gap,
-            (Self::Init, None) => "gantrycd.hcl lacks its options `-backend-config`".to_owned(),
+            (Self::Init, None) => "its `-backend-config` options aren't in gantrycd.hcl".to_owned(),
             (Self::Import, None) => {
                 "it has no remote backend and no readable state file".to_owned()
             }

@@ -73,17 +73,18 @@ impl OutsideFile {
     /// What the user can do if no stack is known to use such a file.
     pub fn advice(self) -> String {
         let list = |option, key| {
-            format!("If you pass it with `{option}`, list it in `{key}` in {WORKSPACE_FILE}")
+            format!("If you pass it with `{option}`, add it to `{key}` in {WORKSPACE_FILE}")
         };
         match self {
             Self::Variables => list("-var-file", "var_files"),
             Self::Backend => list("-backend-config", "backend_files"),
             Self::Terragrunt => {
-                "If Terragrunt reads it, find its units with Terragrunt, or plan all of them"
+                "If Terragrunt reads it, use Terragrunt to find the affected units, or plan all \
+                 units"
                     .to_owned()
             }
             Self::Generator(name) => format!(
-                "gantrycd-ls does not read the files of {name}, so ask that tool which stacks change"
+                "gantrycd-ls doesn't read {name} files, so use {name} to find the affected stacks"
             ),
         }
     }

@@ -146,9 +146,9 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
     })
 }
 
-const PASTE_SCOPES: &str = "add this to gantrycd.hcl, with the ids of your accounts";
-const PASTE_VARIABLES: &str =
-    "give each stack the values of your pipeline in gantrycd.hcl, with `var_files` or like this";
+const PASTE_SCOPES: &str = "add this to gantrycd.hcl, filling in your account IDs";
+const PASTE_VARIABLES: &str = "in gantrycd.hcl, set the variables that your pipeline passes to \
+    each stack, either with `var_files` or like this";
 
 /// Counts the resources that would be compared after a fetch of the states in a gap. A state also
 /// has the ids that the configuration of its stack does not show.
@@ -191,7 +191,8 @@ impl SetupStep {
     fn write(&self, out: &mut fmt::Formatter<'_>, start: &str) -> fmt::Result {
         write!(out, "{start}")?;
         if self.gain > 0 {
-            write!(out, ", for about {}", count_noun(self.gain, "resource"))?;
+            let resources = count_noun(self.gain, "more resource");
+            write!(out, ", to compare about {resources}")?;
         }
         writeln!(out, ": {}", escape_control_characters(&self.advice))?;
         for block in &self.blocks {

@@ -28,54 +28,61 @@ pub enum GapRemedy {
     #[error("run `gantrycd-ls refresh --modules`")]
     RefreshModules,
     /// Holds the kind of the options, and the number of directories.
-    #[error("run `gantrycd-ls init` to add the {0} of {1}")]
+    #[error("run `gantrycd-ls init` to add the {0} for {1}")]
     AddBackendOptions(&'static str, String),
-    #[error("write the options `-backend-config` of each stack into gantrycd.hcl: {0}")]
+    #[error("copy each stack's `-backend-config` options into gantrycd.hcl: {0}")]
     DescribeBackend(BackendExample),
-    #[error("import each state with `gantrycd-ls import-state`, or check a plan with `--plan`")]
+    #[error(
+        "import each stack's state with `gantrycd-ls import-state`, or check a plan with `--plan`"
+    )]
     Import,
     /// Holds the tool that generates the backends.
     #[error(
-        "the files of {0} are not read, so import each state with `gantrycd-ls import-state`, or \
-         check a plan with `--plan`"
+        "{0} files aren't supported, so import each stack's state with `gantrycd-ls \
+         import-state`, or check a plan with `--plan`"
     )]
     ImportGenerated(&'static str),
     #[error("if a stack is already deployed, import its state with `gantrycd-ls import-state`")]
     ImportIfDeployed,
     #[error(
-        "if the stack is gone, and its objects are destroyed or imported, delete its stored state with `gantrycd-ls refresh --force STACK`"
+        "if the stack is gone and its objects have been destroyed or imported elsewhere, delete \
+         its cached state with `gantrycd-ls refresh --force STACK`"
     )]
     DeleteCopy,
     #[error("check a plan with `--plan`")]
     Plan,
     #[error(
-        "compare each use with the output, set the variables of both stacks, or check a plan with \
+        "review how the output is used, set the variables for both stacks, or check a plan with \
          `--plan`"
     )]
     CompareUses,
-    #[error("put the value into the code or a variable file, or check a plan with `--plan`")]
+    #[error("set the value in the configuration or a variable file, or check a plan with `--plan`")]
     SetArgument,
-    #[error("if the name is no secret, wrap it in `nonsensitive()` and apply that stack")]
+    #[error("if the name isn't a secret, wrap it in `nonsensitive()` and apply that stack")]
     RevealName,
-    #[error("check out the older revision, and fetch that state with `gantrycd-ls refresh`")]
+    #[error("check out the older revision and fetch the stack's state with `gantrycd-ls refresh`")]
     FetchOlderState,
     /// Holds the name of the tool. It can read the path before it has installed the module there.
-    #[error("run `{0} get` in the directory of each stack, and again if it misses that path")]
+    #[error(
+        "run `{0} get` in each stack's directory, and run it again if it can't find the module's \
+         path"
+    )]
     InstallWithTool(&'static str),
-    #[error("check the `source` of the call, or check a plan with `--plan`")]
+    #[error("verify the module's `source`, or check a plan with `--plan`")]
     CorrectSource,
-    #[error("correct the findings of `gantrycd-ls check --only syntax,unreadable-file`")]
+    #[error("fix the problems reported by `gantrycd-ls check --only syntax,unreadable-file`")]
     CorrectFiles,
     #[error("run `gantrycd-ls init` to add them as stacks, or list them in `exclude`")]
     AddStacks,
     /// Holds one directory, in quotes.
     #[error(
-        "if you apply one, add it to gantrycd.hcl, as in `stack {0} {{}}`. List modules in `exclude`"
+        "if you apply one of these directories, add it to gantrycd.hcl, as in `stack {0} {{}}`. \
+         If it's a module, list it in `exclude`"
     )]
     NameOrExclude(String),
     #[error(
-        "if the state is from Terraform 0.12, apply the stack with Terraform 0.13 and get it again. \
-         If it is handwritten, set each resource's `provider` as a real state does"
+        "if the state is from Terraform 0.12, apply the stack with Terraform 0.13 and fetch its \
+         state again. If it's handwritten, set each resource's `provider` the way Terraform does"
     )]
     UpgradeState,
     #[error("run `git-crypt unlock`")]
@@ -86,36 +93,37 @@ pub enum GapRemedy {
     DisableSparseCheckout,
     /// Holds entries such as `NAME = "VALUE"`.
     #[error(
-        "give the units the values of one environment in gantrycd.hcl: `environment = {{ {0} }}`"
+        "in gantrycd.hcl, set the environment variables that the units read, using one \
+         environment's values: `environment = {{ {0} }}`"
     )]
     SetEnvironment(String),
     /// Holds the label of one hook, in quotes.
     #[error(
-        "list the hooks that write no files in gantrycd.hcl, as in `harmless_hooks = [{0}]`, or check \
-         a plan with `--plan`"
+        "if a hook doesn't write any files, list it in gantrycd.hcl, as in `harmless_hooks = \
+         [{0}]`, or check a plan with `--plan`"
     )]
     ListHooks(String),
     #[error(
         "set `TG_DOWNLOAD_DIR` to a directory in the repository, or check a plan with `--plan`"
     )]
     SetDownloadDirectory,
-    #[error("correct the error that `terragrunt render` shows in each unit")]
+    #[error("fix the error that `terragrunt render` reports in each unit")]
     CorrectUnit,
     #[error("run `gantrycd-ls init` to add `scopes` to gantrycd.hcl")]
     AddScopes,
     #[error("declare the scope of each stack in gantrycd.hcl, as in `{0}`")]
     SetScope(ScopeExample),
     #[error(
-        "declare the scope of each stack in gantrycd.hcl, as in `{0}`. A label works too, but only within \
-         this repository"
+        "declare the scope of each stack in gantrycd.hcl, as in `{0}`. A label works too, but \
+         only within this repository"
     )]
     SetEndpoint(ScopeExample),
     #[error("set `allowed_account_ids`, `project` or `subscription_id` in the provider block")]
     SetScopeInProvider,
-    #[error("name the server in a provider block of the root module")]
+    #[error("set the server's address in a provider block in the root module")]
     SetEndpointInProvider,
     /// Holds `region` or `zone`.
-    #[error("write the `{0}` of your applies into the provider block")]
+    #[error("set the `{0}` that you deploy to in the provider block")]
     SetPlacement(&'static str),
     #[error("set `var_files` or `variables` in gantrycd.hcl, or check a plan with `--plan`")]
     SetVariables,
@@ -123,13 +131,13 @@ pub enum GapRemedy {
     AddVariableFiles,
     /// Holds the path of a missing file.
     #[error(
-        "create {0}, or correct `var_files` in gantrycd.hcl. Its `*` stands for the NAME of a stack \
-         DIRECTORY@NAME"
+        "create {0}, or fix `var_files` in gantrycd.hcl, where `*` stands for the part of the \
+         stack's name after `@`"
     )]
     CreateVariableFile(String),
     #[error(
-        "list the Terraform workspaces in `workspaces` in gantrycd.hcl. `gantrycd-ls init` adds those \
-         that your files name"
+        "list your Terraform workspaces under `workspaces` in gantrycd.hcl. `gantrycd-ls init` \
+         adds the ones it finds in your files"
     )]
     ListWorkspaces,
 }

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Gap, Snapshot};
-use gantrycd_base::text::{Source, join_briefly};
+use gantrycd_base::text::{Source, quote, quote_briefly};
 use gantrycd_checks::Fix;
 use gantrycd_checks::scope_fix::{add_scopes, format_key};
 use gantrycd_identity::ProviderRules;
@@ -96,11 +96,11 @@ pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
         let noun = ProviderRules::for_type(key.provider())
             .behavior
             .scope_noun();
-        let names = join_briefly(labels.len(), &labels);
+        let names = quote_briefly(labels.len(), &labels);
         let title = format!(
-            "Declare one {noun} of {} for {} stacks: {names}",
-            key.as_str(),
-            stacks.len()
+            "Declare that {} stacks ({names}) use the same {} {noun}",
+            stacks.len(),
+            quote(key.as_str())
         );
         Some(Fix::new(
             title,

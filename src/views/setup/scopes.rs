@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use gantrycd_analysis::{Gap, Snapshot};
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::{count_noun, join_with, without_hash_comments};
+use gantrycd_base::text::{count_noun, join_with, quote, without_hash_comments};
 use gantrycd_checks::scope_fix::{NewScopes, add_scopes, scope_block};
 use gantrycd_identity::Arn;
 use gantrycd_inputs::project::normalize;
@@ -136,9 +136,10 @@ impl Advisor<'_> {
 
 fn describe_question(keys: &BTreeSet<&ScopeKey>) -> String {
     format!(
-        "No file shows the scope of {}, so the names of new resources are not compared. Set \
-         `scopes` to an id or a label, in one `stack` block for the stacks that share it",
-        join_with("and", keys.iter().map(|key| format!("`{}`", key.as_str())))
+        "The scope (account, project, subscription or server) of {} couldn't be inferred, so new \
+         resources aren't compared by name. Set `scopes` to an ID or a label, using one `stack` \
+         block for all the stacks that share a scope",
+        join_with("and", keys.iter().map(|key| quote(key.as_str())))
     )
 }
 
@@ -165,7 +166,10 @@ fn write_guesses(
         let entries = BTreeMap::from([(guess.key, guess.value)]);
         let stacks = count_noun(*count, "stack");
         let block = scope_block(label, &entries);
-        blocks.push(format!("# {stacks}, from {}\n{block}", guess.evidence));
+        blocks.push(format!(
+            "# {stacks}, inferred from {}\n{block}",
+            guess.evidence
+        ));
         scopes.entry(label).or_default().extend(entries);
     }
     let mut edits = add_scopes(snapshot, &snapshot.root, &scopes)?;
@@ -211,12 +215,15 @@ impl<'a> ScopeEvidence<'a> {
         }
         let login = stack.logins().iter().find(|login| login.key == *key)?;
         let candidates = [
-            (self.role_account(stack, login), "the role of a workflow"),
+            (
+                self.role_account(stack, login),
+                "the role that a workflow assumes",
+            ),
             (
                 self.recorded_id(stack, login),
-                "the states of stacks with the same login",
+                "the state of stacks with the same credentials",
             ),
-            (self.own_profile(stack, login), "the profile"),
+            (self.own_profile(stack, login), "the provider's profile"),
         ];
         candidates.into_iter().find_map(|(value, evidence)| {
             Some(ScopeGuess {

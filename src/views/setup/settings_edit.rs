@@ -16,7 +16,8 @@ use super::file_pattern::is_literal;
 use super::labels::LabelIndex;
 use super::{NewSettings, Proposal, StackSelector};
 
-const FIRST_LINE: &str = "# Settings of gantrycd-ls. Paths start at the directory of the stack, and `*` is its environment.\n";
+const FIRST_LINE: &str = "# gantrycd-ls settings. Paths are relative to a stack's directory; `*` \
+    stands for its environment.\n";
 
 /// The new text of `gantrycd.hcl`.
 pub struct SettingsEdit {
@@ -62,7 +63,8 @@ impl Proposal {
                 .unwrap_or_default()
                 .lines(&BTreeSet::new());
             let question = format!(
-                "A new block would hide one whose label is a glob with `@`. Add these keys yourself: {}",
+                "A new `stack` block would override an existing one whose label is a glob \
+                 containing `@`. Add these settings yourself: {}",
                 Vec::from_iter(lines.iter().map(|it| it.trim()))
                     .join(", ")
                     .replace("{,", "{")

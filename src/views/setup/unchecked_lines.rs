@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ChangeReach, EditObstacle, Gap, Snapshot};
-use gantrycd_base::text::{capitalize, join_first, shell_word};
+use gantrycd_base::text::{capitalize, join_first, quote, shell_word};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
 use super::remedy::{Advice, GapRemedy};
 use super::{Advisor, OutsideFile};
+use crate::report::describe_stacks_up_to;
 
 /// A line names at most this many edits or stacks, unless details are requested.
 const MAX_NAMES: usize = 3;
@@ -132,7 +133,7 @@ impl Group {
             .collect();
         match advisor.advise(&gap).as_ref().map(Advice::largest) {
             Some(remedy @ GapRemedy::SetVariables) if !variables.is_empty() => {
-                let names = variables.iter().map(|it| format!("`{it}`"));
+                let names = variables.iter().map(quote);
                 format!(
                     "to provide {}, {remedy}",
                     join_first(MAX_NAMES, variables.len(), names)
@@ -154,27 +155,19 @@ impl Group {
             let names = self
                 .subjects
                 .iter()
-                .map(|(name, stacks)| format!("`{name}`{}", locate(stacks, shown)));
+                .map(|(name, stacks)| quote(name) + &locate(stacks, shown));
             return names.collect::<Vec<_>>().join("; ");
         }
-        let names = join_first(
-            shown,
-            count,
-            self.subjects.keys().map(|name| format!("`{name}`")),
-        );
+        let names = join_first(shown, count, self.subjects.keys().map(quote));
         names + &locate(&places.into_iter().flatten().copied().collect(), shown)
     }
 }
 
 fn locate(stacks: &BTreeSet<StackId>, shown: usize) -> String {
-    match (stacks.first(), stacks.len()) {
-        (None, _) => String::new(),
-        (Some(only), 1) => format!(" in {}", only),
-        (_, count) => format!(
-            " in stacks {}",
-            join_first(shown, count, stacks.iter().map(|it| format!("`{it}`")))
-        ),
+    if stacks.is_empty() {
+        return String::new();
     }
+    format!(" in {}", describe_stacks_up_to(shown, stacks))
 }
 
 impl Cause {
@@ -190,22 +183,39 @@ impl Cause {
             Self::Gap(gap @ GapReason::ModuleNotInstalled) => {
                 let base = group.stacks.first().and_then(|it| review.base_of(*it));
                 let since = shell_word(base.unwrap_or("HEAD"));
-                (name_gap(gap), format!("run `gantrycd-ls refresh --modules --since {since}`"))
+                (
+                    name_gap(gap),
+                    format!("run `gantrycd-ls refresh --modules --since {since}`"),
+                )
             }
             Self::Gap(gap) => (name_gap(gap), advise(gap)),
             Self::GapElsewhere(gap) => {
-                let reason = format!("{}{}, which may use the same object", name_gap(gap), locate(&group.stacks, MAX_NAMES));
+                let reason = format!(
+                    "{}{}, which may use the same object",
+                    name_gap(gap),
+                    locate(&group.stacks, MAX_NAMES)
+                );
                 return (reason, advise(gap));
             }
-            Self::UsesInState => ("for dependencies that only state would show", advise(GapReason::NoState)),
+            Self::UsesInState => (
+                "some dependencies only show up in state",
+                advise(GapReason::NoState),
+            ),
             Self::UnknownStateAddress => (
                 "unresolved backend or remote state",
-                "run `gantrycd-ls status` to see which backend arguments or variables are missing".to_owned(),
+                "run `gantrycd-ls status` to see which backend arguments or variables are \
+                 missing"
+                    .to_owned(),
             ),
-            Self::ProviderTarget => ("the account, region or server may change", GapRemedy::Plan.to_string()),
+            Self::ProviderTarget => (
+                "the account, region or server may change",
+                GapRemedy::Plan.to_string(),
+            ),
             Self::NoCaller => (
                 "no stack calls this module",
-                "check the stacks that use it, or add a `stack` block to gantrycd.hcl if you apply it".to_owned(),
+                "check the stacks that use it, or add a `stack` block to gantrycd.hcl if you \
+                 apply it"
+                    .to_owned(),
             ),
         };
         (reason.to_owned(), remedy)
