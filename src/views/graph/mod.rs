@@ -34,15 +34,15 @@ pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum GraphFormat {
-    /// For Graphviz
+    /// Graphviz DOT
     Dot,
-    /// For Mermaid, for example in GitHub comments
+    /// Mermaid flowchart, for example for GitHub comments
     Mermaid,
-    /// One JSON document with a version
+    /// Versioned JSON document
     Json,
-    /// A picture
+    /// SVG image
     Svg,
-    /// An interactive page in one file
+    /// Self-contained interactive HTML page
     Html,
 }
 

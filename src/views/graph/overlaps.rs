@@ -75,7 +75,7 @@ impl<'a> Graph<'a> {
             }));
     }
 
-    /// `slot of aws_s3_bucket_policy.logs in live/web`
+    /// `slot overlap caused by aws_s3_bucket_policy.logs in live/web`
     pub(super) fn describe_overlap(&self, index: usize) -> String {
         let overlap = self.overlaps[index];
         let relation = relation_name(overlap);
@@ -83,7 +83,8 @@ impl<'a> Graph<'a> {
             .causing_row()
             .and_then(|row| self.snapshot.address_text(row));
         let address = address.as_deref().unwrap_or("a resource");
-        format!("{relation} of {address} in {}", overlap.causes[0].stack)
+        let stack = overlap.causes[0].stack.label();
+        format!("{relation} overlap caused by {address} in {stack}")
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_identity::Realm;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::{InvalidGlob, compile_glob};
@@ -29,9 +30,9 @@ pub struct Selection {
 pub enum SelectionError {
     #[error(transparent)]
     InvalidGlob(#[from] InvalidGlob),
-    #[error("no stack is called {0}")]
+    #[error("no stack matches {}", quote(.0))]
     NoStack(String),
-    #[error("nothing is in a realm {0:?}")]
+    #[error("no resource is in realm {0:?}")]
     NoRealm(String),
 }
 

@@ -52,18 +52,14 @@ pub(super) fn render(graph: &Graph) -> String {
 pub(super) fn summary(graph: &Graph) -> String {
     let mut dependencies = count_noun(graph.dependencies.len(), "dependency");
     if let count @ 1.. = graph.unowned_readers().len() {
-        _ = write!(
-            dependencies,
-            " ({} without an owner)",
-            count_noun(count, "reader")
-        );
+        _ = write!(dependencies, " (plus {count} unresolved)");
     }
     let mut stacks = count_noun(graph.stacks.len(), "stack");
     let without_state = graph.coverage.gap(GapReason::NoState);
     let names = without_state.map_or(&[][..], |gap| &gap.stack_names);
     let shown = (0..graph.stacks.len()).filter(|at| names.binary_search(&graph.name(*at)).is_ok());
     if let count @ 1.. = shown.count() {
-        _ = write!(stacks, " ({count} without a state)");
+        _ = write!(stacks, " ({count} without state)");
     }
     let with_duplicates = graph
         .duplicate_lines
@@ -74,7 +70,7 @@ pub(super) fn summary(graph: &Graph) -> String {
     let mut text = harm.map_or_else(String::new, |harm| format!("Next apply: {harm}. "));
     _ = write!(
         text,
-        "{stacks}, {dependencies}, {pairs} with the same objects"
+        "{stacks}, {dependencies}, {pairs} of stacks with duplicates"
     );
     if !graph.overlaps.is_empty() {
         _ = write!(text, ", {}", count_noun(graph.overlaps.len(), "overlap"));
@@ -159,12 +155,12 @@ fn draw_dependency(
     let title = escape(&describe_dependency(graph, dependency));
     _ = writeln!(
         out,
-        "<path class=\"reads{uses}{cycle}{planned}\" data-at=\"{at}\" marker-end=\"url(#{marker})\" \
-         d=\"{path}\"><title>{title}</title></path>"
+        "<path class=\"reads{uses}{cycle}{planned}\" data-at=\"{at}\" \
+         marker-end=\"url(#{marker})\" d=\"{path}\"><title>{title}</title></path>"
     );
 }
 
-/// `web reads the state and uses 2 objects of network`
+/// `web depends on network: reads the state and uses 2 objects`
 fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
     let reads = &dependency.reads;
     let read = match reads.iter().filter_map(|read| read.owner.row()).count() {
@@ -188,7 +184,12 @@ fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
     let kind = if is_declared { " (declared)" } else { "" };
     let reader = graph.name(dependency.reader);
     let owner = graph.name(dependency.owner);
-    format!("{reader} {parts} of {owner}{kind}")
+    let verb = if dependency.is_only_possible() {
+        "may depend"
+    } else {
+        "depends"
+    };
+    format!("{reader} {verb} on {owner}: {parts}{kind}")
 }
 
 fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLine, route: &Route) {
@@ -228,7 +229,8 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
     let Point { x, y } = layout.stacks[at];
     _ = write!(
         out,
-        "<g class=\"stack{cycle}{kind}{harms}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
+        "<g class=\"stack{cycle}{kind}{harms}\" data-at=\"{at}\" \
+         transform=\"translate({x:.1} {y:.1})\">\
          <title>{}</title><rect width=\"{width:.1}\" height=\"{height}\" rx=\"5\"/>",
         escape(name)
     );
@@ -238,7 +240,8 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
         let middle = width / 2.0;
         _ = write!(
             out,
-            "<text class=\"{class}\" x=\"{middle:.1}\" y=\"{y}\" text-anchor=\"middle\">{text}</text>"
+            "<text class=\"{class}\" x=\"{middle:.1}\" y=\"{y}\" \
+             text-anchor=\"middle\">{text}</text>"
         );
     };
     let StackCaption { above, name } = layout.captions[at];

@@ -213,7 +213,7 @@ impl Layout {
             self.size.y = corner.y + BOX_HEIGHT;
         }
         let count = count_noun(stacks.len(), "stack");
-        self.title = Some((title, format!("{count} without a line to another")));
+        self.title = Some((title, format!("{count} with no connections")));
     }
 
     fn route_lines(&mut self, graph: &Graph, passed_columns: &BTreeMap<usize, Vec<Point>>) {

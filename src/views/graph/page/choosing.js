@@ -38,11 +38,11 @@ nodes.forEach((node, stack) => {
     `reads from ${counted(owners.length - used, 'stack')}`,
     `read by ${counted(readers.length - users, 'stack')}`,
   ];
-  if (used) label.push(`uses objects of ${counted(used, 'stack')}`);
+  if (used) label.push(`uses objects in ${counted(used, 'stack')}`);
   if (users) label.push(`used by ${counted(users, 'stack')}`);
-  if (duplicates.length) label.push(`manages ${counted(duplicates.length, 'object')} that others manage`);
-  if (it.cycle !== null) label.push('on a cycle');
-  if (it.unreadable.length) label.push('a state could not be read');
+  if (duplicates.length) label.push(`manages ${counted(duplicates.length, 'object')} also managed elsewhere`);
+  if (it.cycle !== null) label.push('part of a dependency cycle');
+  if (it.unreadable.length) label.push('a state file could not be read');
   node.setAttribute('role', 'button');
   node.setAttribute('tabindex', '-1');
   node.setAttribute('aria-label', label.join(', '));

@@ -16,14 +16,14 @@ const entries = () => {
   graph.dependencies.forEach((it) => it.objects.forEach((object) => {
     add(object.owner.address, 'address', it.owner);
     add(object.reader.address, 'address', it.reader);
-    add(object.cloud_identity_id, 'owns', it.owner);
-    add(object.cloud_identity_id, 'reads', it.reader);
+    add(object.cloud_identity_id, 'managed by', it.owner);
+    add(object.cloud_identity_id, 'read by', it.reader);
     add(object.cloud_identity_realm, 'realm', it.owner);
     add(object.cloud_identity_realm, 'realm', it.reader);
   }));
   graph.duplicates.forEach((it) => it.claims.forEach((claim) => {
     add(claim.address, 'address', claim.stack);
-    add(it.cloud_identity_id, 'owns', claim.stack);
+    add(it.cloud_identity_id, 'managed by', claim.stack);
     add(it.cloud_identity_realm, 'realm', claim.stack);
   }));
   return all;
@@ -64,7 +64,7 @@ const find = () => {
     'li',
     { role: 'option', id: `found-${at}`, 'aria-selected': 'false', onclick: () => take(at) },
     it.text,
-    element('small', {}, it.kind === 'stack' ? 'stack' : `${it.kind === 'address' ? 'in' : it.kind === 'realm' ? 'realm of' : `${it.kind}:`} ${graph.stacks[it.stack].name}`),
+    element('small', {}, it.kind === 'stack' ? 'stack' : `${it.kind === 'address' ? 'in' : it.kind === 'realm' ? 'realm in' : `${it.kind}:`} ${graph.stacks[it.stack].name}`),
   )));
   found.hidden = !options.length;
   search.setAttribute('aria-expanded', String(!!options.length));

@@ -15,7 +15,7 @@ const fetchButton = (argument) => element(
 );
 
 addOverview(
-  `Harm: ${counted(graph.harms.length, 'finding')}`,
+  `Breaking changes and conflicts: ${counted(graph.harms.length, 'finding')}`,
   graph.harms,
   (harm) => [other(harm.stack), `: ${harm.title}`],
 );

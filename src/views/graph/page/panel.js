@@ -119,8 +119,8 @@ const dependency = (at, name) => {
 };
 const WHEN = {
   'now': '',
-  'until-applied': 'resolved by your change, but still true until you apply',
-  'after-apply': 'caused by your change, true after the next apply',
+  'until-applied': 'your change resolves this once it is applied',
+  'after-apply': 'your change introduces this with the next apply',
 };
 const ago = (seconds) => {
   const minutes = Math.max(0, Math.floor((Date.now() / 1000 - seconds) / 60));
@@ -136,7 +136,7 @@ const facts = (it) => {
   }
   const parts = [it.state
     ? element('p', {}, `${counted(it.rows, 'resource')}, ${counted(it.claims, 'known object')}`)
-    : element('p', { class: 'faint' }, 'No state was read.')];
+    : element('p', { class: 'faint' }, 'No state is available.')];
   if (it.state && it.state.modified !== null) {
     const written = new Date(it.state.modified * 1000).toLocaleString();
     parts.push(element('p', { class: 'faint', title: written }, `State written ${ago(it.state.modified)} ago`));
@@ -147,7 +147,7 @@ const facts = (it) => {
   if (it.source) parts.push(element('p', {}, link(it.source.path, it.source)));
   if (it.cycle !== null) {
     const circle = graph.cycles[it.cycle].flatMap((name, at) => [at ? ', ' : '', other(name)]);
-    parts.push(element('p', { class: 'warning' }, 'On a cycle, which has no order: ', ...circle));
+    parts.push(element('p', { class: 'warning' }, 'Part of a dependency cycle, so these stacks have no apply order: ', ...circle));
   }
   return parts;
 };
@@ -164,21 +164,21 @@ const details = (stack) => {
     if (items.length) parts.push(element('h3', {}, title), ...items);
   };
   const harms = graph.harms.filter((harm) => [harm.stack, ...harm.victims].includes(it.name));
-  section('Harm', harms.length ? [list(harms, (harm) => [
+  section('Breaking changes and conflicts', harms.length ? [list(harms, (harm) => [
     element('div', { class: 'shared' }, harm.title),
     element('div', {}, other(harm.stack), ' ', link(harm.address ?? harm.source.path, harm.source)),
   ])] : []);
   for (const [title, all, name, isUse] of [
     ['Reads from', owners, 'owner', false],
     ['Read by', readers, 'reader', false],
-    ['Uses objects of', owners, 'owner', true],
+    ['Uses objects in', owners, 'owner', true],
     ['Used by', readers, 'reader', true],
   ]) {
     const listed = all.filter((at) => hasOnlyUses(at) === isUse);
     section(`${title} ${counted(listed.length, 'stack')}`, listed.flatMap((at) => dependency(at, name)));
   }
   section(
-    `Manages ${counted(duplicates.length, 'object')} that others manage`,
+    `Manages ${counted(duplicates.length, 'object')} also managed elsewhere`,
     duplicates.length ? [list(duplicates.map((at) => graph.duplicates[at]), (group) => [
       identity(group),
       ...(WHEN[group.when] ? [element('div', { class: 'shared' }, WHEN[group.when])] : []),
@@ -186,7 +186,7 @@ const details = (stack) => {
     ])] : [],
   );
   section(
-    `Has ${counted(overlaps.length, 'overlap')} with others`,
+    `${counted(overlaps.length, 'overlap')} with other stacks`,
     overlaps.length ? [list(overlaps, (overlap) => [
       element('div', { class: 'shared' }, `${overlap.relation}: ${overlap.harm}`),
       list(rowsOf(overlap), (row) => [other(row.stack), ' ', rowLink(row, 'a resource')]),
