@@ -62,7 +62,7 @@ fn headline(report: &CheckReport, touched: usize) -> String {
         .flat_map(|conflict| conflict.victim_stacks())
         .collect();
     match (stacks.len(), report.problems.len()) {
-        (0, 0) if report.summary.stacks == 0 => "no stack was found".to_owned(),
+        (0, 0) if report.summary.stacks == 0 => "no stacks found".to_owned(),
         (0, 0) if report.has_gaps || report.summary.index.has_failed() => {
             "no findings, but not everything was compared".to_owned()
         }
@@ -78,7 +78,10 @@ fn headline(report: &CheckReport, touched: usize) -> String {
         (0, 0) if report.summary.since.is_some() => "no new problems".to_owned(),
         (0, 0) => "no problems found".to_owned(),
         (0, count) => count_noun(count, "problem"),
-        (count, _) => format!("the next apply harms {}", count_noun(count, "stack")),
+        (count, _) => format!(
+            "the next apply breaks or conflicts with {}",
+            count_noun(count, "stack")
+        ),
     }
 }
 
@@ -102,7 +105,7 @@ fn section(
     items: impl ExactSizeIterator<Item = String>,
     max_bytes: usize,
 ) -> String {
-    let describe_omitted = |count| format!("\nAnd {count} more, which do not fit here.\n");
+    let describe_omitted = |count| format!("\nAnd {count} more, omitted for space.\n");
     let count = items.len();
     if count == 0 {
         return String::new();
@@ -142,7 +145,7 @@ impl SummaryPage<'_> {
         };
         let (first, others) = objects.split_at(objects.len().min(MAX_UNFOLDED));
         let list = section(
-            "### Changed, and used by other stacks\n\n",
+            "### Changed objects and outputs that other stacks use\n\n",
             first.iter().map(to_item),
             MAX_SECTION_BYTES,
         );
@@ -152,7 +155,7 @@ impl SummaryPage<'_> {
         }
     }
 
-    /// Renders the section "Order of applies", which is empty unless a stack must wait.
+    /// Renders the section "Apply order", which is empty unless a stack must wait.
     fn order(&self) -> String {
         if !self.report.findings.iter().any(Finding::is_about_order) {
             return String::new();
@@ -169,7 +172,7 @@ impl SummaryPage<'_> {
                 format!("{number}. {}\n", join_names(names, ", "))
             }));
         }
-        let heading = "### Order of applies\n\n";
+        let heading = "### Apply order\n\n";
         section(heading, lines.into_iter(), MAX_SECTION_BYTES)
     }
 
@@ -244,7 +247,9 @@ impl SummaryPage<'_> {
             .chain(&self.report.gap_lines);
         let mut lines: Vec<_> = gaps.map(|line| self.prose(line)).collect();
         if self.report.summary.index.has_failed() {
-            lines.push("Other repositories: the organization index did not answer.".to_owned());
+            lines.push(
+                "Other repositories, because the organization index didn't respond.".to_owned(),
+            );
         }
         lines.extend(find_notes(snapshot).iter().map(|note| self.prose(note)));
         lines.extend(describe_outside_paths(self.report).map(|note| self.prose(&note)));

@@ -28,21 +28,21 @@ pub(super) use report_file::ReportFile;
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum CheckFormat {
-    /// Text with the source code
+    /// Human-readable text with source snippets
     Text,
-    /// One line for each finding
+    /// One line per finding
     Concise,
-    /// One JSON document with a version
+    /// Versioned JSON document
     Json,
     /// SARIF 2.1.0, for code scanning and editors
     Sarif,
-    /// Annotations for a GitHub workflow
+    /// GitHub Actions annotations
     Github,
-    /// A code quality report for GitLab
+    /// GitLab Code Quality report
     Gitlab,
-    /// A summary for a pull request
+    /// Markdown summary for a pull request
     Markdown,
-    /// A JUnit test report
+    /// JUnit XML test report
     Junit,
 }
 

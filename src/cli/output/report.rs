@@ -115,8 +115,8 @@ impl<'a> CheckReport<'a> {
         let listed = list_fixes(self.snapshot, self.findings);
         if listed.untried_count > 0 {
             print_message(format!(
-                "note: the report omits {}, because it would take too long to try all. \
-                 The editor offers each one, and so does `check` for fewer paths",
+                "note: the report omits {}, because verifying every fix would take too long. To \
+                 see the rest, use the editor or run `check` on fewer paths",
                 count_noun(listed.untried_count, "possible fix")
             ));
         }

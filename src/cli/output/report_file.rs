@@ -20,14 +20,14 @@ impl FromStr for ReportFile {
         let (format, path) = text
             .split_once('=')
             .filter(|(_, path)| !path.is_empty())
-            .ok_or("name the format and the file, as in --report sarif=gantrycd.sarif")?;
+            .ok_or("expected FORMAT=FILE, as in `--report sarif=gantrycd.sarif`")?;
         let format = CheckFormat::from_str(format, false).map_err(|_| {
             let formats: Vec<_> = CheckFormat::value_variants()
                 .iter()
                 .filter_map(ValueEnum::to_possible_value)
                 .collect();
             let names: Vec<_> = formats.iter().map(|format| format.get_name()).collect();
-            format!("there is no such format. Use one of {}", names.join(", "))
+            format!("unknown format; use one of {}", names.join(", "))
         })?;
         let path = path.into();
         Ok(Self { format, path })

@@ -93,8 +93,8 @@ pub(super) fn describe_outside_paths(report: &CheckReport) -> Option<String> {
     let problems = &report.summary.outside_paths;
     (!problems.is_empty()).then(|| {
         format!(
-            "Outside of the checked paths: {problems}. To see them, run `gantrycd-ls check` at the \
-             root of the workspace."
+            "Outside the checked paths: {problems}. To see them, run `gantrycd-ls check` from the \
+             workspace root."
         )
     })
 }

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
-use gantrycd_base::text::{Encoding, count_noun, escape_control_characters, join_names};
+use gantrycd_base::text::{Encoding, MAX_NAMES, count_noun, escape_control_characters};
 use gantrycd_checks::{FindingGroup, Problem, Severity, locate_claim};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
+use gantrycd_views::report::describe_stacks_up_to;
 use rayon::prelude::*;
 
 use super::excerpt::{Excerpt, find_variable_name, may_quote};
@@ -54,7 +55,7 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     let touched = touched::list_unreported(report);
     let has_more = report.problems.iter().any(Problem::is_summary) || touched.len() > MAX_UNFOLDED;
     let hint = if has_more && !report.has_details {
-        "To see each finding and each location, add --details.\n"
+        "Add `--details` to see every finding and location.\n"
     } else {
         ""
     };
@@ -73,7 +74,7 @@ fn render_touched(objects: &[&TouchedObject], has_details: bool) -> String {
     } else {
         MAX_UNFOLDED
     };
-    let mut text = "The change touches what other stacks use:\n".to_owned();
+    let mut text = "This change affects objects or outputs that other stacks use:\n".to_owned();
     for object in objects.iter().take(count) {
         text += &format!(
             "  {}\n",
@@ -149,8 +150,11 @@ fn footer<'a>(level: Level<'a>, text: &str) -> Element<'a> {
 /// Names the stacks of a block that several stacks use.
 fn stacks_note<'a>(stacks: Option<&BTreeSet<StackId>>) -> Option<Element<'a>> {
     let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
-    let names = join_names(stacks.iter(), ", ");
-    Some(footer(Level::NOTE, &format!("in the stacks {names}")))
+    let stacks = describe_stacks_up_to(MAX_NAMES, stacks);
+    Some(footer(
+        Level::NOTE,
+        &format!("this block is shared by {stacks}"),
+    ))
 }
 
 /// Names all stacks that depend on each other. The report shows only one path between them.
@@ -160,9 +164,9 @@ fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
     }
     let stacks = problem.main.cycle.as_ref()?;
     let note = format!(
-        "{} are on cycles between {}",
+        "{} form dependency cycles between {}",
         count_noun(problem.others.len() + 1, "data source"),
-        join_names(stacks.iter(), ", ")
+        describe_stacks_up_to(MAX_NAMES, stacks.iter())
     );
     Some(footer(Level::NOTE, &note))
 }

@@ -3,10 +3,11 @@
 use std::collections::{BTreeSet, HashMap};
 
 use gantrycd_analysis::{Snapshot, TouchedObject};
-use gantrycd_base::text::{join_briefly, join_first};
+use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
+use gantrycd_views::report::describe_stacks_up_to;
 use gantrycd_views::report::json::JsonLocation;
 use serde_json::{Value, json};
 
@@ -64,7 +65,7 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
         .collect()
 }
 
-/// `live/data updates aws_dynamodb_table.orders, which live/shop uses (edited: hash_key)`.
+/// ``stack `data` updates `aws_dynamodb_table.orders`, which stack `shop` uses (edited: `ttl`)``.
 pub(super) fn describe(object: &TouchedObject) -> String {
     let output = object.address.strip_prefix("output.");
     let verb = match object.action {
@@ -76,14 +77,14 @@ pub(super) fn describe(object: &TouchedObject) -> String {
         action => action.third_person(),
     };
     let name = output.map_or_else(
-        || object.address.clone(),
-        |name| format!("the output {name}"),
+        || quote(&object.address),
+        |name| format!("output {}", quote(name)),
     );
     let edits = match &object.edits[..] {
         [] => String::new(),
-        edits => format!(" (edited: {})", join_briefly(edits.len(), edits)),
+        edits => format!(" (edited: {})", quote_briefly(edits.len(), edits)),
     };
-    let users = join_first(MAX_USERS, object.users.len(), &object.users);
+    let users = describe_stacks_up_to(MAX_USERS, &object.users);
     let use_verb = if output.is_some() { "read" } else { "use" };
     let ending = if object.users.len() == 1 { "s" } else { "" };
     format!(
