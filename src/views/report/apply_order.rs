@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_analysis::{
     Snapshot, configured_uses, find_order_conflicts, list_retirements, stack_moves,
 };
-use gantrycd_base::text::{join_briefly, shell_word};
+use gantrycd_base::text::{describe_stacks, quote_briefly, shell_word};
 use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
 use gantrycd_claims::{
     Conflict, Grade, StackDependency, Timing, Uncertainty, is_given_up, links_from,
@@ -107,8 +107,10 @@ impl ApplyOrder {
     /// One sentence for each cycle, with the advice.
     pub fn describe_cycles(&self) -> impl Iterator<Item = String> {
         self.cycles.iter().map(|cycle| {
-            let stacks = join_briefly(cycle.len(), cycle);
-            format!("{stacks} must wait for each other, so no order is safe; {SPLIT_THE_CHANGE}")
+            let stacks = describe_stacks(cycle.len(), cycle.iter().map(|stack| stack.name()));
+            format!(
+                "{stacks} must wait for each other, so no apply order is safe; {SPLIT_THE_CHANGE}"
+            )
         })
     }
 }
@@ -181,14 +183,14 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
         let mut lost: Vec<_> = found.lost_objects().collect();
         lost.sort_by_key(|object| !object.is_irreplaceable());
         let loses_data = lost.first()?.is_irreplaceable();
-        let addresses = join_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
+        let addresses = quote_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
         let revision = snapshot.base_of(found.from);
         let since = revision.map_or(String::new(), |name| {
             format!(" --since {}", shell_word(name))
         });
         let message = format!(
-            "the move from {} to {} is unfinished, so each order destroys {addresses}; run \
-             `gantrycd-ls finish-move{since}`",
+            "the move from {} to {} is unfinished, so applying them in either order destroys \
+             {addresses}; run `gantrycd-ls finish-move{since}`",
             found.from, found.to
         );
         Some(MoveLoss {

@@ -27,7 +27,7 @@ impl EndpointReport {
     /// value, or the name of a resource.
     pub(crate) fn describe(&self, quote: impl Fn(&str) -> String) -> String {
         let argument = format!(
-            "`{}` of its provider",
+            "its provider's `{}`",
             self.source.argument.unwrap_or_default()
         );
         let unknown = |reason: &str| match &self.found.missing_scope {
@@ -42,7 +42,7 @@ impl EndpointReport {
                 format!("{}, from `scopes`", quote(value))
             }
             Endpoint::Known(id, EndpointProof::Object(resource)) => format!(
-                "{}, because {argument} is the address of {}",
+                "{}, because {argument} points to {}",
                 quote(id),
                 quote(resource)
             ),
@@ -54,11 +54,13 @@ impl EndpointReport {
                 format!("{}, because {argument} is not set", quote(url))
             }
             Endpoint::Unnamed | Endpoint::Unknown if self.source.has_owners() => {
-                unknown("its provider has no known owner on a public server")
+                unknown("its provider isn't configured with a known owner on a public server")
             }
-            Endpoint::Unnamed => unknown("its provider has no public address"),
-            Endpoint::Unknown => unknown("the address of its provider leads to no known object"),
-            Endpoint::TurnedOff => "none, because it is `null` in `scopes`".to_owned(),
+            Endpoint::Unnamed => unknown("its provider isn't configured with a public address"),
+            Endpoint::Unknown => {
+                unknown("its provider's address can't be traced to a known resource")
+            }
+            Endpoint::TurnedOff => "none, because `scopes` sets it to `null`".to_owned(),
         }
     }
 

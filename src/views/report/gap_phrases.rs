@@ -10,7 +10,7 @@ use super::Markup;
 pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -> String {
     let text = match missing {
         MissingPart::Refused(reason) => &format!("no identity: {}", markup.reason(reason)),
-        MissingPart::Identity => "its provider gives this type no identity",
+        MissingPart::Identity => "resources of this type have no identity",
         MissingPart::RecordedId => "its ID is only known after an apply",
         MissingPart::Tags => "its identity depends on tags whose values are unknown",
         MissingPart::Provider => "its identity depends on a provider configuration that is unknown",
@@ -19,7 +19,8 @@ pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -
         }
         MissingPart::Instance => "no identity: `count` or `for_each` yields no known instance",
         MissingPart::Deployment => {
-            "it isn't compared, because its stack has no state and looks like an example, test or module"
+            "it isn't compared, because its stack has no state and looks like an example, test or \
+             module"
         }
         MissingPart::ConfirmedDefault => {
             "its identity depends on a variable default that your pipeline may override"
@@ -42,9 +43,9 @@ pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -
 pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
     let text = match reason {
         GapReason::NoState => "its stack has no state",
-        GapReason::OldState => "its stack has no current state",
+        GapReason::OldState => "its stack's state is outdated or incomplete",
         GapReason::UnknownUses | GapReason::UnknownReplacements => {
-            "an older gantrycd-ls stored its state"
+            "its state was cached by an older version of gantrycd-ls"
         }
         GapReason::NoConfiguration => "its stack has no configuration",
         GapReason::ModuleNotInstalled | GapReason::ModuleInDownload => {
@@ -59,27 +60,29 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         | GapReason::UnreadFormat
         | GapReason::DeletedStack
         | GapReason::EmptySubmodule
-        | GapReason::SparseCheckout => "a file cannot be read",
-        GapReason::UnnamedStack | GapReason::StackOrModule => "its directory is no known stack",
-        GapReason::LegacyProvider => "its state has no `provider` source",
+        | GapReason::SparseCheckout => "a file can't be read",
+        GapReason::UnnamedStack | GapReason::StackOrModule => "its directory isn't a known stack",
+        GapReason::LegacyProvider => "the state doesn't include its `provider` source address",
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
             "its account, project or subscription is unknown"
         }
         GapReason::UnknownRegion => "its provider block has no `region`",
         GapReason::UnknownZone => "its provider block has no `zone`",
-        GapReason::UnconfirmedDefault => "it depends on a default that the pipeline may override",
+        GapReason::UnconfirmedDefault => {
+            "it depends on a variable default that your pipeline may override"
+        }
         GapReason::UnknownEndpoint => "its cluster, server or organization is unknown",
         GapReason::UnknownValue => "it depends on an unknown value",
         GapReason::MayReplace => "the next apply may replace it, and another stack needs it",
-        GapReason::UnconfirmedImport => "its import may not read all its arguments",
-        GapReason::UnknownRead => "it may need an output that changes",
+        GapReason::UnconfirmedImport => "importing it may not populate all of its arguments",
+        GapReason::UnknownRead => "it may depend on an output that is changing",
         GapReason::UnknownId | GapReason::HiddenParent => {
             "it may use an object that an apply removes"
         }
         GapReason::InvalidTag => "it has an invalid gantrycd tag",
-        GapReason::UnsupportedProvider => "there are no rules for its provider",
-        GapReason::Limit => "its stack exceeds a limit",
-        GapReason::NoRule => "no rule finds its id",
+        GapReason::UnsupportedProvider => "its provider isn't supported",
+        GapReason::Limit => "its stack exceeds an analysis limit",
+        GapReason::NoRule => "gantrycd-ls has no rule for determining its ID",
     };
     text.to_owned()
 }

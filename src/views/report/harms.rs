@@ -6,7 +6,7 @@ use gantrycd_base::text::count_noun;
 use gantrycd_checks::Finding;
 use gantrycd_claims::Harm;
 
-/// `2 destructions, 1 failure`: the worst first. `None` if there is no harm.
+/// `2 deletions, 1 failure`: the worst first. `None` if there is no harm.
 pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
     let mut counts: BTreeMap<Harm, usize> = BTreeMap::new();
     for harm in harms {
@@ -26,7 +26,7 @@ pub(crate) fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Ve
 
 fn harm_noun(harm: Harm) -> &'static str {
     match harm {
-        Harm::Destroys => "destruction",
+        Harm::Destroys => "deletion",
         Harm::Renames => "rename",
         Harm::Breaks => "broken dependency",
         Harm::TakesOver => "takeover",

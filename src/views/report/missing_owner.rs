@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, quote};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{AddressGap, ResourceId, StateAddress};
 use gantrycd_inputs::terragrunt::Unit;
@@ -61,9 +61,9 @@ impl MissingOwner {
         let has_owner = readers.any(|row| snapshot.row(row).resource_id == Some(block));
         if reasons.is_empty() && !has_owner {
             let (code, message) = if header.is_opted_out {
-                ("ignored", "an ignore comment ends the dependency")
+                ("ignored", "an ignore comment turns off this dependency")
             } else {
-                ("no-instance", "the block has no instance")
+                ("no-instance", "the block has no instances")
             };
             let message = message.to_owned();
             reasons.insert(Self { code, message });
@@ -80,12 +80,12 @@ impl MissingOwner {
             let state = StateAddress::Unit(dependency.directory.to_path_buf());
             snapshot.state_owners(&state).is_empty().then(|| {
                 let directory = state.describe(&snapshot.root);
-                let message = format!("{directory} is no unit of this workspace");
+                let message = format!("{directory} isn't a Terragrunt unit in this workspace");
                 (&dependency.location, "no-stack", message)
             })
         });
         let unknown = unit.unknown_dependencies.iter().map(|location| {
-            let message = "the path of the dependency, or its `enabled`, is unknown";
+            let message = "the dependency's path or its `enabled` value is unknown";
             (location, "unknown-address", message.to_owned())
         });
         let reasons = absent.chain(unknown);
@@ -130,17 +130,17 @@ impl MissingOwner {
                 )
             }
             ReadTarget::UnknownInstances(references) => {
-                let message = "the instances of the block are unknown".to_owned();
+                let message = "the block's instances can't be determined".to_owned();
                 ("unknown-instances", with_causes(message, references))
             }
             ReadTarget::Unreadable => {
                 let message =
-                    "the block has a syntax error, or the `config` block of Terraform 0.11";
+                    "the block has a syntax error, or uses a `config` block from Terraform 0.11";
                 ("unreadable", message.to_owned())
             }
             ReadTarget::OutdatedModule => (
                 "outdated-module",
-                "the next `init` may install another module".to_owned(),
+                "the installed module is outdated, so the next `init` may replace it".to_owned(),
             ),
         };
         Some(Self { code, message })
@@ -148,7 +148,7 @@ impl MissingOwner {
 }
 
 fn describe_search(snapshot: &Snapshot, state: &str) -> String {
-    let message = format!("no stack of this workspace has the state {state}");
+    let message = format!("no stack in this workspace owns the state {state}");
     let stacks = snapshot.stacks.iter_lazy();
     match stacks
         .filter(|it| it.backend.is_some() && snapshot.claims.facts(it.id).state.address.is_none())
@@ -156,7 +156,7 @@ fn describe_search(snapshot: &Snapshot, state: &str) -> String {
     {
         0 => message,
         count => format!(
-            "{message}; the address is unknown for {}, see `gantrycd-ls status`",
+            "{message}, but the state location is unknown for {} (see `gantrycd-ls status`)",
             count_noun(count, "stack")
         ),
     }
@@ -165,7 +165,7 @@ fn describe_search(snapshot: &Snapshot, state: &str) -> String {
 fn with_causes(message: String, references: &[UnknownReference]) -> String {
     let causes = references
         .iter()
-        .map(|it| format!("{} {}", it.reference, it.reason));
+        .map(|it| format!("{} {}", quote(&it.reference), it.reason));
     let causes: Vec<_> = causes
         .into_iter()
         .collect::<BTreeSet<_>>()

@@ -4,11 +4,13 @@ use std::fmt::Display;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, describe_stack, join_names, join_with};
+use gantrycd_base::text::{
+    count_noun, describe_resource, describe_root_stack, join_first, join_names, join_with, quote,
+};
 use gantrycd_checks::format_age;
 use gantrycd_claims::{RowOrStack, StackDependency, Timing};
 use gantrycd_identity::Identity;
-use gantrycd_inputs::project::{AddressGap, StackDefinition};
+use gantrycd_inputs::project::{AddressGap, StackDefinition, StackId};
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::Action;
 
@@ -42,9 +44,10 @@ impl Markup {
         }
     }
 
-    pub(super) fn stack(self, name: &str) -> String {
+    /// The quoted name of a stack, for places where the noun "stack" is already implied.
+    pub(crate) fn stack(self, name: &str) -> String {
         match self {
-            Markup::Plain => describe_stack(name),
+            Markup::Plain => describe_root_stack(name).unwrap_or_else(|| quote(name)),
             Markup::Markdown => stack_name(name),
         }
     }
@@ -63,8 +66,10 @@ impl IdentityStatus<'_> {
         match self {
             IdentityStatus::Claims(identity) => markup.identity(identity),
             IdentityStatus::Reads(identity) => format!("reads {}", markup.identity(identity)),
-            IdentityStatus::ReadsUnknown => "reads another object in an unknown realm".to_owned(),
-            IdentityStatus::UnknownId => "an id that is not known yet".to_owned(),
+            IdentityStatus::ReadsUnknown => {
+                "reads a different object, whose realm is unknown".to_owned()
+            }
+            IdentityStatus::UnknownId => "an ID that isn't known yet".to_owned(),
             IdentityStatus::NoIdentity(reason) => format!("no identity: {}", markup.reason(reason)),
             IdentityStatus::NotInState => "not in the state".to_owned(),
         }
@@ -111,20 +116,42 @@ pub(crate) fn timing_prefix(timing: Timing) -> &'static str {
     }
 }
 
-/// `ADDRESS of STACK`, or `the state of STACK` for a whole stack.
+/// `` `ADDRESS` in stack `NAME` ``, or ``the state of stack `NAME` `` for a whole stack.
 pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     let row = row.into();
-    format!("{} of {}", name_in_stack(snapshot, row), row.stack)
+    match row.row() {
+        Some(row) => name_resource(snapshot.address_text(row), row.stack),
+        None => format!("the state of {}", row.stack),
+    }
 }
 
-/// `READER of STACK reads OWNER of STACK`.
+/// Names a resource with its stack. A resource in a hidden repository has no address.
+pub(super) fn name_resource(address: Option<String>, stack: StackId) -> String {
+    match address {
+        Some(address) => describe_resource(address, stack.name()),
+        None => format!("a resource in {stack}"),
+    }
+}
+
+/// Like [`describe_stacks`](gantrycd_base::text::describe_stacks), for lists that must name up to
+/// `limit` stacks instead of three.
+pub fn describe_stacks_up_to<'a>(
+    limit: usize,
+    stacks: impl IntoIterator<Item = &'a StackId>,
+) -> String {
+    let stacks: Vec<_> = stacks.into_iter().collect();
+    if let [only] = stacks[..] {
+        return only.to_string();
+    }
+    let names = stacks.iter().map(|stack| quote(stack.name()));
+    format!("stacks {}", join_first(limit, stacks.len(), names))
+}
+
+/// `` `READER` in stack `a` reads `OWNER` in stack `b` ``.
 pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
     let reader = snapshot.reader_name(dependency);
-    let stack = dependency.reader.stack;
-    format!(
-        "{reader} of {stack} reads {}",
-        row_name(snapshot, dependency.owner)
-    )
+    let reader = describe_resource(reader, dependency.reader.stack.name());
+    format!("{reader} reads {}", row_name(snapshot, dependency.owner))
 }
 
 /// `ADDRESS`, or `the state` for a whole stack.
@@ -149,7 +176,7 @@ pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>)
     let verb = match stack.published {
         Some(_) => "published",
         None if state.file.is_absent => "checked",
-        None => "stored",
+        None => "cached",
     };
     let cached = age.map(|age| format!(", {verb} {} ago", format_age(age)));
     let max_days = settings.and_then(|it| it.is_old(stack, now));
@@ -164,17 +191,15 @@ pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>)
 /// Says which arguments keep a backend or a block from locating a state.
 pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
     let AddressGap::Arguments { missing, unknown } = gap else {
-        return "gantrycd-ls cannot locate the states of this backend type".to_owned();
+        return "gantrycd-ls can't locate state for this backend type".to_owned();
     };
-    let parts = [("lacks", missing), ("has an unknown", unknown)]
-        .into_iter()
-        .filter(|(_, names)| !names.is_empty())
-        .map(|(verb, names)| {
-            format!(
-                "{verb} {}",
-                join_with("and", names.iter().map(|it| format!("`{it}`")))
-            )
-        });
+    let parts = [
+        ("is missing", missing),
+        ("has an unknown value for", unknown),
+    ]
+    .into_iter()
+    .filter(|(_, names)| !names.is_empty())
+    .map(|(verb, names)| format!("{verb} {}", join_with("and", names.iter().map(quote))));
     format!("{subject} {}", Vec::from_iter(parts).join(", and "))
 }
 
@@ -184,6 +209,6 @@ pub fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String>
         .stacks
         .iter_lazy()
         .filter(|stack| stack.origin.directory() == Some(directory));
-    let names: Vec<_> = stacks.map(|stack| stack.name.to_string()).collect();
+    let names: Vec<_> = stacks.map(|stack| quote(&stack.name)).collect();
     (!names.is_empty()).then(|| format!("choose one of {}", join_names(names.into_iter(), ", ")))
 }

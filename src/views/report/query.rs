@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot};
 use gantrycd_base::files::canonical_path;
-use gantrycd_base::text::{Encoding, Position, Span};
+use gantrycd_base::text::{Encoding, Position, Span, describe_resource, quote};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
 use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
@@ -62,7 +62,7 @@ impl Relation {
             Relation::WillClaim => "will manage it after the next apply",
             Relation::Reads => "reads it",
             Relation::WillRead => "will read it after the next apply",
-            Relation::RecordsArn => "has this arn in its state",
+            Relation::RecordsArn => "has this ARN in its state",
             Relation::Requested => "matches",
         }
     }
@@ -97,15 +97,15 @@ const MAX_MATCHES: usize = 10;
 /// Why a query finds no resource.
 #[derive(Debug, thiserror::Error)]
 pub enum QueryError {
-    #[error("there is no stack {0}")]
+    #[error("there is no stack named {}", quote(.0))]
     NoStack(String),
-    #[error("there is no stack {0}; did you mean {1}?")]
+    #[error("there is no stack named {}; did you mean {}?", quote(.0), quote(.1))]
     MisspeltStack(String, String),
     #[error("{0} is not in this workspace")]
     UnknownFile(String),
-    #[error("lines and columns count from 1")]
+    #[error("line and column numbers start at 1")]
     ZeroPosition,
-    #[error("{0} has {1} lines")]
+    #[error("{0} ends at line {1}")]
     BeyondFile(Box<str>, u32),
     #[error("there is no block at {0}")]
     NoBlock(String),
@@ -192,10 +192,8 @@ impl<'a> ResourceQuery<'a> {
             let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
             let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;
             let cause = describe_gap_reason(stack.explain_unread_module(&address)?.gap());
-            Some(format!(
-                "{text} of {} was not read, because {cause}",
-                stack.id
-            ))
+            let name = describe_resource(text, &stack.name);
+            Some(format!("{name} wasn't analyzed, because {cause}"))
         })
     }
 

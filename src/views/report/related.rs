@@ -347,7 +347,7 @@ impl ReadStates {
         (!owners.is_empty()).then_some(Self(owners))
     }
 
-    /// `reads the state of a, b; after the next apply: reads the state of c`. `name` writes a stack.
+    /// `reads the state of A, B; after the next apply: reads the state of C`. `name` writes a stack.
     pub(crate) fn describe(&self, name: impl Fn(RowOrStack) -> String) -> String {
         let mut by_timing: BTreeMap<Timing, Vec<RowOrStack>> = BTreeMap::new();
         for (owner, timing) in &self.0 {

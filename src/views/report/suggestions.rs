@@ -1,5 +1,6 @@
 //! Suggestions for a query without a match.
 
+use gantrycd_base::text::quote;
 use gantrycd_identity::{Address, Identity, Mode};
 use gantrycd_plan::Stack;
 
@@ -46,8 +47,12 @@ pub(super) fn not_found_message<'a>(
         found = found.into_iter().chain(found_id).min_by_key(|it| it.1);
     }
     match found {
-        Some((nearest, _)) => format!("{text} was not found; did you mean {nearest}?"),
-        None => format!("{text} was not found"),
+        Some((nearest, _)) => format!(
+            "{} was not found; did you mean {}?",
+            quote(text),
+            quote(nearest)
+        ),
+        None => format!("{} was not found", quote(text)),
     }
 }
 

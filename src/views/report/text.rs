@@ -7,12 +7,15 @@ mod stack;
 pub use stack::render_stacks;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{Encoding, MAX_NAMES, escape_control_characters};
+use gantrycd_base::text::{
+    Encoding, MAX_NAMES, describe_resource, escape_control_characters, quote,
+};
 use gantrycd_claims::{LinkEnd, RowRef};
 use gantrycd_identity::{Mode, NoIdentity};
 use gantrycd_language::eval::Location;
 
-use super::uses::{end_name, locate_end};
+use super::phrases::name_resource;
+use super::uses::{end_address, locate_end};
 use super::{
     Explanation, IdentityStatus, Markup, QueryKind, Relation, ResourceMatches, RowRelation,
     describe_gap_reason, group_by_phrase, row_name,
@@ -127,7 +130,7 @@ impl ReportPrinter<'_> {
         if matches.omitted > 0 {
             let more = matches.omitted;
             self.write_line(&format!(
-                "  and {more} more: add a key or --stack to see them"
+                "  and {more} more: narrow the search with an instance key or `--stack`"
             ));
         }
     }
@@ -153,12 +156,8 @@ impl ReportPrinter<'_> {
         let deposed = record
             .and_then(|it| it.row.deposed.as_ref())
             .map(|key| format!(" (deposed {key})"));
-        escape_control_characters(&format!(
-            "{}{} of {}",
-            explanation.address,
-            deposed.unwrap_or_default(),
-            explanation.stack
-        ))
+        let name = describe_resource(&explanation.address, explanation.stack.name());
+        escape_control_characters(&(name + &deposed.unwrap_or_default()))
     }
 
     fn write_resource(&mut self, explanation: &Explanation) {
@@ -168,8 +167,8 @@ impl ReportPrinter<'_> {
             self.write_deciding_rule(explanation, trace);
         }
         let mode = match explanation.address.mode {
-            Mode::Managed => "managed by the stack",
-            Mode::Data => "a data source: it only reads",
+            Mode::Managed => "a managed resource",
+            Mode::Data => "a data source",
         };
         let resource_type = &explanation.address.resource_type;
         self.write_field("type", &format!("{resource_type}, {mode}"));
@@ -186,7 +185,7 @@ impl ReportPrinter<'_> {
                 &format!("no, because {}", describe_gap_reason(reason)),
             );
             if let Some(doubt) = &explanation.doubt {
-                self.write_field("doubt", &doubt.to_string());
+                self.write_field("uncertain", &doubt.to_string());
             }
         }
         self.write_findings(explanation);
@@ -211,7 +210,7 @@ impl ReportPrinter<'_> {
 
     fn write_identity(&mut self, explanation: &Explanation) {
         if explanation.read_states.is_some() || !explanation.missing_owners.is_empty() {
-            return self.write_field("identity", "none: it reads a state, not an object");
+            return self.write_field("identity", "none: it reads state, not a cloud object");
         }
         let (label, identity) = match explanation.recorded() {
             IdentityStatus::Claims(identity) => ("identity", identity),
@@ -259,7 +258,7 @@ impl ReportPrinter<'_> {
                     ("resource" | "data", None) => location,
                     ("resource" | "data", Some(call)) => {
                         let call = self.describe_location(call);
-                        format!("{location}, by the module call at {call}")
+                        format!("{location}, through the module call at {call}")
                     }
                     (keyword, _) => format!("only in the `{keyword}` block at {location}"),
                 }
@@ -267,7 +266,7 @@ impl ReportPrinter<'_> {
             (None, _) if self.snapshot.stacks.lazy(explanation.stack).tree.is_some() => {
                 "no block found".to_owned()
             }
-            (None, _) => "unknown: the workspace has no configuration of this stack".to_owned(),
+            (None, _) => "unknown: this stack's configuration isn't in the workspace".to_owned(),
         };
         self.write_field("declared", &text);
     }
@@ -275,13 +274,13 @@ impl ReportPrinter<'_> {
     fn write_related_rows(&mut self, explanation: &Explanation) {
         if let Some(states) = &explanation.read_states {
             let text = states.describe(|owner| owner.stack.to_string());
-            self.write_heading("  Others");
+            self.write_heading("  Related");
             return self.write_wrapped("    ", &text);
         }
         if !explanation.missing_owners.is_empty() {
-            self.write_heading("  Others");
+            self.write_heading("  Related");
             for reason in explanation.missing_owners.iter().take(MAX_NAMES) {
-                self.write_wrapped("    no owner: ", &reason.message);
+                self.write_wrapped("    unresolved: ", &reason.message);
             }
             return;
         }
@@ -292,17 +291,17 @@ impl ReportPrinter<'_> {
         if explanation.related.is_empty() && other_realms.is_empty() && !has_no_owner {
             return;
         }
-        self.write_heading("  Others");
+        self.write_heading("  Related");
         for (phrase, rows) in group_by_phrase(&explanation.related) {
             self.write_rows(&phrase, &rows, |printer, related| {
-                printer.describe_end(&related.end) + &related.attribute_suffix(str::to_owned)
+                printer.describe_end(&related.end) + &related.attribute_suffix(|name| quote(name))
             });
         }
         if has_no_owner {
-            self.write_line("    no stack of this workspace owns it");
+            self.write_line("    no stack in this workspace manages it");
         }
         self.write_rows(
-            "the same id in another realm",
+            "same ID in another realm",
             other_realms,
             |printer, other| format!("{} {}", printer.describe_row(other.row), other.describe()),
         );
@@ -325,7 +324,7 @@ impl ReportPrinter<'_> {
         if let Some(row) = end.row() {
             return self.describe_row(row);
         }
-        let name = format!("{} of {}", end_name(end, self.snapshot), end.stack());
+        let name = name_resource(end_address(end, self.snapshot), end.stack());
         match locate_end(end, self.snapshot) {
             Some(location) => format!("{name} ({})", self.describe_location(&location)),
             None => name,
@@ -355,10 +354,10 @@ impl ReportPrinter<'_> {
 }
 
 /// The identity of a resource that may exist or not.
-const NO_STATE: &str = "unknown without the state of the stack";
+const NO_STATE: &str = "unknown, because the stack has no state";
 
 /// Marks the section that decides, if there are several.
-const EFFECTIVE_MARK: &str = "   <- counts";
+const EFFECTIVE_MARK: &str = "   <- takes effect";
 
 /// Splits a text into lines of at most `width` characters. A longer word has its own line.
 fn wrap_words(text: &str, width: usize) -> Vec<String> {

@@ -288,13 +288,13 @@ impl<'a> ValueReport<'a> {
         if !self.unused.is_empty() {
             let stacks = self.unused.iter().map(|stack| markup.stack(stack.name()));
             lines.push(format!(
-                "no instance in {}",
+                "no instances in {}",
                 join_first(1, self.unused.len(), stacks)
             ));
         }
         lines.extend(
             self.is_partial
-                .then(|| "Further stacks or instances were not evaluated.".to_owned()),
+                .then(|| "Some stacks or instances weren't evaluated.".to_owned()),
         );
         lines
     }
@@ -318,9 +318,9 @@ impl<'a> ValueReport<'a> {
             text += &format!(", from {sources}");
         }
         if line.first.is_recorded {
-            text += "; as recorded in the state";
+            text += "; taken from the state";
         } else if line.first.is_configured {
-            text += "; as configured, but the provider may store another spelling";
+            text += "; as configured, though the provider may normalize it";
         }
         if !line.overridable.is_empty() {
             let names = line.overridable.iter().map(|name| markup.code(name));
@@ -380,12 +380,13 @@ impl<'a> ValueReport<'a> {
                 json!({ "name": input.name, "at": self.snapshot.describe_line(&input.location), "default": input.is_default })
             });
             let causes = line.first.unknown_references.iter();
+            let causes = causes.map(|it| format!("{} {}", it.reference, it.reason));
             json!({
                 "value": line.value,
                 "stacks": line.users,
                 "inputs": Vec::from_iter(inputs),
                 "overridable": line.overridable,
-                "unknown": Vec::from_iter(causes.map(|it| format!("{} {}", it.reference, it.reason))),
+                "unknown": Vec::from_iter(causes),
             })
         });
         json!({ "values": Vec::from_iter(lines), "partial": self.is_partial })

@@ -1,5 +1,6 @@
 //! The configured tags of a resource, and its identity after the next apply.
 
+use gantrycd_base::text::quote;
 use gantrycd_identity::{DefaultTagsSyntax, TagScheme};
 use gantrycd_plan::GapReason;
 use gantrycd_plan::predict::{MissingPart, find_known_parts};
@@ -17,7 +18,7 @@ impl ReportPrinter<'_> {
         }
         let scheme = explanation.scheme();
         self.write_heading(&format!(
-            "  Planned: the configured {}s, and the identity after the next apply",
+            "  Planned: {}s in the configuration, and the identity after the next apply",
             scheme.noun
         ));
         if let Some(tags) = &explanation.tags {
@@ -30,7 +31,7 @@ impl ReportPrinter<'_> {
         if let Some(unreached) = &explanation.unreached_tag {
             let location = self.describe_location(&unreached.location);
             let declaration = &unreached.declaration;
-            let text = format!("the {declaration} at {location} does not reach it");
+            let text = format!("the {declaration} at {location} doesn't apply to this resource");
             self.write_inner_field("", &text);
         }
         let text = match (explanation.plan_reason, &explanation.report) {
@@ -42,19 +43,27 @@ impl ReportPrinter<'_> {
                 Some(reason) => format!("no identity: {reason} ({})", reason.name()),
                 None if self.has_state(explanation) => "unknown until it is created".to_owned(),
                 None if explanation.gap == Some(GapReason::UnknownScope) => {
-                    "unknown: its id needs the account, project or subscription of its provider (see `scopes`)"
+                    "unknown: its ID depends on the provider's account, project or subscription \
+                     (see `scopes`)"
                         .to_owned()
                 }
-                None if explanation.gap.is_some_and(GapReason::needs_provider_argument) => {
-                    "unknown: its id needs the account or the region in its provider block".to_owned()
+                None if explanation
+                    .gap
+                    .is_some_and(GapReason::needs_provider_argument) =>
+                {
+                    "unknown: its ID depends on an account or region that its provider block \
+                     doesn't specify"
+                        .to_owned()
                 }
-                None => self.explain_missing_identity(explanation).unwrap_or_else(|| "unknown".to_owned()),
+                None => self
+                    .explain_missing_identity(explanation)
+                    .unwrap_or_else(|| "unknown".to_owned()),
             },
         };
         self.write_inner_field("after apply", &text);
         let row = explanation.report.as_ref().map(|it| it.row);
         if let Some(address) = row.and_then(|row| self.snapshot.row(row).extras.moved_to.as_ref()) {
-            self.write_inner_field("", &format!("moved to {address}"));
+            self.write_inner_field("", &format!("moved to {}", quote(address)));
         }
         for (limit, location) in self
             .snapshot
@@ -89,28 +98,28 @@ impl ReportPrinter<'_> {
             Some(block) => {
                 let name = block.block().label().unwrap_or_default().to_owned();
                 let location = self.describe_location(&block.header_location());
-                format!("of provider {name:?} at {location}")
+                format!("from provider {name:?} at {location}")
             }
             None if default
                 .iter()
                 .any(|tag| tag.tag.unknown_references().is_some()) =>
             {
-                "of an unknown provider block".to_owned()
+                "from an unknown provider block".to_owned()
             }
-            None => "its provider has no block".to_owned(),
+            None => "there is no provider block".to_owned(),
         };
         if scheme.defaults != DefaultTagsSyntax::None {
             self.write_section(scheme, scheme.defaults_name(), default, Some(&provider));
         }
         if let Some(location) = &configured.ignore_changes {
             let location = self.describe_location(location);
-            let text = format!("covers its {}s, or may do so ({location})", scheme.noun);
+            let text = format!("may apply to its {}s ({location})", scheme.noun);
             self.write_inner_field("ignore_changes", &text);
         }
         if let Some(location) = &configured.ignore_tags {
             let location = self.describe_location(location);
             let text = format!(
-                "of its provider may cover its {}s ({location})",
+                "in its provider block may apply to its {}s ({location})",
                 scheme.noun
             );
             self.write_inner_field("ignore_tags", &text);
@@ -141,7 +150,7 @@ impl ReportPrinter<'_> {
             {
                 self.write_inner_field(
                     label,
-                    &format!("unknown: it may have gantrycd {}s or not", scheme.noun),
+                    &format!("unknown, so it may include gantrycd {}s", scheme.noun),
                 );
                 self.write_unknowns(a);
             }
@@ -204,10 +213,10 @@ impl ReportPrinter<'_> {
 /// The identity and the action that a real plan gives.
 fn describe_real_change(change: &Change, planned: Option<IdentityStatus>) -> String {
     let status = match (planned, change.action, &change.identity_after) {
-        (_, Action::Unknown, _) => return "unknown: the plan does not show the result".to_owned(),
+        (_, Action::Unknown, _) => return "unknown: the plan doesn't show the result".to_owned(),
         (_, Action::Create, IdentityAfter::UnknownId) => "unknown until it is created".to_owned(),
         (Some(planned), ..) => planned.describe(Markup::Plain),
-        (None, ..) => "the same".to_owned(),
+        (None, ..) => "unchanged".to_owned(),
     };
     let cause = change
         .evidence
@@ -230,7 +239,7 @@ fn describe_outcome(explanation: &Explanation, reason: PlanReason) -> String {
         (Some(text), None) if explanation.replacement_doubt.is_some() => {
             return format!("unknown: {text}");
         }
-        (Some(text), None) if is_table_based => return format!("the same: {text}"),
+        (Some(text), None) if is_table_based => return format!("unchanged: {text}"),
         (Some(text), Some(planned)) if is_table_based => {
             return format!("{}: {text}", planned.describe(Markup::Plain));
         }
@@ -250,9 +259,9 @@ fn describe_outcome(explanation: &Explanation, reason: PlanReason) -> String {
             | PlanReason::UnreadFiles(_),
         ) => "unknown".to_owned(),
         (None, PlanReason::UnknownTags | PlanReason::DefaultsOnly | PlanReason::IgnoresTags) => {
-            "probably the same".to_owned()
+            "probably unchanged".to_owned()
         }
-        (None, _) => "the same".to_owned(),
+        (None, _) => "unchanged".to_owned(),
     };
     format!("{status}: {}", reason.describe(explanation.scheme()))
 }

@@ -13,7 +13,7 @@ impl ReportPrinter<'_> {
         let stack = self.snapshot.stacks.plan(explanation.stack);
         for unreadable in &stack.unreadable {
             let path = self.snapshot.relative(&unreadable.path);
-            let text = format!("{path} cannot be read: {}", unreadable.problem);
+            let text = format!("{path} can't be read: {}", unreadable.problem);
             self.write_field("state", &text);
         }
         let Some(state) = &stack.state else {
@@ -26,7 +26,11 @@ impl ReportPrinter<'_> {
         };
         let path = self.snapshot.relative(&state.path);
         let is_missing = explanation.record().is_none();
-        let missing = if is_missing { " does not have it" } else { "" };
+        let missing = if is_missing {
+            " doesn't contain this resource"
+        } else {
+            ""
+        };
         self.write_field("state", &format!("{path}{missing}"));
         let format = state.file.format.as_str();
         self.write_field("", &format!("{format}{}", describe_state(stack, None)));
@@ -46,7 +50,7 @@ impl ReportPrinter<'_> {
 
     pub(super) fn write_recorded(&mut self, explanation: &Explanation, trace: &Trace) {
         self.write_heading(
-            "  Recorded: the identity rules, applied to the state; the first match decides",
+            "  In the state: the identity rules in order, up to the first one that matches",
         );
         for (index, step) in trace.steps.iter().enumerate() {
             let same = trace.steps[..index]
@@ -107,9 +111,9 @@ impl ReportPrinter<'_> {
                     None => IdSource::for_type(&address.resource_type, address.mode),
                 };
                 let id = match identity.origin {
-                    IdOrigin::Declared => format!("the id in its {}", explanation.scheme().noun),
+                    IdOrigin::Declared => format!("the ID in its {}", explanation.scheme().noun),
                     IdOrigin::Discovered => format!("this {}", source.name()),
-                    IdOrigin::Inventory => "the id in the stored state".to_owned(),
+                    IdOrigin::Inventory => "the ID in the cached state".to_owned(),
                 };
                 let verb = match explanation.address.mode {
                     Mode::Data => "it reads",
@@ -117,7 +121,7 @@ impl ReportPrinter<'_> {
                 };
                 match &identity.realm {
                     Some(realm) => format!("{verb} {id}, in realm {realm}"),
-                    None => format!("{verb} {id}, in no realm"),
+                    None => format!("{verb} {id}, without a realm"),
                 }
             }
         };

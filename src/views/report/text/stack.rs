@@ -76,9 +76,9 @@ impl ReportPrinter<'_> {
             ));
         }
         self.write_dependencies("Reads from", &report.reads, |read| read.owner);
-        self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
-        self.write_uses("Uses objects of", &report.uses, |used| used.owner.stack());
-        self.write_uses("Is used by", &report.used_by, |used| used.user.stack());
+        self.write_dependencies("Read by", &report.read_by, |read| read.reader);
+        self.write_uses("Uses objects in", &report.uses, |used| used.owner.stack());
+        self.write_uses("Used by", &report.used_by, |used| used.user.stack());
     }
 
     fn write_options(&mut self, option: &str, files: &[Arc<Path>]) {
@@ -112,7 +112,7 @@ impl ReportPrinter<'_> {
     ) {
         self.write_heading(&format!("  {heading}"));
         if reads.is_empty() {
-            self.write_line("    no known stack");
+            self.write_line("    none found");
         }
         for reads in reads.chunk_by(|first, second| other(first).stack == other(second).stack) {
             let name = escape_control_characters(other(reads[0]).stack.name());
