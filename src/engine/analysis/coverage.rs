@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::SystemTime;
 
+use gantrycd_base::text::describe_resource;
 use gantrycd_claims::{RowRef, removed_parents};
 use gantrycd_identity::overlap::RuleId;
 use gantrycd_inputs::project::{LikelyRole, StackId, UnreadContent};
@@ -151,7 +152,7 @@ fn sum_workspace<'a>(
         .flat_map(|it| &it.deleted_without_ids)
     {
         sum.gap(GapReason::DeletedStack, None)
-            .add_cause(&deleted.to_string());
+            .add_cause(&deleted.label());
     }
     sum
 }
@@ -250,7 +251,7 @@ impl CoverageSum<'_> {
                 self.compared -= 1;
                 let gap = self.gap(GapReason::MayReplace, Some(stack));
                 gap.resources += 1;
-                gap.add_cause(&format!("{address} of {stack}"));
+                gap.add_cause(&describe_resource(address, stack.name()));
             }
         }
     }
@@ -265,7 +266,7 @@ impl CoverageSum<'_> {
             };
             if removed.iter().any(may_contain) {
                 let gap = self.gap(GapReason::HiddenParent, Some(stack.id));
-                gap.add_cause(&format!("{address} of {}", stack.id));
+                gap.add_cause(&describe_resource(address, stack.id.name()));
             }
         }
     }

@@ -104,7 +104,7 @@ impl Scope {
     fn to_setting(&self) -> String {
         match self {
             Self::Id(value) | Self::Label(value, _) => value.to_string(),
-            Self::Unknown(stack, key) => format!("{} of {stack}", key.as_str()),
+            Self::Unknown(stack, key) => format!("{} of {}", key.as_str(), stack.label()),
         }
     }
 }

@@ -20,6 +20,7 @@ use std::sync::Arc;
 
 use dashmap::DashMap;
 use gantrycd_base::cache::Digest;
+use gantrycd_base::text::quote;
 use gantrycd_claims::{
     Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim, changed_output, unfit_outputs,
 };
@@ -138,7 +139,11 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
         if names.is_empty() && verdicts.misfits.get(state) == Some(&ReadVerdict::Unknown) {
             names.insert("outputs".into());
         }
-        unknown.extend(names.iter().map(|name| format!("{name} of {owner}")));
+        unknown.extend(
+            names
+                .iter()
+                .map(|name| format!("{} in {owner}", quote(name))),
+        );
     }
     unknown
 }

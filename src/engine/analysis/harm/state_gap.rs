@@ -42,20 +42,28 @@ impl StateGap {
         let name = describe_stack(name);
         match self {
             Self::Missing | Self::Unreadable => format!("{name} has no readable state"),
-            Self::UnfittingPlan(misfit) => format!("the plan for {name} does not fit: {misfit}"),
+            Self::UnfittingPlan(misfit) => format!("the plan for {name} can't be used: {misfit}"),
             Self::OtherAddress(address) => {
-                format!("the backend of {name} has changed: its stored state is from {address}")
+                format!(
+                    "the backend of {name} has changed, and its cached state is from the old \
+                     address {address}"
+                )
             }
             Self::LeftOver(path) => {
-                format!("{name} has only {path}, which does not come from its backend")
+                format!(
+                    "the only state for {name} is `{path}`, which doesn't come from its backend"
+                )
             }
             Self::Outdated => {
                 format!(
-                    "the stored state of {name} is outdated: `refresh` found another state, or none"
+                    "the cached state of {name} is outdated: `refresh` found a different state in \
+                     the backend, or none"
                 )
             }
-            Self::PartlyUnreadable => format!("a part of the state of {name} cannot be read"),
-            Self::OlderRelease => format!("an older gantrycd-ls stored the state of {name}"),
+            Self::PartlyUnreadable => format!("part of the state of {name} can't be read"),
+            Self::OlderRelease => {
+                format!("the state of {name} was cached by an older version of gantrycd-ls")
+            }
             Self::Old { max_days } => {
                 let days = count_noun(*max_days as usize, "day");
                 format!("the state of {name} is older than {days}")

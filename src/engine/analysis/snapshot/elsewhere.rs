@@ -16,6 +16,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use gantrycd_base::text::describe_resource;
 use gantrycd_claims::{
     ClaimIndex, Conflict, IndexSubject, OtherStacks, OtherUse, RowOrStack, RowRef, SharedKey,
     shared_keys, update_index,
@@ -194,8 +195,8 @@ impl Snapshot {
         address.map_or("resource", |it| object_noun(&it.resource_type))
     }
 
-    /// Names a row as in `aws_s3_bucket.logs of live/web`, also one of another repository. A whole
-    /// stack gets only its name.
+    /// Names a resource and its stack in a sentence, even one in another repository. For a whole
+    /// stack, names just the stack.
     pub fn describe_party(&self, party: impl Into<RowOrStack>) -> String {
         let party = party.into();
         let Some(row) = party.row() else {
@@ -203,7 +204,7 @@ impl Snapshot {
         };
         match self.row_elsewhere(row) {
             Some(published) => published.describe(),
-            None => format!("{} of {}", self.address(row), row.stack),
+            None => describe_resource(self.address(row), row.stack.name()),
         }
     }
 }

@@ -104,7 +104,7 @@ impl Impact {
 pub(crate) struct NamedChange {
     pub(crate) verb: ChangeVerb,
     pub(crate) noun: Box<str>,
-    /// The address, or `the output vpc_id`.
+    /// The quoted address, or ``the output `vpc_id` ``.
     pub(crate) name: Box<str>,
     /// A clause after "because".
     pub(crate) reason: Option<String>,

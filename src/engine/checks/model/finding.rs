@@ -1,7 +1,7 @@
 //! A finding and its builder.
 //!
 //! A finding is one fault at one location, such as "The next apply destroys a topic that
-//! live/orders reads" at the header of a `resource` block.
+//! stack `live/orders` reads" at the header of a `resource` block.
 
 use super::Remedy;
 use std::collections::BTreeSet;
@@ -181,8 +181,7 @@ impl Finding {
         self.is_tentative = true;
         self.with_severity(Severity::Information)
             .with_caveats([format!(
-                "{} has no state or remote backend, so it may never be deployed",
-                stack
+                "{stack} has no state or remote backend, so it may never be deployed"
             )])
     }
 

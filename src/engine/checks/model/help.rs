@@ -44,8 +44,8 @@ impl Help {
         match &self.0 {
             Content::Step(step) => step.describe(),
             Content::StepForAuthor(step) => Phrase::from(
-                "do not apply unless this edit is yours, because another branch may be applied. \
-                 If it is: ",
+                "don't apply unless you made this edit, because another branch may have been \
+                 applied. If you did: ",
             )
             .then(step.describe()),
             Content::FreeForm(text) => text.clone(),

@@ -1,7 +1,7 @@
 //! The notes of a finding, and those that several steps add.
 //!
-//! A note follows the title, as in "note: the next plan of app then fails". An editor has less room
-//! than a report, so each note says which outputs show it.
+//! A note follows the title, as in "note: the next plan in stack `app` fails". An editor has less
+//! room than a report, so each note says which outputs show it.
 
 use std::fmt::Display;
 
@@ -40,7 +40,7 @@ impl FindingNote {
     pub(crate) fn for_unknown_scope(doubt: &str) -> Self {
         Self {
             advises_scopes: true,
-            ..Self::from(doubt).followed_by("To be sure, set `scopes` in gantrycd.hcl")
+            ..Self::from(doubt).followed_by("To be sure, set `scopes` in `gantrycd.hcl`")
         }
     }
 

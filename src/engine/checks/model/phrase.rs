@@ -51,7 +51,7 @@ impl Command {
 
     /// Describes the command as a clause that starts with its verb.
     fn describe(&self, medium: Medium) -> String {
-        const TAKE_FIX: &str = "take the quick fix \"Finish the move\"";
+        const TAKE_FIX: &str = "use the \"Finish the move\" quick fix";
         match (self, medium) {
             (Self::Fetch(_), Medium::Editor) => format!("run \"{FETCH_ACTION}\""),
             (Self::Fetch(arguments), Medium::Report) => {
@@ -62,7 +62,7 @@ impl Command {
             (Self::Download(arguments), Medium::Report) => {
                 Self::Fetch(format!("--modules {arguments}")).describe(medium)
             }
-            (Self::Manual(code), Medium::Editor) => format!("see the help page of `{code}`"),
+            (Self::Manual(code), Medium::Editor) => format!("see the help page for `{code}`"),
             (Self::Manual(code), Medium::Report) => format!("see `gantrycd-ls explain {code}`"),
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),
             (Self::FinishMove { since }, Medium::Report) => match since {
@@ -143,7 +143,7 @@ pub(crate) fn advise_on_doubt(doubt: &Doubt, stack: StackId) -> Option<Phrase> {
         | Doubt::UnreadUnit(UnitGap::NotDownloaded | UnitGap::OutdatedDownload) => {
             Command::download([stack.name()]).into()
         }
-        Doubt::UnknownVariable(_) => format!("set it for {stack} in gantrycd.hcl").into(),
+        Doubt::UnknownVariable(_) => format!("set it for {stack} in `gantrycd.hcl`").into(),
         Doubt::UnrecordedName => Command::fetch([stack.name()]).into(),
         _ => return None,
     })

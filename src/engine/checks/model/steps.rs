@@ -13,7 +13,7 @@ mod recipe;
 mod revise;
 mod take_fix;
 
-use gantrycd_base::text::{join_with, quote, quote_briefly};
+use gantrycd_base::text::describe_stacks;
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
@@ -55,16 +55,8 @@ steps!(Learn, Add, Revise, TakeFix, Apply, Backend);
 
 /// Advice must leave no stack out, so a long list is referred to rather than shortened.
 pub(crate) fn name_stacks(stacks: &[StackId]) -> String {
-    match stacks {
-        [only] => only.to_string(),
-        [_, _, _, _, ..] => format!("these {} stacks", stacks.len()),
-        _ => format!(
-            "stacks {}",
-            join_with("and", stacks.iter().map(|it| quote(it.name())))
-        ),
+    match stacks.len() {
+        count @ ..=3 => describe_stacks(count, stacks.iter().map(|it| it.name())),
+        count => format!("these {count} stacks"),
     }
-}
-
-fn quote_all(names: &[impl std::fmt::Display]) -> String {
-    quote_briefly(names.len(), names)
 }

@@ -1,12 +1,12 @@
 //! The words of a finding or of a problem.
 //!
 //! They have the parts of a message of `rustc`: a title such as "The next apply destroys a bucket
-//! of live/account", a label at the underlined code, notes, and a help.
+//! managed by stack `b`", a label at the underlined code, notes, and a help.
 
 use std::fmt::Display;
 use std::iter::once;
 
-use gantrycd_base::text::end_sentence;
+use gantrycd_base::text::{end_sentence, quote};
 use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
@@ -132,7 +132,7 @@ impl RelatedLocation {
     pub(crate) fn declaration(address: impl Display, location: Location) -> Self {
         Self {
             is_declaration: true,
-            ..Self::new(format!("{address} is declared here"), location)
+            ..Self::new(format!("{} is declared here", quote(address)), location)
         }
     }
 }

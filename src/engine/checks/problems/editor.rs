@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::{BaseRevisions, Snapshot};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_inputs::project::StackId;
 
 use super::{EditorReview, FileProblems, Problem};
@@ -170,11 +170,8 @@ impl EditorProblems {
             .bases
             .find(&snapshot.stacks.lazy(*old.first()?).directory)?
             .name;
-        let names = join_briefly(old.len(), &old);
-        Some(match old.len() {
-            1 => format!("the stored state of {names} is older than {base}"),
-            _ => format!("the stored states of {names} are older than {base}"),
-        })
+        let names = describe_stacks(old.len(), old.iter().map(|it| it.name()));
+        Some(format!("the cached state of {names} is older than {base}"))
     }
 }
 

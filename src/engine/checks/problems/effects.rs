@@ -1,11 +1,11 @@
 //! Says in one sentence for each stack what the findings of one cause do to it.
 //!
-//! For a destroyed VPC, the sentences can be "app has 2 subnets in the VPC" and "dns can no longer
-//! find the VPC".
+//! For a destroyed VPC, the sentences can be "stack `app` has 2 subnets in the VPC" and "stack
+//! `dns` can no longer find the VPC".
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_base::text::{count_noun, join_first, join_with, with_article};
+use gantrycd_base::text::{count_noun, join_first, join_with, quote, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
@@ -43,7 +43,7 @@ impl Effect {
         let (one, several) = match self {
             Self::Loses => ("loses", "lose"),
             Self::CannotRead => ("can no longer find", "can no longer find"),
-            Self::FindsEmpty => ("then finds", "then find"),
+            Self::FindsEmpty => ("will find", "will find"),
             Self::BlocksDeletion => ("has", "have"),
             Self::AlreadyHas => ("already has", "already have"),
             Self::AlsoCreates => ("also creates", "also create"),
@@ -133,7 +133,7 @@ impl<'a> ObjectList<'a> {
         self.describe_with(|noun, names| {
             let total = all.0.get(noun).map_or(0, BTreeSet::len);
             match (names.first(), names.len()) {
-                (Some(ObjectName::Output(name, true)), 1) => format!("a part of {name}"),
+                (Some(ObjectName::Output(name, true)), 1) => format!("part of {name}"),
                 (Some(ObjectName::Output(name, false)), 1) => (*name).to_owned(),
                 (_, 1) if total == 1 => format!("the {noun}"),
                 (_, count) if count == total => format!("the {}", count_noun(count, noun)),
@@ -272,7 +272,7 @@ impl<'a> StackEffects<'a> {
                     .trim_end()
                     .to_owned()
             });
-            let names = join_first(MAX_STACKS, stacks.len(), stacks);
+            let names = list_stacks(MAX_STACKS, stacks);
             let has_own = matches!(words[0].0, Effect::Loses | Effect::BlocksDeletion);
             let each = if has_own && stacks.len() > 1 {
                 " each"
@@ -281,13 +281,27 @@ impl<'a> StackEffects<'a> {
             };
             sentences.push(format!("{names}{each} {}", join_clauses(clauses.collect())));
         }
-        let omitted: Vec<_> = by_words.values().skip(MAX_SENTENCES).flatten().collect();
+        let omitted: Vec<_> = by_words
+            .values()
+            .skip(MAX_SENTENCES)
+            .flatten()
+            .copied()
+            .collect();
         if !omitted.is_empty() {
-            let names = join_first(MAX_STACKS, omitted.len(), &omitted);
+            let names = list_stacks(MAX_STACKS, &omitted);
             sentences.push(format!("this also affects {names}"));
         }
         sentences
     }
+}
+
+/// Names up to `shown` stacks, for a note that has more room than a title.
+pub(super) fn list_stacks(shown: usize, stacks: &[StackId]) -> String {
+    if let [only] = stacks {
+        return only.to_string();
+    }
+    let names = stacks.iter().map(|it| quote(it.name()));
+    format!("stacks {}", join_first(shown, stacks.len(), names))
 }
 
 /// Joins the clauses of a sentence. The clauses have lists with "and", so the last one also gets a

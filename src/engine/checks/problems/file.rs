@@ -16,7 +16,7 @@ use std::ptr;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::Span;
+use gantrycd_base::text::{Span, quote};
 use gantrycd_claims::Harm;
 use gantrycd_language::eval::Location;
 
@@ -253,7 +253,7 @@ fn name_deleted_block(problem: &mut Problem) {
         && let Some(block) = &impact.first().deleted
         && !impact.first().is_output
     {
-        let address = block.header[block.header.len() - 2..].join(".");
+        let address = quote(block.header[block.header.len() - 2..].join("."));
         let is_renamed = problem
             .anchors
             .iter()
@@ -261,9 +261,9 @@ fn name_deleted_block(problem: &mut Problem) {
         if is_renamed {
             // The label would say that the block is gone.
             problem.text.label = None;
-            problem.text.title += &format!(" ({address} has a new address, but no `moved` block)");
+            problem.text.title += &format!(" ({address} has a new address but no `moved` block)");
         } else {
-            problem.text.title += &format!(" ({address} is deleted)");
+            problem.text.title += &format!(" ({address} was deleted)");
         }
     }
 }

@@ -1,12 +1,13 @@
 //! Joins the words of findings that say the same about several resources or stacks.
 //!
 //! If three stacks have the same finding at one block of a module, the user reads one title that
-//! ends with "(likewise in 2 more stacks)".
+//! ends with "(also in 2 more stacks)".
 
 use std::collections::{BTreeSet, HashSet};
 
-use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_base::text::{MAX_NAMES, count_noun};
 
+use super::effects::list_stacks;
 use crate::evidence::anchors::Anchor;
 use crate::model::{Audience, MAX_NOTES, RelatedLocation, Text, limit_related};
 
@@ -35,9 +36,9 @@ pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
         stacks.remove(&party.stack);
     }
     if !stacks.is_empty() {
-        text.title += &format!(" (likewise in {})", count_noun(stacks.len(), "more stack"));
-        let names = join_names(stacks.iter(), ", ");
-        text.add_notes(Audience::Reports, [format!("the other stacks are {names}")]);
+        text.title += &format!(" (also in {})", count_noun(stacks.len(), "more stack"));
+        let names = list_stacks(MAX_NAMES, &Vec::from_iter(stacks));
+        text.add_notes(Audience::Reports, [format!("the same applies to {names}")]);
     }
 
     let notes: BTreeSet<_> = others

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{capitalize, describe_stacks};
 use gantrycd_claims::Harm;
 use gantrycd_language::eval::Location;
 
@@ -134,7 +134,8 @@ impl<'a> Problem<'a> {
             && let [first, .., last] = snapshot.nodes_of_file(file)
             && first.stack != last.stack
         {
-            self.text.title.insert_str(0, &format!("{}: ", row.stack));
+            let prefix = capitalize(&format!("{}: ", row.stack));
+            self.text.title.insert_str(0, &prefix);
         }
     }
 
@@ -152,7 +153,7 @@ impl<'a> Problem<'a> {
         if !stacks.is_empty() {
             self.text.add_essential(format!(
                 "this also affects {}",
-                join_briefly(stacks.len(), &stacks)
+                describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()))
             ));
         }
     }

@@ -3,7 +3,7 @@
 //! For a new `cidr_block`, such a story can have these parts:
 //!
 //! ```text
-//! The next apply replaces a VPC that app needs
+//! The next apply replaces a VPC that stack `app` needs
 //! this also replaces 2 subnets
 //! ```
 //!
@@ -12,7 +12,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_base::text::{count_noun, describe_stacks, join_briefly};
 use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::config::ALLOW;
@@ -116,7 +116,7 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
     let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
     let acceptable_codes = story.list_acceptable_codes();
     let acceptance = acceptable_codes.as_ref().map(|codes| {
-        format!("if you accept this harm, write `# {ALLOW} {codes}` above {comment_target}")
+        format!("if this is intended, suppress it with `# {ALLOW} {codes}` above {comment_target}")
     });
     let mut text = Text {
         title: story.title(),
@@ -169,7 +169,8 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
     names.retain(|name| seen.insert(*name));
     let mut objects = join_briefly(names.len(), names);
     if stacks.iter().any(|stack| *stack != harm.stack) {
-        objects += &format!(" in {}", join_briefly(stacks.len(), &stacks));
+        let names = stacks.iter().map(|it| it.name());
+        objects += &format!(" in {}", describe_stacks(stacks.len(), names));
     }
     Some(format!("the contents of {objects} are lost"))
 }
@@ -246,12 +247,12 @@ impl<'a> Story<'a> {
         };
         let actor = match self.causing_stacks().len() {
             1 => "The next apply".to_owned(),
-            count => format!("The applies of {count} stacks"),
+            count => format!("The next applies in {count} stacks"),
         };
         let verb = self.verb();
         let victims = self.effects.stacks();
         let who = match victims.len() {
-            0..=2 => join_briefly(victims.len(), &victims),
+            0..=2 => describe_stacks(victims.len(), victims.iter().map(|it| it.name())),
             count => count_noun(count, "stack"),
         };
         let relation = match self.effects.worst() {
@@ -290,7 +291,7 @@ impl<'a> Story<'a> {
             .collect();
         let change = format!(
             "{} {} {}",
-            join_briefly(stacks.len(), &stacks),
+            describe_stacks(stacks.len(), stacks.iter().map(|it| it.name())),
             self.verb(),
             join_briefly(names.len(), &names)
         );
@@ -305,7 +306,7 @@ impl<'a> Story<'a> {
             Some(_) if leaders.all(|it| it.deleted.is_some()) => {
                 format!("{change}, because their blocks are gone")
             }
-            Some(reason) if is_common => format!("{change}, each because {reason}"),
+            Some(reason) if is_common => format!("{change}, in each case because {reason}"),
             _ => change,
         }
     }
@@ -339,11 +340,13 @@ impl<'a> Story<'a> {
             conflicts.any(|it| it.is_about_managed_object() && it.harm == Some(harm))
         };
         if collides(Harm::Fails) {
-            notes.push("an apply fails if it creates an object that exists".to_owned());
+            notes.push(
+                "an apply fails when it tries to create an object that already exists".to_owned(),
+            );
         }
         if collides(Harm::TakesOver) {
             notes.push(
-                "for some of these types, an apply takes over the object that exists".to_owned(),
+                "for some of these types, an apply takes over the existing object".to_owned(),
             );
         }
         notes

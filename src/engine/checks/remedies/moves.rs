@@ -26,7 +26,7 @@ use crate::fixes::move_fix::{DirectoryMove, MoveRefusal};
 use crate::model::steps::{Backend, Step, TakeFix};
 use crate::model::{Finding, Remedy};
 
-const NO_FIX: &str = "no fix can finish the move yet";
+const NO_FIX: &str = "the move can't be finished automatically yet";
 
 /// The way to finish one move.
 pub(crate) struct Handover<'a> {

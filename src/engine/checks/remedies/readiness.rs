@@ -41,10 +41,7 @@ impl UnreadyStacks {
             code: code.to_owned(),
         });
         if finding.code == codes::APPLY_ORDER {
-            let title = format!(
-                "This must wait for {}, which isn't ready to apply",
-                stack
-            );
+            let title = format!("This must wait for {stack}, which isn't ready to apply");
             for site in &mut finding.causes.sites {
                 site.title.clone_from(&title);
             }

@@ -14,6 +14,7 @@
 //! copy could overwrite another state, or make the heir destroy objects.
 
 use gantrycd_analysis::{AbandonedState, DeploymentDifference, Snapshot, StateContent};
+use gantrycd_base::text::quote;
 use gantrycd_inputs::project::StackId;
 
 use crate::model::steps::Backend;
@@ -21,9 +22,11 @@ use crate::model::{Command, Finding};
 
 /// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
 const COPY_STEPS: [&str; 2] = [
-    "to copy a state, run `init -reconfigure` and `state pull` with the old backend. With the new one, run \
-     `init -reconfigure`, and `state push` only if `state list` shows no resource. Then run `gantrycd-ls refresh --all`",
-    "read the next plan, because Terraform destroys each resource that is in the copied state but not in the code",
+    "to copy the state, run `init -reconfigure` and `state pull` against the old backend. Run \
+     `init -reconfigure` against the new one, followed by `state push` only if `state list` shows \
+     no resources. Then run `gantrycd-ls refresh --all`",
+    "review the next plan, because it destroys any resource that is in the copied state but not \
+     in the configuration",
 ];
 
 const RENAME_STEPS: [&str; 2] = [
@@ -84,29 +87,35 @@ fn find_doubt(
     all: &[AbandonedState],
 ) -> Option<String> {
     let [heir] = state.heirs[..] else {
-        return Some("several stacks have its code now".to_owned());
+        return Some("its resources are now declared in several stacks".to_owned());
     };
     if let Some(other) = all
         .iter()
         .find(|it| it.former != state.former && it.heirs.contains(&heir))
     {
-        return Some(format!("{heir} also has the code of {}", other.former));
+        return Some(format!(
+            "{heir} also contains the configuration of {}",
+            other.former
+        ));
     }
     if !state.is_for_workspaces
         && let Some(other) = find_other_owner(snapshot, heir)
     {
-        return Some(format!("the new address is also that of {other}"));
+        return Some(format!("the new address also belongs to {other}"));
     }
     let cached = snapshot.stacks.lazy(heir).foreign_state.as_ref();
     if state.resource_count.is_none() && cached.is_some_and(|it| !it.file.rows.is_empty()) {
         return Some("it was last fetched from a third address, and may still be there".to_owned());
     }
     Some(match state.difference.as_ref()? {
-        DeploymentDifference::Place => format!("{heir} uses another account or region"),
-        DeploymentDifference::Login => format!("{heir} uses another login"),
-        DeploymentDifference::Input(name) => format!("{name} has another value"),
+        DeploymentDifference::Place => format!("{heir} uses a different account or region"),
+        DeploymentDifference::Login => format!("{heir} uses different credentials"),
+        DeploymentDifference::Input(name) => format!("{} has a different value", quote(name)),
         DeploymentDifference::MissingBlock(address) => {
-            format!("{heir} lacks {address}, and would destroy it")
+            format!(
+                "{heir} doesn't declare {} and would destroy it",
+                quote(address)
+            )
         }
     })
 }

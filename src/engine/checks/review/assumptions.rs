@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, has_newly_unread_code};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{describe_stacks, join_briefly};
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::LazyStack;
@@ -139,7 +139,8 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         }
         finding.severity = finding.severity.min(Severity::Information);
         finding.text.title = format!(
-            "Several resources create one object at {revision}, but only the first apply can succeed"
+            "Several resources create the same object in {revision}, so only the first apply can \
+             succeed"
         );
         finding.text.label = None;
         finding.text.notes.clear();
@@ -147,18 +148,19 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         finding.causes = Causes::default();
         finding.remedy = Remedy::default();
         finding.text.add_caveat(
-            "this change destroys the object only if the resource that drops it has created it"
+            "this change only destroys the object if the resource that gives it up is the one \
+             that created it"
                 .to_owned(),
         );
         finding.text.set_step(Learn::WhichStateOwns);
         return true;
     }
     limit_severity(finding);
-    let stacks = join_briefly(assumed.len(), assumed.keys());
+    let stacks = describe_stacks(assumed.len(), assumed.keys().map(|it| it.name()));
     let reason = if assumed.values().any(|state| state.copy.is_some()) {
-        format!("the stored state of {stacks} is older")
+        format!("the cached state of {stacks} predates it")
     } else {
-        format!("no state of {stacks} is known")
+        format!("no state is available for {stacks}")
     };
     finding
         .text

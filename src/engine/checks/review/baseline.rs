@@ -67,7 +67,9 @@ impl Baseline {
     pub fn read(path: &Path) -> Result<Self, String> {
         let error = |reason: String| {
             let path = path.display();
-            format!("cannot read the baseline {path}: {reason}. Write it with --write-baseline")
+            format!(
+                "cannot read the baseline {path}: {reason}. Generate it with `--write-baseline`"
+            )
         };
         let bytes = fs::read(path).map_err(|cause| error(cause.to_string()))?;
         let baseline: Self = files::parse_json(&bytes).map_err(|cause| error(cause.to_string()))?;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot, has_stale_state};
-use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_base::text::{count_noun, describe_stacks, quote_briefly};
 
 use crate::model::{Command, Phrase};
 
@@ -36,7 +36,11 @@ impl ComparisonGap {
         };
         let download = |revision: &str| Command::download(["--since", revision]);
         for (_, names) in name_used_files(snapshot, snapshot, filtered) {
-            add(format!("git stores {names} through a filter, so an edit there is compared only with the states").into(), true);
+            let gap = format!(
+                "Git stores {names} through a filter, so edits there are only compared with \
+                 state, not with the base"
+            );
+            add(gap.into(), true);
         }
         let mut counts: BTreeMap<_, usize> = BTreeMap::new();
         for revision in older
@@ -48,7 +52,8 @@ impl ComparisonGap {
         for (revision, count) in counts {
             let stacks = count_noun(count, "stack");
             let gap = format!(
-                "{stacks} called modules at {revision} that are not installed, so their removed objects are not found: "
+                "modules that {stacks} used in {revision} aren't downloaded, so objects removed \
+                 from them can't be detected: "
             );
             add(Phrase::from(gap).then(download(revision)), true);
         }
@@ -60,13 +65,13 @@ impl ComparisonGap {
                     && older.revision.edits(it.id)
                     && has_stale_state(snapshot, it.id)
             })
-            .map(|stack| stack.id.to_string())
+            .map(|stack| stack.id.name())
             .collect();
         if !stale.is_empty() {
             let gap = format!(
                 "the cached state of {} is older than the base and doesn't match it, so your edits \
                  there may be unsafe even without a finding: ",
-                join_briefly(stale.len(), stale)
+                describe_stacks(stale.len(), stale)
             );
             add(Phrase::from(gap).then(Command::fetch(["--all"])), true);
         }
@@ -75,13 +80,15 @@ impl ComparisonGap {
         };
         for (revision, names) in name_used_files(snapshot, snapshot.checkout(), &merge.conflicts) {
             let gap = format!(
-                "{revision} has edits of {names} that conflict with yours, so they are not compared: merge {revision}"
+                "changes to {names} in {revision} conflict with yours, so they aren't checked: \
+                 merge {revision}"
             );
             add(gap.into(), false);
         }
         for (revision, names) in name_used_files(snapshot, snapshot.checkout(), &merge.upgrades) {
             let gap = format!(
-                "{revision} needs other versions of modules, so its edits of {names} are not compared: merge it, or "
+                "{revision} uses different module versions, so its changes to {names} aren't \
+                 checked: merge it, or "
             );
             add(Phrase::from(gap).then(download(revision)), false);
         }
@@ -112,6 +119,6 @@ fn name_used_files<'a>(
     }
     by_base
         .into_iter()
-        .map(|(base, names)| (base, join_briefly(names.len(), &names)))
+        .map(|(base, names)| (base, quote_briefly(names.len(), &names)))
         .collect()
 }

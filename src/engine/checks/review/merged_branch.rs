@@ -15,7 +15,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_analysis::{Analyzer, Branch, Snapshot};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::quote_briefly;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
@@ -100,9 +100,9 @@ fn describe_newer_text(snapshot: &Snapshot, finding: &Finding) -> Option<Finding
     let newer = locations.filter(|it| !is_in_checkout(snapshot, it));
     let tip = snapshot.base_at(&newer.clone().next()?.path)?;
     let paths: BTreeSet<_> = newer.map(|it| snapshot.relative(&it.path)).collect();
-    let names = join_briefly(paths.len(), &paths);
-    let doubt = format!("only {tip} has this code in {names}");
-    Some(FindingNote::from(doubt).because("merge it first"))
+    let names = quote_briefly(paths.len(), &paths);
+    let doubt = format!("this involves code in {names} that only exists in {tip}");
+    Some(FindingNote::from(doubt).because(format!("merge {tip} first")))
 }
 
 /// Whether the user has the text at a location of the merge.

@@ -17,7 +17,7 @@ use std::path::PathBuf;
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::files::{FileVersion, normalize};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::quote_briefly;
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
 
 use super::Reviewer;
@@ -119,10 +119,10 @@ impl UnversionedFiles {
         if names.is_empty() {
             return None;
         }
-        let names = join_briefly(names.len(), &names);
+        let names = quote_briefly(names.len(), &names);
         Some(format!(
-            "this counts as new, because git has no older version of {names}. \
-             To accept it, use `--write-baseline` and `--baseline`"
+            "this is reported as new because Git has no earlier version of {names}. To suppress \
+             it, use `--write-baseline` and `--baseline`"
         ))
     }
 }

@@ -1,13 +1,14 @@
 //! Advice to add something, or to update a consumer. It removes and renames no resource.
 
+use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use serde::{Deserialize, Serialize};
 
-use super::{Recipe, name_stacks, quote_all};
+use super::{Recipe, name_stacks};
 
 /// The advice if stacks must wait for each other.
 pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
-     and move their users, then remove the old ones";
+     and switch their consumers over, then remove the old ones";
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Add {
@@ -95,7 +96,7 @@ impl Add {
                 "if each {} has its own object, add an ignore comment{}",
                 if *is_emulated { "emulator" } else { "stack" },
                 if *is_at_call {
-                    " above the call of the module"
+                    " above the module call"
                 } else {
                     ""
                 }
@@ -126,26 +127,23 @@ impl Add {
                 }
             }
             Self::NewOutput { name, owner } => format!(
-                "declare the output `{name}` in {}, or check that this is the stack you mean",
-                owner
+                "declare the output `{name}` in {owner}, or check that this is the stack you mean"
             ),
             Self::OutputPart(owner) => format!(
-                "correct the expression, or add the missing part to the `output` block in {}",
-                owner
+                "correct the expression, or add the missing part to the `output` block in {owner}"
             ),
             Self::ListEntry { noun, list, owner } => format!(
-                "add the {noun} to `{list}` in {}. Keep both blocks, because deleting either one \
-                 removes the {noun}",
-                owner
+                "add the {noun} to `{list}` in {owner}. Keep both blocks, because deleting either \
+                 one removes the {noun}"
             ),
-            Self::IgnoreTags => "add the key to `ignore_tags` of the provider".to_owned(),
+            Self::IgnoreTags => "add the key to the provider's `ignore_tags`".to_owned(),
             Self::IgnoreList { list, additive } => format!(
                 "add `{list}` to `ignore_changes`, and use `{additive}` for new entries. Don't \
                  delete this block or empty the list, because that removes every entry"
             ),
-            Self::IgnoreUnread(entries) => format!(
-                "add `ignore_changes = [{entries}]` to the `lifecycle` block of the resource"
-            ),
+            Self::IgnoreUnread(entries) => {
+                format!("add `ignore_changes = [{entries}]` to the resource's `lifecycle` block")
+            }
             Self::SplitChange => SPLIT_THE_CHANGE.to_owned(),
             Self::Update(consumers, update) => update.describe(&name_stacks(consumers)),
         }
@@ -156,13 +154,19 @@ impl ConsumerUpdate {
     fn describe(&self, consumers: &str) -> String {
         match self {
             Self::StopUsing(address) => {
-                format!("before you apply this, update {consumers} to stop using `{address}`")
+                format!(
+                    "before you apply this, update {consumers} to stop using {}",
+                    quote(address)
+                )
             }
             Self::StopUsingAll => {
                 format!("before you apply this, update {consumers} to stop using these objects")
             }
             Self::CatchUp(address) => {
-                format!("update {consumers} in this change to stop using the old `{address}`")
+                format!(
+                    "update {consumers} in this change to stop using the old {}",
+                    quote(address)
+                )
             }
             Self::NewName => format!("use the new name in {consumers} too"),
             Self::NewShape(output) => {
@@ -173,7 +177,7 @@ impl ConsumerUpdate {
                 "first narrow the lookup in {consumers} so that it only matches the existing object"
             ),
             Self::DependencyPath => {
-                format!("correct the path, or drop the dependency of {consumers}")
+                format!("correct the path, or remove the dependency from {consumers}")
             }
             Self::UnitName => format!("correct the name in {consumers}, or declare that unit"),
             Self::NewState(owners) => format!(
@@ -181,12 +185,13 @@ impl ConsumerUpdate {
                 name_stacks(owners)
             ),
             Self::Dependency(owner) => {
-                format!("update {consumers} to stop depending on {}", owner)
+                format!("update {consumers} to stop depending on {owner}")
             }
             Self::UnusedReads(blocks) => {
                 format!(
-                    "delete {} in {consumers}, which nothing refers to",
-                    quote_all(blocks)
+                    "delete {} from {consumers}, because nothing refers to {}",
+                    quote_briefly(blocks.len(), blocks),
+                    if blocks.len() == 1 { "it" } else { "them" }
                 )
             }
         }

@@ -69,46 +69,55 @@ impl Backend {
                 or move them to another stack first"
                 .into(),
             Self::RestoreAddress(stack) => format!(
-                "restore the old address of the state, because the new one has objects that {} \
-                 never declared",
-                stack
+                "restore the old state address, because the new one has objects that {stack} \
+                 never declared"
             )
             .into(),
-            Self::RestoreOrCompare(reason) => Phrase::from("restore the old address, or ")
+            Self::RestoreOrCompare(reason) => Phrase::from("restore the old state address, or ")
                 .then(Command::manual(codes::ABANDONED_STATE))
-                .then(format!(". The old state may not fit, because {reason}")),
+                .then(format!(
+                    ". Copying the old state may be unsafe, because {reason}"
+                )),
             Self::Copy { heir, check } => {
                 let mut help = Phrase::from(
                     "restore the old address in the backend. To use the new one instead, ",
                 );
                 if let Some(fetch) = check {
-                    help = help
-                        .then(fetch.clone())
-                        .then(format!(" first. Only if it reports \"no state yet\" for {heir}, "));
+                    help = help.then(fetch.clone()).then(format!(
+                        " first. Only if it reports \"no state yet\" for {heir}, "
+                    ));
                 }
                 help.then("copy the state with `state pull` and `state push`")
             }
             Self::RenameWorkspace { old, new } => format!(
-                "rename the workspace {old} to {new} before the next `init`, or restore the old name"
+                "rename the workspace `{old}` to `{new}` before the next `init`, or restore the \
+                 old name"
             )
             .into(),
-            Self::OwnKey { stack, evidence, argument, is_passed } => {
-                evidence.describe(*stack, argument, *is_passed).into()
-            }
+            Self::OwnKey {
+                stack,
+                evidence,
+                argument,
+                is_passed,
+            } => evidence.describe(*stack, argument, *is_passed).into(),
             Self::FetchDeleted { stack, since } => format!(
-                "the import ids need the state of {stack}. Restore its directory with only the \
-                 `terraform` and `provider` blocks, fetch its state, and run \
-                 `gantrycd-ls finish-move --since {}`. Delete the directory after both applies",
+                "the import IDs come from the state of {stack}. Restore its directory with only \
+                 the `terraform` and `provider` blocks, fetch its state, and run `gantrycd-ls \
+                 finish-move --since {}`. Delete the directory after both applies",
                 shell_word(since)
             )
             .into(),
             Self::Absorb { old, new, since } => format!(
-                "if {old} is merged into {new}, write the imports with \
+                "if {old} is merged into {new}, generate the `import` blocks with \
                  `gantrycd-ls finish-move --since {}`",
                 shell_word(since)
             )
             .into(),
-            Self::Retire { old, new, cached_as } => {
+            Self::Retire {
+                old,
+                new,
+                cached_as,
+            } => {
                 let action = match cached_as {
                     Some(name) => format!(
                         "delete its cached state with `gantrycd-ls refresh --force {}`",
@@ -133,7 +142,8 @@ impl KeyEvidence {
             format!("give {stack} its own `{argument}`{place}, and run `init -reconfigure` there");
         match self {
             Self::Edited => format!(
-                "restore the `{argument}` of {stack}, because its own state is still at the old address"
+                "restore the `{argument}` of {stack}, because its own state is still at the old \
+                 address"
             ),
             Self::New => {
                 format!("{separate}. If it replaces the other stack, delete that directory instead")

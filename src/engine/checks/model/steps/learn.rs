@@ -69,12 +69,13 @@ impl Learn {
             // A change that has made one state stale often touches other stacks too.
             Self::StaleState { stack, base } => {
                 Phrase::from(Command::fetch(["--all"])).then(format!(
-                    " first, because the cached state of {} is older than {base} and doesn't match it",
-                    stack
+                    " first, because the cached state of {stack} is older than {base} and doesn't \
+                     match it"
                 ))
             }
             Self::WhoseState { has_state } => {
-                let mut help = Phrase::from("apply neither stack until you know whose state this is. ");
+                let mut help =
+                    Phrase::from("apply neither stack until you know whose state this is. ");
                 if !has_state {
                     help = help.then(Command::fetch([])).then(", or ");
                 }
@@ -82,17 +83,18 @@ impl Learn {
             }
             Self::Merge(base) => format!("merge {base} before you apply").into(),
             Self::OldSubmodule(path) => {
-                format!("run `git submodule update`, because your checkout of {path} is too old").into()
+                format!("run `git submodule update`, because your checkout of `{path}` is too old")
+                    .into()
             }
             Self::AlreadyInBase(base) => Phrase::from(format!(
-                "do not apply from here yet. {base} has this code too, so either a colleague has \
-                 applied another branch, or a merged edit is not applied. "
+                "don't apply from here yet. {base} has this code too, so either a colleague has \
+                 applied another branch, or a merged edit hasn't been applied. "
             ))
             .then(Command::manual(codes::BRANCH_BEHIND)),
-            Self::NotYourResource(target) => {
-                Phrase::from(format!("{target} isn't part of your change, so it may be deployed. "))
-                    .then(Self::WhichStateOwns.describe())
-            }
+            Self::NotYourResource(target) => Phrase::from(format!(
+                "{target} isn't part of your change, so it may be deployed. "
+            ))
+            .then(Self::WhichStateOwns.describe()),
             Self::SharedBlock(target, recipe) => format!(
                 "{target} shares its block with other instances or stacks, so editing that block \
                  affects them too. See {recipe}"
@@ -100,29 +102,32 @@ impl Learn {
             .into(),
             Self::MayBeApplied { stack, applied_in } => {
                 let evidence = match applied_in {
-                    Some(other) => format!("{} has already applied this edit", other),
+                    Some(other) => format!("{other} has already applied this edit"),
                     None => "this edit may already be applied elsewhere".to_owned(),
                 };
                 format!(
-                    "{evidence}, so reverting it can destroy objects too. Before you apply {}, see {}",
-                    stack,
+                    "{evidence}, so reverting it can destroy objects too. Before you apply \
+                     {stack}, see {}",
                     Recipe::AppliedEdit
                 )
                 .into()
             }
-            Self::NotReady { stack, code } => format!(
-                "don't apply {} until its `{code}` finding is resolved or suppressed",
-                stack
+            Self::NotReady { stack, code } => {
+                format!("don't apply {stack} until its `{code}` finding is resolved or suppressed")
+                    .into()
+            }
+            Self::Plan(stacks) => format!(
+                "review the real plan for {} before any apply",
+                name_stacks(stacks)
             )
             .into(),
-            Self::Plan(stacks) => {
-                format!("review the real plan for {} before any apply", name_stacks(stacks)).into()
-            }
             Self::SimilarOutput(name) => format!("did you mean `{name}`?").into(),
             Self::AskOwners(stack) => {
                 format!("agree with the owners of {stack} on which stack manages the object").into()
             }
-            Self::Recipe(recipe) => format!("before you change either resource, see {recipe}").into(),
+            Self::Recipe(recipe) => {
+                format!("before you change either resource, see {recipe}").into()
+            }
             Self::Refusal(Refusal(reason)) => reason.clone(),
         }
     }

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use gantrycd_base::text::join_with;
+use gantrycd_base::text::{describe_resource, join_with};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
@@ -157,14 +157,16 @@ impl Revision {
                 format!("choose another value for {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
-                "revert the edit that adds it, and put its settings into the other resource in {}",
-                owner
+                "revert the edit that adds it, and put its settings into the other resource in \
+                 {owner}"
             ),
             Self::OtherRange => {
-                "give it a range that no other subnet of the network uses".to_owned()
+                "give it a range that no other subnet in the network uses".to_owned()
             }
             Self::UseAdditive(resource_type) => format!("use `{resource_type}` instead"),
-            Self::ReadInstead => "and means the same object, use a data source instead".to_owned(),
+            Self::ReadInstead => {
+                "and refers to the same object, use a data source instead".to_owned()
+            }
         }
     }
 }
@@ -181,7 +183,7 @@ impl Target {
 impl fmt::Display for Target {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
         match &self.address {
-            Some(address) => write!(out, "`{address}` in {}", self.stack),
+            Some(address) => out.write_str(&describe_resource(address, self.stack.name())),
             None => write!(out, "the output of {}", self.stack),
         }
     }

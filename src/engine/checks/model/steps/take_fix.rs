@@ -1,10 +1,10 @@
 //! Advice to use a fix, or to write the blocks that it would write.
 
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
-use super::{Target, quote_all};
+use super::Target;
 use crate::model::{Command, Phrase};
 
 /// Without its `lifecycle`, Terraform's `removed` block destroys the object.
@@ -46,22 +46,22 @@ impl TakeFix {
                 related,
             } => {
                 let mut help = format!(
-                    "keep the object with a `moved` block from `{from}` to `{to}` in {}",
-                    stack
+                    "keep the object with a `moved` block from {} to {} in {stack}",
+                    quote(from),
+                    quote(to)
                 );
                 if *related > 0 {
                     help += &format!(
-                        ", and likewise {}",
+                        ", do the same for {}",
                         count_noun(*related, "related resource")
                     );
                 }
                 Phrase::from(help).then(", and confirm it with a plan")
             }
             Self::Keep { stack, addresses } => format!(
-                "to keep the object but stop managing it in {}, use {REMOVED_BLOCK} for {}{}",
-                stack,
+                "to keep the object but stop managing it in {stack}, use {REMOVED_BLOCK} for {}{}",
                 if addresses.len() > 1 { "each of " } else { "" },
-                quote_all(addresses)
+                quote_briefly(addresses.len(), addresses)
             )
             .into(),
             Self::Release { target, keeper } => {
@@ -70,7 +70,7 @@ impl TakeFix {
                     ("the other resource".to_owned(), target.to_string())
                 } else {
                     (
-                        keeper,
+                        keeper.to_string(),
                         format!("the resource in {}", target.stack),
                     )
                 };
@@ -93,7 +93,9 @@ impl TakeFix {
                     since: since.clone(),
                 });
                 match unproven_scope {
-                    Some(scope) => help.then(format!(" (only if both stacks use one {scope})")),
+                    Some(scope) => {
+                        help.then(format!(" (only if both stacks use the same {scope})"))
+                    }
                     None => help,
                 }
             }
