@@ -161,7 +161,7 @@ fn list_other_claims(
     });
     let relation = match conflict.harm {
         Some(_) => "manages the same object",
-        None => "has the same id",
+        None => "has the same ID",
     };
     located
         .map(|(row, location)| {

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, unstable_output_owners};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::quote;
 use gantrycd_claims::{
     Conflict, Harm, HarmDoubt, RowOrStack, RowRef, Timing, Uncertainty, Victim, WeakUse,
 };
@@ -28,6 +28,7 @@ use gantrycd_plan::Doubt;
 
 use super::calls::add_call_sites;
 use super::sites::add_changing_parties;
+use super::stack_names::describe_stack_ids;
 use super::state_age::{format_age, published_age};
 use crate::model::{
     Audience, Finding, FindingNote, MAX_NOTES, Phrase, RelatedLocation, Severity, advise_on_doubt,
@@ -160,8 +161,8 @@ impl Finding {
             let owners = unstable_output_owners(snapshot, party.row()?);
             (!owners.is_empty()).then(|| {
                 let reader = party.stack;
-let owners = join_briefly(owners.len(), &owners);
-                format!("{reader} takes a value from an output, which the next apply of {owners} may change")
+                let owners = describe_stack_ids(&owners);
+                format!("{reader} uses an output that the next apply of {owners} may change")
             })
         };
         let describe_all = |parties: &mut dyn Iterator<Item = RowOrStack>| {
@@ -223,8 +224,8 @@ let owners = join_briefly(owners.len(), &owners);
         let sources: Vec<_> = notes.map(|row| describe_source(row)).collect();
         let outdated = snapshot.index_outdated_by();
         self.with_caveats(sources).with_caveats(outdated.map(|age| {
-            FindingNote::from("the index does not answer")
-                .followed_by(format!("Its last answer is {age} old"))
+            FindingNote::from("the organization index isn't responding")
+                .followed_by(format!("Its last response is {age} old"))
         }))
     }
 }
@@ -243,7 +244,8 @@ fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<S
     let cause = conflict.causing_row()?;
     let stack = snapshot.stacks.try_plan(cause.stack)?;
     let is_ignored = stack.is_ignored(stack.rows[cause.row].resource_id);
-    is_ignored.then(|| "an ignore comment does not hide the removal of an object".to_owned())
+    is_ignored
+        .then(|| "an ignore comment doesn't suppress findings about removing an object".to_owned())
 }
 
 fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<String> {
@@ -258,8 +260,8 @@ fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<Strin
         None => format!("in {}", row.stack),
     };
     Some(format!(
-        "the ignore comment {whereabouts} does not protect {} from this apply",
-        snapshot.address(row)
+        "the ignore comment {whereabouts} doesn't protect {} from this apply",
+        quote(snapshot.address(row))
     ))
 }
 
@@ -275,7 +277,7 @@ fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Optio
     };
     Some(match victim.doubt.as_ref()? {
         HarmDoubt::Use(doubt) => explain(
-            format!("it is unknown whether {stack} still needs it"),
+            format!("couldn't determine whether {stack} still needs it"),
             doubt,
             stack,
         ),
@@ -309,54 +311,66 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         WeakUse::Permission => {
             format!("{stack} only grants access to it, and that policy stays valid")
         }
-        WeakUse::Survives => format!("{stack} needs it only to create or start something"),
+        WeakUse::Survives => format!("{stack} only needs it when creating or starting a resource"),
         WeakUse::IgnoredChanges => {
-            format!("`ignore_changes` covers the argument in {stack}, so its state may be outdated")
+            format!(
+                "`ignore_changes` covers the argument in {stack}, so the value in its state may \
+                 be outdated"
+            )
         }
         WeakUse::Edited => {
             format!(
-                "this change gives the argument in {stack} another source, which may end the use"
+                "{stack} may no longer use it, because this change sets the argument from a \
+                 different source"
             )
         }
         WeakUse::Recreated => {
-            format!("{stack} finds the new object, but only if the destruction runs first")
+            format!("{stack} finds the new object, but only if the old one is destroyed first")
         }
         WeakUse::MayRemain => format!(
-            "the object of {stack} still exists if the deleted block was forgotten or never applied"
+            "the object in {stack} still exists if the deleted resource was never applied, or was \
+             only removed from the state"
         ),
-        WeakUse::PossibleDuplicate => format!(
-            "if {} uses the same account, the apply destroys its object too",
-            stack
-        ),
-        WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
+        WeakUse::PossibleDuplicate => {
+            format!("if {stack} uses the same account, the apply destroys its object too")
+        }
+        WeakUse::NeedsApply => format!("{stack} picks up the new ID on its next apply"),
         WeakUse::OnlyInState => format!(
-            "only the state of {stack} has this data source, so another branch may have its block"
+            "this data source is only in the state of {stack}, so it may be declared on another \
+             branch"
         ),
-        WeakUse::OtherName => format!("{stack} now asks for another name, which no stack declares"),
+        WeakUse::OtherName => {
+            format!("{stack} now looks up a different name, which no stack declares")
+        }
         WeakUse::Fallback => {
-            format!("the plan of {stack} does not fail, but may get another value")
+            format!("the plan for {stack} won't fail, but may use a different value")
         }
         WeakUse::UnknownState => format!(
-            "{stack} reads a state with the same key, but its bucket or that of the owner is unknown"
+            "{stack} reads a state with the same key, but at least one of the two state buckets \
+             is unknown"
         ),
-        WeakUse::UnknownObject => {
-            "the objects of this block are unknown, so only the name shows the link".to_owned()
-        }
-        WeakUse::InList => format!("{stack} reads it as one entry of a list, and may not need it"),
+        WeakUse::UnknownObject => "the objects that this block manages are unknown, so the match \
+                                   is based on the name alone"
+            .to_owned(),
+        WeakUse::InList => format!("{stack} only reads it as part of a list, and may not need it"),
         WeakUse::Possible(Uncertainty::UnknownScope) => format!(
-            "the name may mean another object, because the account or server of {stack} or of the owner is unknown"
+            "{stack} may refer to a different object with that name, because one stack's account \
+             or server is unknown"
         ),
         WeakUse::Possible(Uncertainty::OtherParent) => {
-            format!("the name may mean another object, because {stack} does not name its parent")
+            format!(
+                "{stack} doesn't specify the object's parent, so the name may refer to a \
+                 different object"
+            )
         }
         WeakUse::Possible(Uncertainty::SeveralObjects) => {
-            format!("several objects fit, so {stack} may mean another one")
+            format!("several objects match, so {stack} may refer to a different one")
         }
         WeakUse::Possible(Uncertainty::UnknownValues) => {
-            format!("{stack} builds the name in the same way, but from values that are unknown")
+            format!("{stack} builds the name the same way, but from unknown values")
         }
         WeakUse::Possible(Uncertainty::OnlyText) => {
-            format!("{stack} has the same text, but may mean something else")
+            format!("{stack} contains the same string, which may refer to something else")
         }
         WeakUse::NoDirectory => return None,
     })

@@ -10,6 +10,7 @@
 //! the leader: the first object in the chain of removals.
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef, empties_object};
 use gantrycd_identity::Address;
 use gantrycd_identity::overlap::OverlapRelation;
@@ -62,7 +63,7 @@ impl NamedChange {
         Self {
             verb,
             noun: object_noun(&address.resource_type).into(),
-            name: address.to_string().into(),
+            name: quote(address).into(),
             reason: resolved.change.evidence.describe_cause(),
             location: snapshot
                 .change_location(row)
@@ -85,7 +86,7 @@ impl NamedChange {
                 ChangeVerb::Change
             },
             noun: OUTPUT.into(),
-            name: format!("the output {name}").into(),
+            name: format!("the output {}", quote(name)).into(),
             reason: None,
             location: None,
             argument: None,

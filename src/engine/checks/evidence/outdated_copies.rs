@@ -42,13 +42,14 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let id = stack.id;
-        let doubt = format!("the directory of {id} is gone or has no configuration");
+        let doubt = format!("the directory of {id} no longer exists or contains no configuration");
         finding
             .text
             .add_caveat(FindingNote::from(doubt).followed_by(format!(
-            "If {id} was destroyed, delete its stored state with `gantrycd-ls refresh --force {}`",
-            shell_word(&snapshot.name_in_repository(stack))
-        )));
+                "If that stack was destroyed, delete its cached state with \
+                 `gantrycd-ls refresh --force {}`",
+                shell_word(&snapshot.name_in_repository(stack))
+            )));
     }
     if let Some(help) = advise_on_absorption(snapshot, finding) {
         finding.text.set_step(help);
@@ -56,9 +57,9 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
         finding.causes.changing_parties.clear();
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
-        let advice = Phrase::from(format!("if {} has already given it up, ", stack.id))
+        let advice = Phrase::from(format!("if {} no longer manages the object, ", stack.id))
             .then(Command::fetch([&stack.name]))
-            .then(": its stored state is the older one");
+            .then(", because its cached state is older than the other stack's");
         finding.text.add_caveat(advice);
     }
 }

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::join_names;
+use gantrycd_base::text::{join_names, quote};
 use gantrycd_claims::{ConflictSubject, Harm, ObjectKey};
 use gantrycd_inputs::project::StackId;
 
@@ -115,22 +115,24 @@ impl<'a> FindingGroup<'a> {
                 .iter()
                 .filter_map(|it| it.address.as_ref())
                 .collect();
-            let names = join_names(addresses.iter(), ", ");
-            return (!addresses.is_empty()).then(|| format!("likewise for {names}"));
+            let names = join_names(addresses.iter().map(quote), ", ");
+            return (!addresses.is_empty()).then(|| format!("the same applies to {names}"));
         }
         if self.main.problem_id.is_some() {
             let mut stacks: BTreeSet<_> = self.others.iter().filter_map(|it| it.stack()).collect();
             stacks.remove(&self.main.stack()?);
-            let names = join_names(stacks.iter(), ", ");
-            return (!stacks.is_empty()).then(|| format!("likewise in {names}"));
+            let noun = if stacks.len() == 1 { "stack" } else { "stacks" };
+            let names = join_names(stacks.iter().map(|it| quote(it.name())), ", ");
+            return (!stacks.is_empty())
+                .then(|| format!("the same problem occurs in {noun} {names}"));
         }
         let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
         let first = owner(self.main)?;
         let mut owners: BTreeSet<_> = self.others.iter().copied().filter_map(owner).collect();
         owners.remove(&first);
-        let names = join_names(owners.iter(), ", ");
+        let names = join_names(owners.iter().map(|it| quote(it.name())), ", ");
         (!owners.is_empty())
-            .then(|| format!("likewise in the stacks with the same module: {names}"))
+            .then(|| format!("the same applies to the other stacks with this root module: {names}"))
     }
 
     /// The findings about a missing output whose locations the main finding does not list.

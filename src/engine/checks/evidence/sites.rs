@@ -209,7 +209,7 @@ fn find_other_calls(snapshot: &Snapshot, conflict: &Conflict, own: RowRef) -> Ve
         let stack = snapshot.stacks.get_lazy(row.stack)?;
         let call = snapshot.written_location(stack.module_call_location(snapshot.address(row))?);
         Some(RelatedLocation::new(
-            format!("the module call of {}", row.stack),
+            format!("the module call in {}", row.stack),
             call,
         ))
     });

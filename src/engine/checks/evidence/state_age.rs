@@ -1,13 +1,13 @@
 //! Adds the age of old stored states to the findings that depend on them.
 //!
-//! With `states.max_age_days` set to 7, a finding can get the note "the stored state of live/shop
-//! is 12 days old".
+//! With `states.max_age_days` set to 7, a finding can get the note "the cached state of stack
+//! `live/shop` is 12 days old".
 
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_inputs::published::IndexRow;
 use gantrycd_inputs::settings::StateSettings;
 
@@ -54,11 +54,11 @@ pub(crate) fn append_state_age(
         return;
     };
     let age = format_age(age);
-    let names = join_briefly(old.len(), old.iter().map(|it| it.name.to_string()));
+    let names = describe_stacks(old.len(), old.iter().map(|it| it.id.name()));
     finding.text.add_caveat(if old.len() == 1 {
-        format!("the stored state of {names} is {age} old")
+        format!("the cached state of {names} is {age} old")
     } else {
-        format!("the stored states of {names} are up to {age} old")
+        format!("the cached state of {names} is up to {age} old")
     });
 }
 
@@ -66,7 +66,9 @@ pub(crate) fn append_state_age(
 pub(crate) fn append_published_age(settings: &StateSettings, finding: &mut Finding) {
     let oldest = finding.elsewhere.iter().map(|row| published_age(row)).max();
     if let Some(days) = oldest.and_then(|age| settings.exceeded_days(age)) {
-        let note = format!("a published state is older than `states.max_age_days` ({days})");
+        let note = format!(
+            "a state in the organization index is older than `states.max_age_days` ({days})"
+        );
         finding.text.add_caveat(note);
     }
 }
