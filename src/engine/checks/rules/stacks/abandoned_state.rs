@@ -14,7 +14,7 @@
 //! #- jobs/main.tf
 //! terraform {
 //!   backend "s3" {
-//!   ^^^^^^^^^^^^ abandoned-state: The next apply of jobs may create its resources again
+//!   ^^^^^^^^^^^^ abandoned-state: The next apply of stack `jobs` may create its resources again
 //!     bucket = "shop-states"
 //!     key    = "live/jobs"
 //!   }
@@ -52,6 +52,7 @@
 //! resource "aws_sqs_queue" "jobs" {}
 //! ```
 
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::codes;
 use crate::model::steps::Backend;
 use crate::remedies::state_copy::StateCopy;
@@ -61,7 +62,7 @@ use gantrycd_analysis::{
     AbandonedState, Snapshot, StateContent, find_abandoned_states, find_conflicts,
     locate_new_address,
 };
-use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_base::text::{capitalize, count_noun, join_briefly, quote, quote_briefly};
 use gantrycd_claims::{ConflictSubject, SharedKey};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -176,30 +177,31 @@ fn describe(
             it.find_state_address()
         }
     });
-    let addresses = join_briefly(
-        heirs.len(),
-        addresses.map(|it| it.describe_pattern(&snapshot.root)),
-    );
+    let addresses: Vec<_> = addresses
+        .map(|it| it.describe_pattern(&snapshot.root))
+        .collect();
+    let quoted = quote_briefly(heirs.len(), &addresses);
+    let addresses = join_briefly(heirs.len(), addresses);
     let mut contents = stacks.map(|stack| StateContent::new(stack));
     let is_empty = !state.is_for_workspaces && contents.all(|it| it == StateContent::Empty);
-    let names = join_briefly(heirs.len(), heirs);
+    let names = describe_stack_ids(heirs);
     let change = AddressChange::new(snapshot, state, &addresses);
     let title = match (is_empty, change) {
         (true, _) => format!("The next apply of {names} creates its resources again"),
-        (false, AddressChange::LostBackend) => {
-            format!("{names} has lost its backend, so its objects are orphaned")
-        }
+        (false, AddressChange::LostBackend) => capitalize(&format!(
+            "{names} no longer has a backend, so its objects are orphaned"
+        )),
         (false, _) => format!("The next apply of {names} may create its resources again"),
     };
     let mut finding = CHECK
         .finding(location, title)
-        .with_label(describe_addresses(state, change, &addresses, is_empty));
+        .with_label(describe_addresses(state, change, &quoted, is_empty));
     if change.is_usually_intended() && !is_empty && state.resource_count.is_none() {
         finding = finding.with_severity(Severity::Information);
     }
     if let Some(count) = state.resource_count {
         let resources = count_noun(count, "resource");
-        finding = finding.with_detail(format!("the old state has {resources}"));
+        finding = finding.with_detail(format!("the old state contains {resources}"));
     } else if let Some(revision) = snapshot.base_of(state.former) {
         finding = finding.with_caveats([describe_assumed_apply(revision)]);
     }
@@ -215,7 +217,8 @@ fn describe(
     };
     if state.is_for_workspaces {
         finding = finding.with_detail(
-            "if you have moved the states already, run `gantrycd-ls refresh --all-workspaces`",
+            "if you've already migrated each workspace's state, run \
+             `gantrycd-ls refresh --all-workspaces`",
         );
     }
     finding.parties = heirs.iter().map(|&heir| heir.into()).collect();
@@ -233,27 +236,29 @@ fn describe(
 fn describe_addresses(
     state: &AbandonedState,
     change: AddressChange,
-    new_addresses: &str,
+    quoted_addresses: &str,
     is_empty: bool,
 ) -> String {
     let former = state.former;
-    let old = &state.address;
+    let old = quote(&state.address);
     let new_state = if is_empty {
-        "no resources are recorded"
+        "the state is empty"
     } else {
         "no state is known"
     };
     match change {
-        AddressChange::LostBackend => format!("no stack uses the state {old} any more"),
+        AddressChange::LostBackend => format!("no stack uses the state {old} anymore"),
         AddressChange::WorkspaceName { old, new } => {
-            format!("{former} used the workspace {old}, and {new_state} in the workspace {new}")
+            let (old, new) = (quote(old), quote(new));
+            format!("{former} used workspace {old}, but {new_state} in workspace {new}")
         }
         // The text of an address leaves out its server.
-        _ if new_addresses == old => {
+        _ if quoted_addresses == old => {
             format!(
-                "{former} stored the state {old} on another server, and {new_state} on the new one"
+                "{former} kept its state {old} on a different server, but {new_state} on the new \
+                 one"
             )
         }
-        _ => format!("{former} stored its state at {old}, and {new_state} at {new_addresses}"),
+        _ => format!("{former} kept its state at {old}, but {new_state} at {quoted_addresses}"),
     }
 }

@@ -11,7 +11,7 @@
 //! ```hcl
 //! #- live/network/main.tf
 //! resource "aws_route53_zone" "old" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply live/web first: it still uses this zone
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `live/web` first: it still uses this zone
 //!   count = 0
 //!   name  = "old.example"
 //! }
@@ -44,10 +44,10 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, find_order_conflicts, stack_moves};
-use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use gantrycd_inputs::project::StackId;
 
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, Apply, ApplyTime};
 use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 use crate::rules::find_cycles;
@@ -132,13 +132,13 @@ impl StackCycles {
         is_on_cycle.then(|| &*self.cycles[*cycle])
     }
 
-    /// Builds a title such as "Apply web first: it still uses this zone". `reason` follows the
-    /// names of the stacks that come first, as in `uses this zone`.
+    /// Builds a title such as "Apply stack `web` first: it still uses this zone". `reason`
+    /// follows the names of the stacks that come first, as in `uses this zone`.
     fn title(&self, conflict: &Conflict, reason: &str) -> String {
         let stacks = conflict.victim_stacks();
-        let first = join_briefly(stacks.len(), &stacks);
+        let first = describe_stack_ids(&stacks);
         match (self.find(conflict), stacks.len()) {
-            (Some(_), _) => format!("No order is safe: {first} {reason}"),
+            (Some(_), _) => format!("No apply order is safe: {first} {reason}"),
             (None, 1) => format!("Apply {first} first: it {reason}"),
             (None, _) => format!("Apply {first} first: they {reason}"),
         }
@@ -152,11 +152,11 @@ impl StackCycles {
                 time: ApplyTime::Before,
             });
         };
-        let stacks = join_briefly(cycle.len(), cycle);
+        let stacks = describe_stack_ids(cycle);
         finding
             .with_severity(Severity::Warning)
             .with_note(format!(
-                "{stacks} must wait for each other, so no order is safe"
+                "{stacks} must wait for each other, so no apply order is safe"
             ))
             .with_step(Add::SplitChange)
     }

@@ -34,7 +34,7 @@
 //! ```
 
 use gantrycd_analysis::{Merge, Snapshot};
-use gantrycd_base::text::Span;
+use gantrycd_base::text::{Span, quote};
 use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -71,14 +71,17 @@ pub(crate) fn advise_merge<'a>(
         let verb = if changed.contains(&stack) {
             "change"
         } else {
-            "concern"
+            "affect"
         };
         // A stack of a current repository needs no merge.
         let revision = snapshot.unmerged_base_of(stack)?;
-        let title = format!("Your branch lacks commits of {revision} that {verb} {stack}");
+        let title = format!(
+            "Your branch is missing commits from {} that {verb} {stack}",
+            quote(revision)
+        );
         let mut finding = CHECK
             .finding(locate(snapshot, merge, stack)?, title)
-            .with_note("an apply from this checkout can undo their work")
+            .with_note("applying from this checkout can undo those commits")
             .with_step(Learn::Merge(revision.to_owned()));
         // The tip may have deleted the stack.
         finding.parties.extend(

@@ -12,7 +12,7 @@
 //! ```hcl
 //! #- live/events/main.tf
 //! resource "aws_sns_topic" "sales" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: destroys a topic that live/orders reads
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: destroys a topic that stack `live/orders` reads
 //!   count = 0
 //!   name  = "sales"
 //! }

@@ -10,7 +10,7 @@
 //! ```hcl
 //! #- live/shop/main.tf
 //! resource "aws_dynamodb_table" "orders" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ data-loss: replaces a table, which loses its data
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ data-loss: replaces a table, losing its data
 //!   name = "shop-orders"
 //! }
 //! #- live/shop/terraform.tfstate
@@ -121,17 +121,20 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
     let verb = if is_replaced { "replaces" } else { "destroys" };
     let (result, note) = if known.is_key {
         (
-            "which may encrypt data".to_owned(),
-            format!("data that the {noun} encrypts can no longer be read"),
+            " that may be used to encrypt data".to_owned(),
+            format!("data encrypted with the {noun} can no longer be read"),
         )
     } else {
         let content = known.loses.unwrap_or("its data");
         (
-            format!("which loses {content}"),
+            format!(", losing {content}"),
             if is_replaced {
-                format!("the old {noun} of {} loses {content} for good", row.stack)
+                format!(
+                    "the old {noun} in {} permanently loses {content}",
+                    row.stack
+                )
             } else {
-                format!("the {noun} loses {content} for good")
+                format!("the {noun} permanently loses {content}")
             },
         )
     };
@@ -146,7 +149,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
     let mut finding = CHECK
         .finding(
             location,
-            format!("The next apply {verb} {}, {result}", with_article(noun)),
+            format!("The next apply {verb} {}{result}", with_article(noun)),
         )
         .with_label(describe_change(snapshot, row))
         .with_notes_for(Audience::Stories, [note])

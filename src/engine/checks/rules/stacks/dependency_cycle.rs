@@ -49,6 +49,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{describe_resource, quote};
 use gantrycd_claims::{StackDependency, Timing};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -214,16 +215,19 @@ fn stack_pair(dependency: &StackDependency) -> StackPair {
     (dependency.reader.stack, dependency.owner.stack)
 }
 
-/// Names the target of a dependency: `an object of STACK` or `the state of STACK`.
+/// Names the target of a dependency: `an object in STACK` or `the state of STACK`.
 fn describe_owner(dependency: &StackDependency) -> String {
-    let part = dependency.owner.row().map_or("the state", |_| "an object");
-    format!("{part} of {}", dependency.owner.stack)
+    let part = dependency
+        .owner
+        .row()
+        .map_or("the state of", |_| "an object in");
+    format!("{part} {}", dependency.owner.stack)
 }
 
 /// The stacks of a cycle in order, from the reader back to it.
 fn describe_path(reader: StackId, return_path: &[StackId]) -> String {
     let stacks = std::iter::once(&reader).chain(return_path);
-    let mut names: Vec<_> = stacks.map(StackId::to_string).collect();
+    let mut names: Vec<_> = stacks.map(|stack| stack.label()).collect();
     let omitted = format!("{} more", names.len().saturating_sub(MAX_NAMED));
     if names.len() > MAX_NAMED {
         names.splice(MAX_NAMED - 1..names.len() - 1, [omitted]);
@@ -249,7 +253,7 @@ fn finding(
         let title = if timing.is_recorded() && steps.iter().all(|it| it.timing.is_recorded()) {
             format!("This stack and {owner} depend on each other")
         } else {
-            format!("The next apply causes a cycle with {owner}")
+            format!("The next apply creates a dependency cycle with {owner}")
         };
         let deletion = std::iter::once(dependency)
             .chain(steps.iter().copied())
@@ -265,7 +269,7 @@ fn finding(
                 }),
             )
     } else {
-        let title = format!("The next apply resolves the cycle with {owner}");
+        let title = format!("The next apply resolves the dependency cycle with {owner}");
         CHECK
             .finding(location, title)
             .with_severity(Severity::Information)
@@ -276,14 +280,13 @@ fn finding(
     };
     finding.text.label = Some(format!(
         "{} reads {}, which depends on {reader}: {cycle}",
-        snapshot.reader_name(dependency),
+        quote(snapshot.reader_name(dependency)),
         describe_owner(dependency)
     ));
     let related = steps.iter().take(MAX_RELATED).filter_map(|step| {
         let message = format!(
-            "{} of {} reads {}",
-            snapshot.reader_name(step),
-            step.reader.stack,
+            "{} reads {}",
+            describe_resource(snapshot.reader_name(step), step.reader.stack.name()),
             describe_owner(step)
         );
         let location = snapshot.reader_location(step)?;

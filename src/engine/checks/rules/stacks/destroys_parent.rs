@@ -11,7 +11,7 @@
 //! ```hcl
 //! #- live/network/main.tf
 //! resource "aws_route53_zone" "shop" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ destroys-parent: destroys a zone that live/web needs
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ destroys-parent: destroys a zone that stack `live/web` needs
 //!   count = 0
 //!   name  = "shop.example"
 //! }
@@ -70,7 +70,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let is_imported = |row| wording.snapshot.row(row).change.action == Action::Import;
     if !wording.has_recorded_victim() && !wording.conflict.victim_rows().any(is_imported) {
         let title = format!(
-            "The next apply destroys {} that a new resource of {stacks} needs",
+            "The next apply destroys {} that a new resource in {stacks} needs",
             with_article(noun)
         );
         let finding = wording
@@ -94,10 +94,13 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let deletion = match wording.conflict.victim_rows().next() {
         Some(only) if wording.conflict.victims.len() == 1 => {
             let content = wording.snapshot.noun(only);
-            format!("this also deletes {} of {stacks}", with_article(content))
+            format!(
+                "this also deletes {} managed by {stacks}",
+                with_article(content)
+            )
         }
         _ => format!(
-            "this also deletes {} resources of {stacks}",
+            "this also deletes {} resources managed by {stacks}",
             wording.conflict.victims.len()
         ),
     };
@@ -107,7 +110,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .and_then(|path| path.rsplit('.').next());
     let result = match (wording.conflict.harm?, setting) {
         (Harm::Fails, Some(setting)) => {
-            format!("`{setting}` is on, so the provider refuses to delete the {noun}")
+            format!("`{setting}` is enabled, so the provider refuses to delete the {noun}")
         }
         (Harm::Fails, None) => format!("the {noun} cannot be deleted while it is in use"),
         (_, Some(setting)) if used.effect != OverlapEffect::Deletes => {

@@ -19,7 +19,7 @@ mod wording;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{join_briefly, quote};
 use gantrycd_claims::{
     ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing, is_listed, is_listed_setting,
     listed_settings, own_contents, slot_overlaps,
@@ -119,7 +119,7 @@ fn report_group(
         };
         let relation = match group.separate_servers[..] {
             [] if objects != ClaimedObjects::OneEach => texts.relation,
-            _ => "has the same id as",
+            _ => "has the same ID as",
         };
         let facts = format!(
             "{} {relation} {names}: {}",
@@ -162,7 +162,7 @@ fn report_group(
         // Large groups have thousands of claims: format only those that are shown.
         finding.text.related = limit_related(related, |(other, at)| {
             let message = if other.row == claim.row {
-                format!("{} is declared here", snapshot.address(claim.row))
+                format!("{} is declared here", quote(snapshot.address(claim.row)))
             } else if objects == ClaimedObjects::OneEach {
                 format!("{} has the same identity tag", other.describe(snapshot))
             } else {
@@ -293,7 +293,7 @@ impl Claim {
     /// The address and the stack, because several stacks can share a file.
     fn describe(&self, snapshot: &Snapshot) -> String {
         let stack = self.row.stack;
-        format!("{} of {stack}", describe_address(snapshot, self.row))
+        format!("{} in {stack}", describe_address(snapshot, self.row))
     }
 
     fn describe_use(&self, snapshot: &Snapshot, group: &Duplicate, finding: &Location) -> String {
@@ -302,7 +302,7 @@ impl Claim {
         }
         let claim = self.describe(snapshot);
         if !group.separate_servers.is_empty() {
-            return format!("{claim} has the same id on another server");
+            return format!("{claim} has the same ID on a different server");
         }
         let verb = match snapshot.row(self.row).change.action {
             Action::Import => "imports",
@@ -321,11 +321,11 @@ impl Claim {
 
 fn describe_address(snapshot: &Snapshot, row: RowRef) -> String {
     let record = snapshot.stack(row).record(row.row);
-    let address = snapshot.address(row);
+    let address = quote(snapshot.address(row));
     if record.is_some_and(|it| it.row.deposed.is_some()) {
         format!("{address} (deposed)")
     } else {
-        address.to_string()
+        address
     }
 }
 
@@ -354,11 +354,11 @@ fn describe_settings(snapshot: &Snapshot, index: &ClaimIndex, group: &Duplicate)
         return None;
     }
     let types = counts.into_iter().map(|(name, count)| match count {
-        1 => name.to_owned(),
-        _ => format!("{count} × {name}"),
+        1 => quote(name),
+        _ => format!("{count} × {}", quote(name)),
     });
     Some(format!(
-        "its settings are duplicates too: {}",
+        "the resources that configure it are duplicated too: {}",
         Vec::from_iter(types).join(", ")
     ))
 }
@@ -387,7 +387,7 @@ fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
 /// The id, the type and the realm of the object.
 fn describe_object(group: &Duplicate) -> String {
     let realm = match &group.key.realm {
-        Some(realm) => format!("realm {realm}"),
+        Some(realm) => format!("realm {}", quote(realm)),
         None => "no realm".to_owned(),
     };
     format!(

@@ -10,7 +10,7 @@
 //! ```hcl
 //! #- live/web/main.tf
 //! resource "aws_sqs_queue" "orders" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-elsewhere: of live/orders in github.com/acme/payments
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-elsewhere: This queue is also managed by stack `live/orders in github.com/acme/payments`
 //!   name = "orders"
 //! }
 //! #- live/web/terraform.tfstate

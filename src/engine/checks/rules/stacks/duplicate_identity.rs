@@ -10,14 +10,14 @@
 //! ```hcl
 //! #- live/account/main.tf
 //! resource "aws_s3_bucket" "uploads" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.files of live/legacy
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: This bucket is also managed by stack `live/legacy`
 //!   bucket = "shop-uploads"
 //! }
 //! #- live/account/terraform.tfstate
 //! aws_s3_bucket.uploads arn=arn:aws:s3:::shop-uploads
 //! #- live/legacy/main.tf
 //! resource "aws_s3_bucket" "files" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.uploads of live/account
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: This bucket is also managed by stack `live/account`
 //!   bucket = "shop-uploads"
 //! }
 //! #- live/legacy/terraform.tfstate
@@ -75,7 +75,7 @@ pub(crate) const CHECK: Check = Check {
 
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
-    consequence: "their applies overwrite each other",
+    consequence: "applying either stack overwrites the other's changes",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {

@@ -11,7 +11,7 @@
 //! ```hcl
 //! #- network/main.tf
 //! resource "aws_subnet" "private" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_subnet.private[0] of network is the same
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_subnet.private[0]` in stack `network` is the same
 //!   count = 2
 //!   tags = {
 //!     "gantrycd:resource-identity" = "net/private"
@@ -69,7 +69,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     };
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
-        consequence: "gantrycd treats them as one object",
+        consequence: "destroying either resource destroys the object for both",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }

@@ -14,7 +14,7 @@
 //!   backend "gcs" {}
 //! }
 //! resource "google_project_iam_binding" "sql" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ exclusive-list: removes a grant of live/orders
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ exclusive-list: removes a grant managed by stack `live/orders`
 //!   project = "shop-prod"
 //!   role    = "roles/cloudsql.client"
 //!   members = ["group:dba@shop.example"]
@@ -56,7 +56,7 @@
 //! ```
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::with_article;
+use gantrycd_base::text::{quote, with_article};
 use gantrycd_claims::{Conflict, RowRef};
 use gantrycd_identity::TagScheme;
 use gantrycd_identity::overlap::OverlapRelation;
@@ -97,13 +97,14 @@ fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Opt
     let noun = rule
         .noun
         .unwrap_or_else(|| object_noun(&address.resource_type));
-    let title = format!("Each apply of {} removes this {noun}", list.stack);
+    let title = format!("Every apply of {} removes this {noun}", list.stack);
     let finding = CHECK
         .finding(snapshot.location(child)?, title)
         .with_note(format!(
-            "`{}` of {} owns each {noun}, and lacks {address}",
+            "{} has an authoritative `{}` list that doesn't include {}",
+            snapshot.describe_party(list),
             rule.list?,
-            snapshot.describe_party(list)
+            quote(address)
         ))
         .with_step(Add::ListEntry {
             noun: noun.to_owned(),
@@ -122,13 +123,13 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     } else {
         "A later apply"
     };
-    let title = format!("{apply} removes {} of {stacks}", with_article(noun));
+    let title = format!("{apply} removes {} managed by {stacks}", with_article(noun));
     let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)));
     let object = wording.key_after("for");
     if wording.is_removal() {
         let help = advise_on_loss(wording.snapshot, wording.cause);
         let note = format!(
-            "destroying this resource removes each {noun}{object}, including {}",
+            "destroying this resource removes every {noun}{object}, including {}",
             wording.row_names()
         );
         return Some(
@@ -167,7 +168,9 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     };
     Some(
         finding
-            .with_label(format!("`{list}` replaces every {noun}{object}"))
+            .with_label(format!(
+                "`{list}` is authoritative, so it replaces every {noun}{object}"
+            ))
             .with_note(format!("that includes {}", wording.row_names()))
             .with_step(help),
     )

@@ -2,16 +2,16 @@
 
 use crate::remedies::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::capitalize;
+use gantrycd_base::text::{capitalize, quote};
 use gantrycd_claims::RowRef;
 
-/// Names an object: `this topic`, or `the topic aws_sns_topic.all["news"]` if its block has
+/// Names an object: `this topic`, or ``the topic `aws_sns_topic.all["news"]` `` if its block has
 /// several.
 pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> String {
     let address = snapshot.address(row).to_string();
     // An address without a key says no more than the block does.
     if address.contains('[') && is_one_of_instances(snapshot, row) {
-        format!("the {noun} {address}")
+        format!("the {noun} {}", quote(address))
     } else {
         format!("this {noun}")
     }
@@ -23,16 +23,16 @@ pub(super) const FAILS_IF_DIFFERENT: &str = "if the settings differ, the apply f
 /// The title if other stacks create an object that no state has yet.
 pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) -> String {
     let object = capitalize(object);
-    let result = if fails { "fails" } else { "takes over" };
+    let result = if fails { "fails" } else { "takes it over" };
     format!("{object} is also created by {stacks}, so the second apply {result}")
 }
 
 /// Words the change of a resource, as in
-/// `live/legacy destroys aws_s3_bucket.files, because count is 0`.
+/// ``stack `live/legacy` destroys `aws_s3_bucket.files`, because it is tainted``.
 pub(super) fn describe_change(snapshot: &Snapshot, row: RowRef) -> String {
     let change = &snapshot.row(row).change;
     let verb = change.action.third_person();
-    let action = format!("{} {verb} {}", row.stack, snapshot.address(row));
+    let action = format!("{} {verb} {}", row.stack, quote(snapshot.address(row)));
     match change.evidence.describe_cause() {
         Some(cause) => format!("{action}, because {cause}"),
         None => action,

@@ -44,7 +44,7 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_first;
+use gantrycd_base::text::{capitalize, join_first, quote};
 use gantrycd_claims::{ClaimIndex, Conflict, ConflictSubject, MissingOutput, RowOrStack};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_inputs::terragrunt::UnreadOutputs;
@@ -101,10 +101,11 @@ fn reader_findings(
 ) -> Vec<Finding> {
     let owner = output.owner;
     let name = &output.name;
+    let quoted = quote(name);
     let title = if output.is_recorded {
-        format!("The next apply of {owner} removes the output {name}")
+        format!("The next apply of {owner} removes the output {quoted}")
     } else {
-        format!("{owner} declares no output {name}")
+        capitalize(&format!("{owner} has no output named {quoted}"))
     };
     let timing = if claims.facts(owner).outputs.are_recorded && !output.is_recorded {
         String::new()
@@ -141,7 +142,7 @@ fn reader_findings(
             } else {
                 Severity::Information
             })
-            .with_label(format!("each {command} of {names} fails here{timing}"))
+            .with_label(format!("every {command} in {names} fails here{timing}"))
             .with_caveats(unread.map(|unread| describe_unread(owner, unread)))
             .with_step(step.clone())
             .with_conflict(snapshot, conflict, readers)
@@ -163,9 +164,12 @@ fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<It
         CHECK
             .finding(
                 location.clone(),
-                format!("This expression does not fit the outputs of {owner}"),
+                format!("This expression doesn't match the outputs of {owner}"),
             )
-            .with_label(format!("it needs an index, a key or a type that the output lacks, so {names} fails here, also once {owner} is applied"))
+            .with_label(format!(
+                "the output doesn't have the index, key or type used here, so this fails in \
+                 {names} even after {owner} is applied"
+            ))
             .with_step(Add::OutputPart(owner))
             .with_conflict(snapshot, conflict, readers)
     })
@@ -174,14 +178,16 @@ fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<It
 fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> FindingNote {
     match unread {
         UnreadOutputs::Hook(label) => format!(
-            "the hook {label} of {owner} may write a file with this output; \
-             if it writes none, list it in `harmless_hooks` in {WORKSPACE_FILE}"
+            "the hook {} in {owner} may generate a file that declares this output; if it writes \
+             no files, add it to `harmless_hooks` in {WORKSPACE_FILE}",
+            quote(label)
         )
         .into(),
-        UnreadOutputs::Source(condition) => FindingNote::from(format!("this holds {condition}"))
-            .followed_by(format!(
-                "Otherwise {owner} has a `source` that was not read"
-            )),
+        UnreadOutputs::Source(condition) => {
+            FindingNote::from(format!("this is only certain {condition}")).followed_by(format!(
+                "Otherwise, {owner} uses a `source` that wasn't read"
+            ))
+        }
     }
 }
 

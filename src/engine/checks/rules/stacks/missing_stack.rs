@@ -18,7 +18,7 @@
 //! #- live/web/terragrunt.hcl
 //! dependency "ecr" {
 //!   config_path = "../ecr"
-//!                  ^^^^^^ missing-stack: live/web depends on live/ecr, which is not a unit
+//!                  ^^^^^^ missing-stack: Stack `live/web` depends on `live/ecr`, which isn't a Terragrunt unit
 //! }
 //! ```
 //!
@@ -39,7 +39,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use gantrycd_analysis::{Snapshot, find_abandoned_copy, find_heirs_of_copy, is_state_written};
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
 use gantrycd_claims::{RowOrStack, RowRef};
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_inputs::terragrunt::DeclaredDependency;
@@ -146,7 +146,10 @@ fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) 
             .filter(|unit| !unit.is_excluded)
             .flat_map(|unit| &unit.dependencies);
         for dependency in dependencies.filter(|it| *it.directory == *directory) {
-            let title = format!("{reader} depends on {name}, which is not a unit");
+            let title = capitalize(&format!(
+                "{reader} depends on {}, which isn't a Terragrunt unit",
+                quote(&name)
+            ));
             let mut finding = CHECK
                 .finding(dependency.path_location.clone(), title)
                 .with_label(describe_failure(dependency))
@@ -165,9 +168,9 @@ fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) 
 
 fn describe_failure(dependency: &DeclaredDependency) -> &'static str {
     if dependency.fetches_outputs {
-        "Terragrunt finds no terragrunt.hcl there, so each plan fails"
+        "that directory has no `terragrunt.hcl`, so every plan fails"
     } else {
-        "Terragrunt finds no terragrunt.hcl there, so it fails or ignores the dependency"
+        "that directory has no `terragrunt.hcl`, so Terragrunt fails or ignores the dependency"
     }
 }
 
@@ -178,14 +181,16 @@ fn state_findings(
     former: &FormerOwner,
 ) -> Vec<Finding> {
     let owner = former.stack;
-    let name = address.describe(&snapshot.root);
+    let name = quote(address.describe(&snapshot.root));
     let describe = |reader: RowRef| match former.heirs.len() {
         1 if takes_other_state(snapshot, &former.heirs) => (
-            format!("{owner} had the state {name}, but now has that of another stack"),
+            format!(
+                "{owner} used to write the state {name}, but now points to another stack's state"
+            ),
             Step::from(Backend::RestoreAddress(owner)),
         ),
         1.. => (
-            format!("{owner} had the state {name}, but its backend has changed"),
+            format!("{owner} used to write the state {name}, but its backend has changed"),
             Add::Update(
                 vec![reader.stack],
                 ConsumerUpdate::NewState(former.heirs.clone()),
@@ -193,7 +198,9 @@ fn state_findings(
             .into(),
         ),
         0 => (
-            format!("{owner} had the state {name}, but its configuration is gone"),
+            format!(
+                "{owner} used to write the state {name}, but its configuration has been deleted"
+            ),
             Add::Update(vec![reader.stack], ConsumerUpdate::Dependency(owner)).into(),
         ),
     };
@@ -216,7 +223,7 @@ fn state_findings(
         let (label, help) = describe(row);
         let title = format!("{} reads a state that {owner} no longer writes", row.stack);
         let mut finding = CHECK
-            .finding(snapshot.location(row)?, title)
+            .finding(snapshot.location(row)?, capitalize(&title))
             .with_row(snapshot, row)
             .with_label(label)
             .with_note(format!(
@@ -243,9 +250,9 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         let owner = used.owner;
         let object = with_article(object_noun(&used.object.resource_type));
         let (verb, result) = if used.is_read {
-            ("reads", "each plan fails")
+            ("reads", "every plan fails")
         } else {
-            ("uses", "it loses that object")
+            ("uses", "that object will be gone")
         };
         let doubt = used.doubt.as_ref();
         let assumption = [snapshot.stacks.get_lazy(user), revision.find_deleted(owner)]
@@ -256,13 +263,16 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(
                 used.location.clone(),
-                format!("{user} {verb} {object} of {}", owner.describe_deleted()),
+                capitalize(&format!(
+                    "{user} {verb} {object} from {}",
+                    owner.describe_deleted()
+                )),
             )
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
             .with_caveats(assumption)
             .with_caveats(doubt.map(|it| {
-                FindingNote::from(format!("it is unknown whether {user} still needs it"))
+                FindingNote::from(format!("couldn't determine whether {user} still needs it"))
                     .because(it)
             }))
             .with_step(Add::Update(vec![user], ConsumerUpdate::Dependency(owner)));
@@ -293,8 +303,8 @@ fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding
         first
             .moved_stacks
             .extend(group.iter().flat_map(|it| &it.moved_stacks));
-        let others = first.parties[1..].iter().map(|party| party.stack);
-        let others = (!group.is_empty()).then(|| join_briefly(group.len(), others));
+        let others = first.parties[1..].iter().map(|party| party.stack.name());
+        let others = (!group.is_empty()).then(|| describe_stacks(group.len(), others));
         first.with_notes(others.map(|names| format!("this also affects {names}")))
     });
     merged.collect()

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{join_briefly, quote};
 use gantrycd_claims::{Conflict, RowOrStack, RowRef};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_identity::{ProviderBehavior as _, ProviderRules};
@@ -19,6 +19,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, OverlapUse, object_noun};
 
 use super::harm_wording::describe_change;
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::Step;
 use crate::model::{Audience, Check, Finding};
 use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
@@ -129,7 +130,7 @@ impl<'a> OverlapWording<'a> {
             .endpoint()?
             .scope_noun();
         Some(if self.used.has_label() {
-            format!("`scopes` gives these stacks one {noun}")
+            format!("`scopes` assigns these stacks the same {noun}")
         } else {
             format!("the {noun} is {}", self.used.scope()?.scope)
         })
@@ -138,7 +139,7 @@ impl<'a> OverlapWording<'a> {
     /// A note that names the stacks, if the block of a module does not show them.
     fn describe_shared_block(&self) -> Option<String> {
         let stacks: BTreeSet<_> = self.causes.iter().map(|cause| cause.stack).collect();
-        let names = join_briefly(stacks.len(), &stacks);
+        let names = describe_stack_ids(&stacks);
         (stacks.len() > 1).then(|| format!("{names} share this block"))
     }
 
@@ -159,7 +160,7 @@ impl<'a> OverlapWording<'a> {
             describe_change(snapshot, cause)
         } else {
             let stack = cause.stack;
-            let address = snapshot.address(cause);
+            let address = quote(snapshot.address(cause));
             let verb = if self.used.is_renamed() {
                 "renames"
             } else {
@@ -209,7 +210,7 @@ impl<'a> OverlapWording<'a> {
     /// The number and the list of the names of the other stacks.
     pub(super) fn stack_names(&self) -> (usize, String) {
         let stacks = self.conflict.victim_stacks();
-        (stacks.len(), join_briefly(stacks.len(), stacks))
+        (stacks.len(), describe_stack_ids(&stacks))
     }
 
     /// The other rows with their stacks.

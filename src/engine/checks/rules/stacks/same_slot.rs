@@ -24,7 +24,7 @@
 //!   backend "s3" {}
 //! }
 //! resource "aws_s3_bucket_notification" "invoices" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: takes over this notification from live/images
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: takes over this notification from stack `live/images`
 //!   bucket = "shop-uploads"
 //! }
 //! ```
@@ -48,7 +48,7 @@
 //! }
 //! ```
 
-use gantrycd_base::text::with_article;
+use gantrycd_base::text::{capitalize, with_article};
 use gantrycd_claims::Harm;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
@@ -120,7 +120,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 ))
         }
         _ => finding
-            .with_essentials(["their applies overwrite each other"])
+            .with_essentials(["applying either stack overwrites the other's changes"])
             .with_step(advise_release(snapshot, cause, conflict.victim_rows())),
     })
 }
@@ -132,9 +132,9 @@ fn range_finding(wording: &OverlapWording) -> Finding {
     } else {
         "second"
     };
-    let title = format!("The {apply} apply fails, because this range overlaps one of {stacks}");
+    let title = format!("The {apply} apply fails because this range overlaps one in {stacks}");
     let finding = wording
-        .finding(&CHECK, title, "has a range that overlaps")
+        .finding(&CHECK, title, "has an overlapping range")
         .with_summary(format!("it overlaps the range of {}", wording.row_names()))
         .with_step(Target::for_row(wording.snapshot, wording.cause).revise(Revision::OtherRange));
     if wording.used.is_further_key() {
@@ -144,41 +144,43 @@ fn range_finding(wording: &OverlapWording) -> Finding {
 }
 
 fn with_lookup_doubt(finding: Finding) -> Finding {
-    finding
-        .with_severity(Severity::Warning)
-        .with_caveats(["a data source gives both stacks the same value, unless its result has changed since the last apply"])
+    finding.with_severity(Severity::Warning).with_caveats([
+        "both stacks get the same value from a data source, unless its result has changed \
+             since the last apply",
+    ])
 }
 
 fn title(wording: &OverlapWording, harm: Harm) -> String {
     let noun = wording.noun();
     let object = name_object(wording.snapshot, wording.cause, noun);
     let (count, stacks) = wording.stack_names();
-    let (has, manages) = if count == 1 {
-        ("has", "manages")
-    } else {
-        ("have", "manage")
-    };
+    let manages = if count == 1 { "manages" } else { "manage" };
     match (harm, wording.has_recorded_victim()) {
         (Harm::Destroys, _) => {
-            format!("The next apply destroys {} of {stacks}", with_article(noun))
+            format!(
+                "The next apply destroys {} managed by {stacks}",
+                with_article(noun)
+            )
         }
-        (Harm::Fails, true) => format!("The next apply fails, because {stacks} {has} {object}"),
+        (Harm::Fails, true) => {
+            format!("The next apply fails because {stacks} already {manages} {object}")
+        }
         (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
         (Harm::Fails | Harm::TakesOver, false) => {
             describe_double_creation(&stacks, &object, harm == Harm::Fails)
         }
-        _ => format!("{stacks} also {manages} {object}"),
+        _ => format!("{} is also managed by {stacks}", capitalize(&object)),
     }
 }
 
-/// Words the note about the slot, as in `only one policy can exist for bucket "logs", and
-/// aws_s3_bucket_policy.logs of live/a manages it too`.
+/// Words the note about the slot, as in ``only one policy can exist for bucket "logs", and
+/// `aws_s3_bucket_policy.logs` in stack `live/a` manages it too``.
 fn describe_slot(wording: &OverlapWording) -> String {
     let scope = match wording.used.rule().scope {
         Some("region") => " in an account and region",
         Some("account") => " in an account",
         Some("subscription") => " in a subscription",
-        Some("cloud") => " in the whole cloud",
+        Some("cloud") => " globally",
         Some("cluster") => " in a cluster",
         Some("server") => " on a server",
         _ => "",

@@ -12,7 +12,7 @@
 //! #- orders/main.tf
 //! terraform {
 //!   backend "s3" {
-//!   ^^^^^^^^^^^^ shared-state: The next apply of `search` destroys 1 resource of this stack
+//!   ^^^^^^^^^^^^ shared-state: The next apply of stack `search` destroys 1 resource managed by this stack
 //!     bucket = "shop-states"
 //!     key    = "orders.tfstate"
 //!   }
@@ -23,7 +23,7 @@
 //! #- search/main.tf
 //! terraform {
 //!   backend "s3" {
-//!   ^^^^^^^^^^^^ shared-state: The next apply destroys 1 resource of orders
+//!   ^^^^^^^^^^^^ shared-state: The next apply destroys 1 resource managed by stack `orders`
 //!     bucket = "shop-states"
 //!     key    = "orders.tfstate"
 //!   }
@@ -61,7 +61,7 @@ use std::cell::LazyCell;
 use std::collections::HashMap;
 
 use gantrycd_analysis::{AbandonedState, Snapshot, find_abandoned_states};
-use gantrycd_base::text::{count_noun, join_first};
+use gantrycd_base::text::{count_noun, join_first, quote};
 use gantrycd_claims::{Conflict, ConflictSubject};
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_language::eval::Location;
@@ -96,7 +96,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         let id = own.causes[0].stack;
         let conflict = worst.get(&id).unwrap_or(own);
         let count = overwrites.len();
-        let total = (own.victims.len() > 1).then(|| format!("{count} stacks write it in total"));
+        let total =
+            (own.victims.len() > 1).then(|| format!("{count} stacks in total write to this state"));
         let finding =
             describe(snapshot, id, conflict, &destructions, &abandoned)?.with_notes(total);
         Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
@@ -125,11 +126,12 @@ fn describe(
         CHECK
             .finding(
                 location,
-                format!("Each apply overwrites the state of {other}"),
+                format!("Every apply overwrites the state of {other}"),
             )
             .with_severity(Severity::Warning)
             .with_note(
-                "the configurations differ, and each apply destroys what it does not declare",
+                "the configurations differ, so applying either stack destroys the resources that \
+                 it doesn't declare",
             )
     } else {
         let destroyed = conflict
@@ -139,13 +141,13 @@ fn describe(
         let destroyed: Vec<_> = destroyed.filter_map(|it| it.part.as_ref()).collect();
         let resources = count_noun(destroyed.len(), "resource");
         let title = if cause == id {
-            format!("The next apply destroys {resources} of {other}")
+            format!("The next apply destroys {resources} managed by {other}")
         } else {
-            format!("The next apply of `{other}` destroys {resources} of this stack")
+            format!("The next apply of {other} destroys {resources} managed by this stack")
         };
         let pronoun = if destroyed.len() == 1 { "it" } else { "them" };
-        let destroyed = join_first(1, destroyed.len(), destroyed);
-        let note = format!("`{cause}` does not declare {destroyed}, so it destroys {pronoun}");
+        let destroyed = join_first(1, destroyed.len(), destroyed.iter().map(quote));
+        let note = format!("{cause} doesn't declare {destroyed}, so it destroys {pronoun}");
         CHECK.finding(location, title).with_note(note)
     };
     let other_location = locate_address(snapshot.stacks.lazy(other))?;
@@ -160,12 +162,12 @@ fn describe(
         is_one_sided.then_some(cause),
         abandoned,
     );
-    let prefix_note =
-        "both have one `workspace_key_prefix`, so each workspace name has one state for both";
+    let prefix_note = "both stacks have the same `workspace_key_prefix`, so workspaces with the \
+                       same name share their state";
     let finding = finding
         .with_notes(is_prefix.then_some(prefix_note))
-        .with_label(format!("`{id}` and `{other}` write the same state"))
-        .with_related(format!("{other} has the same state"), other_location)
+        .with_label(format!("{id} and {other} write to the same state"))
+        .with_related(format!("{other} uses the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
         .with_step(departure.help(stack, is_prefix));
     Some(finding)
@@ -189,11 +191,14 @@ fn locate_address(stack: &StackInput) -> Option<Location> {
 }
 
 fn describe_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<String> {
-    let paths = stack.backend_files.iter().map(|it| snapshot.relative(it));
-    let setting =
-        (!stack.backend_arguments.is_empty()).then(|| "`backend_config` in gantrycd.hcl".into());
+    let paths = stack
+        .backend_files
+        .iter()
+        .map(|it| quote(snapshot.relative(it)));
+    let setting = (!stack.backend_arguments.is_empty())
+        .then(|| "`backend_config` in gantrycd.hcl".to_owned());
     paths
         .chain(setting)
-        .map(|source| format!("{source} completes the backend"))
+        .map(|source| format!("part of the backend configuration comes from {source}"))
         .collect()
 }

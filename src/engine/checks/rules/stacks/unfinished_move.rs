@@ -14,12 +14,12 @@
 //! ```hcl
 //! #- live/shop/main.tf
 //! provider "aws" {}
-//! ^^^^^^^^^^^^^^^^^ error unfinished-move: live/shop destroys a bucket, and live/files creates an empty one
+//! ^^^^^^^^^^^^^^^^^ error unfinished-move: Stack `live/shop` destroys a bucket, and stack `live/files` creates an empty one
 //! #- live/shop/terraform.tfstate
 //! aws_s3_bucket.invoices arn=arn:aws:s3:::invoices .id=invoices .bucket=invoices
 //! #- live/files/main.tf
 //! resource "aws_s3_bucket" "invoices" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning unfinished-move: live/shop destroys a bucket, and live/files creates an empty one
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning unfinished-move: Stack `live/shop` destroys a bucket, and stack `live/files` creates an empty one
 //!   bucket = "invoices"
 //! }
 //! #- live/files/terraform.tfstate
@@ -62,7 +62,7 @@ mod problem;
 use std::cmp::Reverse;
 
 use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations, stack_moves};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim, slot_overlaps};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
@@ -160,7 +160,10 @@ impl MoveReport<'_> {
             .next();
         let new = new.or_else(|| snapshot.target_location(*to))?;
         let old_label = if self.found.is_absorbed {
-            format!("the state of {from} has {}", snapshot.address(row))
+            format!(
+                "the state of {from} contains {}",
+                quote(snapshot.address(row))
+            )
         } else {
             describe_change(snapshot, row)
         };
@@ -189,8 +192,8 @@ impl MoveReport<'_> {
             .filter(|it| *it != address);
         let others = (self.problems.len() > 1).then(|| {
             format!(
-                "the move also has {}",
-                join_briefly(self.problems.len() - 1, others)
+                "the move also includes {}",
+                quote_briefly(self.problems.len() - 1, others)
             )
         });
         let finding = finding

@@ -13,7 +13,7 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{describe_stacks, quote};
 use gantrycd_claims::{Conflict, ConflictSubject, WaitReason};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::object_noun;
@@ -25,7 +25,7 @@ use crate::model::{Finding, RelatedLocation, limit_related};
 struct EarlyRead<'a> {
     conflict: &'a Conflict,
     location: Location,
-    /// `the output vpc_id`
+    /// For example, ``the output `vpc_id` ``.
     subject: String,
 }
 
@@ -66,7 +66,7 @@ fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycl
         .iter()
         .map(|reads| reads[0].conflict.causes[0])
         .collect();
-    let names = join_briefly(readers.len(), readers.iter().map(|reader| reader.stack));
+    let names = describe_stacks(readers.len(), readers.iter().map(|it| it.stack.name()));
     let title = cycles.title(first.conflict, &format!("adds {}", first.subject));
     let mut finding = CHECK
         .finding(first.location.clone(), title)
@@ -94,18 +94,18 @@ impl<'a> EarlyRead<'a> {
                     .location
                     .clone();
                 let location = snapshot.written_location(location);
-                (location, format!("the output `{name}`"))
+                (location, format!("the output {}", quote(name)))
             }
             ConflictSubject::Order(WaitReason::NewObject(read)) => {
                 let noun = object_noun(&read.address.resource_type);
                 let location = snapshot.read_location(reader.id, read)?;
-                (location, format!("the {noun} `{}`", read.name))
+                (location, format!("the {noun} {}", quote(&read.name)))
             }
             ConflictSubject::Order(WaitReason::NewTags) => {
                 let noun = snapshot.noun(conflict.victims.first().party.row()?);
                 (
                     snapshot.target_location(conflict.causes[0])?,
-                    format!("the new tag of the {noun}"),
+                    format!("the new tag to the {noun}"),
                 )
             }
             _ => return None,

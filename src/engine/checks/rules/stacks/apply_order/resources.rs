@@ -8,8 +8,8 @@
 //! resource "aws_route53_record" "www" { zone_id = "Z9876543210" }
 //! ```
 //!
-//! The finding at the zone says "Apply web first". A `removed` block waits in the same way for the
-//! stack that imports its object.
+//! The finding at the zone says "Apply stack `web` first". A `removed` block waits in the same way
+//! for the stack that imports its object.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
@@ -55,13 +55,13 @@ pub(super) fn finding(
             let parent = snapshot.noun(parent);
             (
                 "create",
-                format!("the {parent} that this needs"),
+                format!("the {parent} that this resource needs"),
                 format!("the {parent} does not exist yet when this apply needs it"),
             )
         }
         Some(OverlapRole::List) => (
             "delete",
-            format!("{} here", with_article(noun)),
+            format!("{} from this list", with_article(noun)),
             format!("one apply removes the {noun} that the other stack still expects"),
         ),
         Some(_) => (
@@ -94,10 +94,12 @@ pub(super) fn finding(
     let block = snapshot.change_location(cause);
     let mut finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(cause))?, title)
-        .with_summary(format!("the change of {users} is not applied yet"))
+        .with_summary(format!("the change to {users} hasn't been applied yet"))
         .with_essentials([format!("in the wrong order, {risk}")])
         .with_notes(describe_destroyed_users(snapshot, &conflict))
-        .with_victims(&conflict, |it| format!("{} changes first", describe(it)));
+        .with_victims(&conflict, |it| {
+            format!("{} has to change first", describe(it))
+        });
     if !matches!(
         snapshot.row(cause).change.action,
         Action::Keep | Action::Unknown
@@ -149,7 +151,7 @@ fn import_finding(
         .finding(snapshot.change_location(cause)?, title)
         .with_label(describe_change(snapshot, cause))
         .with_note(format!(
-            "in the wrong order, no state has the {noun} until the import succeeds"
+            "in the wrong order, no stack manages the {noun} until the import succeeds"
         ));
     Some(
         cycles

@@ -16,11 +16,12 @@ use std::mem::discriminant;
 use std::sync::Arc;
 
 use gantrycd_analysis::{OutputRef, Snapshot, ValueEffect, ValueHarm, ValueSource, value_harms};
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{join_briefly, quote, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef, Victim};
 use gantrycd_inputs::project::StackId;
 
 use super::CHECK;
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::fixes::output_fix::edit_location;
 use crate::model::steps::{Revision, Target};
 use crate::model::{Finding, Severity};
@@ -60,11 +61,11 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
     };
     let conflict = Conflict::breaking(subject, owner, victims.collect())?;
     let stacks = conflict.victim_stacks();
-    let names = join_briefly(stacks.len(), &stacks);
+    let names = describe_stack_ids(&stacks);
     let (impact, consequence) = match effect {
         ValueEffect::Fails(stack, _) => (
             format!("breaks {names}"),
-            format!("an expression of {stack} fails with this value, and so does its next plan"),
+            format!("an expression in {stack} fails as a result, and so does its next plan"),
         ),
         ValueEffect::Removes { row, .. } => {
             let objects = conflict
@@ -77,7 +78,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
                     with_article(snapshot.noun(*row))
                 ),
                 format!(
-                    "no plan fails, but with this value the next apply destroys or replaces {}",
+                    "no plan fails, but as a result the next apply destroys or replaces {}",
                     join_briefly(harms.len(), objects)
                 ),
             )
@@ -110,13 +111,13 @@ fn at_parameter(
     impact: &str,
     consumers: Vec<StackId>,
 ) -> Option<Finding> {
-    let title = format!("The value of this {} {impact}", snapshot.noun(owner));
+    let title = format!("The new value of this {} {impact}", snapshot.noun(owner));
     let finding = CHECK
         .finding(snapshot.target_location(owner)?, title)
         .with_label(format!(
             "{} reads the value of {}",
             consumers[0],
-            snapshot.address(owner)
+            quote(snapshot.address(owner))
         ))
         .with_step(Target::for_row(snapshot, owner).revise(Revision::PinValue(consumers)));
     Some(finding)
@@ -135,11 +136,8 @@ fn at_output(
         .and_then(|root| root.outputs.get(name.as_str()))
     {
         Some(block) => (
-            format!("The output {name} {impact}"),
-            format!(
-                "its value differs from the one that {} has applied",
-                consumers[0]
-            ),
+            format!("The new value of the output {} {impact}", quote(name)),
+            format!("{} was applied with a different value", consumers[0]),
             Some(block.base().header_location()),
         ),
         None => {
@@ -151,8 +149,8 @@ fn at_output(
                 shape_change: None,
             };
             (
-                format!("Removing the output {name} {impact}"),
-                format!("{} no longer declares {name}", owner.id),
+                format!("Removing the output {} {impact}", quote(name)),
+                format!("{} no longer declares {}", owner.id, quote(name)),
                 edit_location(snapshot, &missing),
             )
         }

@@ -12,7 +12,7 @@
 //! `events` had the topic.
 
 use gantrycd_analysis::{Fate, FormerObject, Snapshot, former_objects, locate_deletion};
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Uncertainty, Victim, WeakUse};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
 use gantrycd_inputs::config::MergedBlock;
@@ -23,6 +23,7 @@ use gantrycd_plan::causes::Likelihood;
 use super::CHECK;
 use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_known_site;
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Learn, name_stacks};
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
@@ -52,12 +53,13 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let mut stacks: Vec<_> = worst.map(|victim| victim.party.stack).collect();
     stacks.sort_unstable();
     stacks.dedup();
-    let names = join_briefly(stacks.len(), &stacks);
+    let names = describe_stack_ids(&stacks);
+    let quoted = quote(address);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let object = match (address.strip_prefix("output."), Address::parse(address)) {
-        (Some(name), _) => format!("the output {name}"),
+        (Some(name), _) => format!("the output {}", quote(name)),
         (None, Some(resource)) => with_article(object_noun(&resource.resource_type)),
-        (None, None) => "a name".to_owned(),
+        (None, None) => "an object".to_owned(),
     };
     let (title, help) = match (former.fate, is_harmful) {
         (Fate::Relabelled(row), _) => (
@@ -66,7 +68,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         ),
         (Fate::SecondMatch, _) => (
             format!(
-                "A search of {names} {}, because it now also finds {address}",
+                "A lookup in {names} {} because it now also matches {quoted}",
                 if is_harmful { "fails" } else { "may fail" }
             ),
             Add::Update(stacks, ConsumerUpdate::NarrowLookup).into(),
@@ -74,7 +76,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         (Fate::NewValue, _) => (
             format!(
                 "The new value of {object} makes {names} destroy {}",
-                conflict.victims.first().part.as_deref()?
+                quote(conflict.victims.first().part.as_deref()?)
             ),
             Learn::Plan(stacks).into(),
         ),
@@ -87,7 +89,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             Add::Update(stacks, ConsumerUpdate::CatchUp(address.to_string())).into(),
         ),
         (Fate::Gone, false) if conflict.victims.iter().all(needs_apply) => (
-            format!("{names} still use{ending} the old id of {object}"),
+            format!("{names} still use{ending} the old ID of {object}"),
             Apply {
                 stacks,
                 time: ApplyTime::After,
@@ -114,18 +116,18 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let is_applied = matches!(former.fate, Fate::Gone | Fate::SecondMatch | Fate::NewValue)
         && snapshot.stacks.lazy(*owner).real_state().is_some();
     let mut finding = CHECK
-        .finding(location, title)
+        .finding(location, capitalize(&title))
         .with_severity(Severity::Warning)
         .with_notes(
             is_applied
-                .then(|| format!("the state of {owner} has this change of {address} already")),
+                .then(|| format!("this change to {quoted} has already been applied in {owner}")),
         )
         .with_step(help)
         .with_victims(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
     if let Fate::Relabelled(row) = former.fate {
-        finding = finding.with_label(format!("{address} has a new address, but no `moved` block"));
+        finding = finding.with_label(format!("{quoted} has a new address, but no `moved` block"));
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     let mut causes = former.causes.clone();
@@ -152,9 +154,9 @@ fn describe_use(victim: &Victim) -> String {
     let stack = victim.party.stack;
     match (&victim.doubt, &victim.part) {
         (Some(HarmDoubt::Weak(WeakUse::OnlyInState)), Some(block)) => {
-            format!("the state of {stack} has {block}")
+            format!("the state of {stack} contains {}", quote(block))
         }
-        _ if may_be_duplicate(victim) => format!("{} uses the same name", stack),
+        _ if may_be_duplicate(victim) => format!("{stack} uses the same name"),
         _ => format!("{stack} refers to it"),
     }
 }

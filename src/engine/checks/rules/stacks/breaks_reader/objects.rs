@@ -14,7 +14,7 @@
 //! topic and certainly fails, the finding is an error.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{quote, with_article};
 use gantrycd_claims::{
     Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse, empties_object, find_new_read,
     has_successor, is_bound_to, is_held_by,
@@ -24,6 +24,7 @@ use gantrycd_plan::Action;
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::fixes::keep_fix::{is_kept_by_move, move_step};
 use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate};
 use crate::model::{Audience, Finding, Severity};
@@ -65,27 +66,29 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let failing = if readers.is_empty() {
         user.to_string()
     } else {
-        join_briefly(readers.len(), &readers)
+        describe_stack_ids(&readers)
     };
     let consequence = match argument {
-        _ if is_emptied => Some(format!("the new {noun} gets the same id, but not the data")),
+        _ if is_emptied => Some(format!(
+            "the new {noun} has the same ID, but none of the data"
+        )),
         Some(_) if is_held => Some(format!(
             "the apply fails, because the {noun} cannot be deleted while it is in use"
         )),
         Some(_) if is_unbound => Some(format!(
-            "the new {noun} gets the same id, but {user} stays bound to the old one"
+            "the new {noun} has the same ID, but {user} stays attached to the old one"
         )),
-        Some(argument) if argument.starts_with("provider.") && !first.grade.is_possible() => {
-            Some(format!("the provider of {user} then cannot log in"))
-        }
+        Some(argument) if argument.starts_with("provider.") && !first.grade.is_possible() => Some(
+            format!("the provider in {user} can then no longer authenticate"),
+        ),
         // The title says it all.
         Some(_) if first.grade.is_possible() => None,
-        Some(_) if !is_read => Some(format!("{user} then still refers to the old one")),
+        Some(_) if !is_read => Some(format!("{user} is left with a reference to the old {noun}")),
         _ if first.doubt == Some(HarmDoubt::Weak(WeakUse::InList)) => Some(format!(
-            "the next plan of {failing} then gets a shorter list"
+            "the next plan for {failing} then gets a shorter list"
         )),
-        _ if first.doubt.is_some() => Some(format!("the next plan of {failing} may then fail")),
-        _ => Some(format!("the next plan of {failing} then fails")),
+        _ if first.doubt.is_some() => Some(format!("the next plan for {failing} may then fail")),
+        _ => Some(format!("the next plan for {failing} then fails")),
     };
     let is_proven = argument.is_none() && !is_emptied && first.doubt.is_none();
     let severity = if is_proven {
@@ -100,12 +103,12 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             _ if is_emptied => "empties",
             _ if is_unbound => "replaces",
             Action::Rename => "renames",
-            Action::Update => "changes an id of",
-            Action::Keep | Action::Unknown => "removes a part of",
+            Action::Update => "changes an ID of",
+            Action::Keep | Action::Unknown => "removes part of",
             _ => "destroys",
         },
         with_article(noun),
-        join_briefly(stacks.len(), &stacks),
+        describe_stack_ids(&stacks),
         match stacks.len() {
             _ if first.grade.is_possible() => format!("may {verb}"),
             1 => format!("{verb}s"),
@@ -136,7 +139,10 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         _ => advise_on_replacement(snapshot, owner, stacks),
     };
     let way_out = (first.grade == Grade::Named).then(|| {
-        format!("if {user} means another {noun}, write `# gantrycd-ls: allow breaks-reader` above its block")
+        format!(
+            "if {user} refers to a different {noun}, add `# gantrycd-ls: allow breaks-reader` \
+             above its block"
+        )
     });
     let block = snapshot.change_location(owner);
     let finding = CHECK
@@ -144,15 +150,15 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_severity(severity)
         .with_label(if is_renamed {
             format!(
-                "{} gives {} another name",
+                "{} changes the name of {}",
                 owner.stack,
-                snapshot.address(owner)
+                quote(snapshot.address(owner))
             )
         } else if matches!(action, Action::Keep | Action::Unknown) {
             format!(
-                "{} removes a part of {}",
+                "{} removes part of {}",
                 owner.stack,
-                snapshot.address(owner)
+                quote(snapshot.address(owner))
             )
         } else {
             describe_change(snapshot, owner)
@@ -206,13 +212,13 @@ fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
     match &victim.part {
         _ if is_search(snapshot, victim) => describe_search(snapshot, victim),
         Some(block) if harmed_argument(snapshot, victim).is_none() => {
-            format!("{block} of {name} reads it")
+            format!("{} in {name} reads it", quote(block))
         }
         Some(attribute) if victim.grade == Grade::Proven => {
-            format!("{name} has its id in `{attribute}`")
+            format!("{name} refers to it by ID in `{attribute}`")
         }
         Some(attribute) if victim.is_from_read => format!("{name} refers to it in `{attribute}`"),
-        Some(attribute) => format!("{name} has its name in `{attribute}`"),
+        Some(attribute) => format!("{name} refers to it by name in `{attribute}`"),
         None => format!("{name} reads it"),
     }
 }

@@ -14,7 +14,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{KeyHash, join_briefly};
+use gantrycd_base::text::{KeyHash, join_briefly, quote};
 use gantrycd_claims::{Conflict, MissingOutput};
 use gantrycd_identity::InstanceKey;
 use gantrycd_language::eval::Location;
@@ -22,6 +22,7 @@ use gantrycd_plan::ShapeChange;
 use gantrycd_plan::causes::find_lost_keys;
 
 use super::CHECK;
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::fixes::output_fix::{edit_location, find_new_name};
 use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Check, Finding};
@@ -42,8 +43,15 @@ pub(super) fn finding(
     let mut finding = owner_finding(&CHECK, snapshot, conflict, output, location);
     if block.is_some() && output.shape_change.is_none() {
         finding.text.label = Some(match owner.saved_plan() {
-            Some(_) => format!("the plan of {} removes the output {name}", owner.id),
-            None => format!("{name} becomes null, and a state has no null outputs"),
+            Some(_) => format!(
+                "the plan for {} removes the output {}",
+                owner.id,
+                quote(name)
+            ),
+            None => format!(
+                "{} becomes null, and null outputs aren't saved in the state",
+                quote(name)
+            ),
         });
     }
     Some(finding)
@@ -76,17 +84,18 @@ pub(crate) fn owner_finding(
     } else {
         ("breaks", "fails")
     };
-    let names = join_briefly(readers.len(), &readers);
+    let names = describe_stack_ids(&readers);
+    let quoted = quote(name);
     let (verb, label, help) = match output.shape_change {
         Some(change) => (
-            "changes",
+            "changing",
             describe_lost_keys(snapshot, conflict, output)
                 .unwrap_or_else(|| describe_shape_change(name, change)),
             Add::Update(readers, ConsumerUpdate::NewShape(name.to_string())),
         ),
         None => (
-            "removes",
-            format!("{owner} no longer declares {name}"),
+            "removing",
+            format!("{owner} no longer declares {quoted}"),
             Add::OldOutput {
                 name: name.to_string(),
                 new_name: find_new_name(snapshot, output).map(String::from),
@@ -94,12 +103,12 @@ pub(crate) fn owner_finding(
             },
         ),
     };
-    let title = format!("{actor} {breaks} {names}: it {verb} the output {name}");
+    let title = format!("{actor} {breaks} {names} by {verb} the output {quoted}");
     check
         .finding(location, title)
         .with_label(label)
         .with_note(format!(
-            "after the apply, each {} of {names} {fails}",
+            "after the apply, every {} in {names} {fails}",
             output.failing_command(),
         ))
         .with_step(help)
@@ -142,20 +151,24 @@ fn describe_lost_keys(
     };
     let names = join_briefly(keys.len(), keys.iter().map(|key| format!("{key:?}")));
     Some(format!(
-        "{} of {} loses the {noun} {names}",
-        output.name, output.owner
+        "the output {} in {} loses the {noun} {names}",
+        quote(&output.name),
+        output.owner
     ))
 }
 
 fn describe_shape_change(name: &str, change: ShapeChange) -> String {
+    let name = quote(name);
     match change {
-        ShapeChange::OtherType => format!("{name}, or a part of it, gets another type"),
-        ShapeChange::ListToSet => format!("a list in {name} becomes a set, which has no index"),
-        ShapeChange::NullPart => format!("a part of {name} becomes null"),
-        ShapeChange::OtherKeys => format!("{name} gets other attributes or keys"),
+        ShapeChange::OtherType => format!("the type of {name}, or of a value in it, changes"),
+        ShapeChange::ListToSet => format!("a list in {name} becomes a set, which can't be indexed"),
+        ShapeChange::NullPart => format!("a value in {name} becomes null"),
+        ShapeChange::OtherKeys => format!("the attributes or keys of {name} change"),
         ShapeChange::FewerKeys => format!("{name} loses an attribute or a key"),
         ShapeChange::FewerElements => format!("a list in {name} gets shorter"),
-        ShapeChange::Unrecorded => format!("the next value of {name} does not fit its readers"),
-        ShapeChange::MoreEntries => format!("{name} gets further keys or elements"),
+        ShapeChange::Unrecorded => {
+            format!("the new value of {name} doesn't match how downstream stacks use it")
+        }
+        ShapeChange::MoreEntries => format!("{name} gains keys or elements"),
     }
 }

@@ -12,13 +12,14 @@
 //! list, such as `aws_subnets`, gets an empty one instead.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{join_briefly, quote, with_article};
 use gantrycd_claims::{Conflict, Victim};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
 use gantrycd_plan::object_noun;
 
 use super::CHECK;
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_deletion, offer_to_keep};
@@ -35,7 +36,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_removed = snapshot.row(owner).change.action.removes_object();
     let noun = object_noun(search_type.finds);
     let stacks = conflict.victim_stacks();
-    let names = join_briefly(stacks.len(), &stacks);
+    let names = describe_stack_ids(&stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let title = match (search_type.is_list, is_removed) {
         (true, _) => format!("The next apply empties a list that {names} read{ending}"),
@@ -43,7 +44,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             "The next apply destroys {} that {names} read{ending}",
             with_article(noun)
         ),
-        (false, false) => format!("After the next apply, {names} cannot find this {noun}"),
+        (false, false) => format!("After the next apply, {names} can't find this {noun}"),
     };
     let property = describe_property(first);
     let (label, step) = if is_removed {
@@ -52,23 +53,23 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             advise_on_deletion(snapshot, owner, stacks),
         )
     } else {
-        let address = snapshot.address(owner);
+        let address = quote(snapshot.address(owner));
         let label = format!("{} changes {property} of {address}", owner.stack);
         (label, Add::Update(stacks, ConsumerUpdate::Lookup).into())
     };
     let consequence = if search_type.is_list {
         format!(
-            "no other {noun} matches the search, so the next plan of {names} gets an empty list"
+            "no other {noun} matches the lookup, so the next plan for {names} gets an empty list"
         )
     } else {
-        format!("no other {noun} matches the search, so the next plan of {names} fails")
+        format!("no other {noun} matches the lookup, so the next plan for {names} fails")
     };
     let describe = |victim: &Victim| describe_search(snapshot, victim);
     let others = conflict.causes[1..].iter();
     let others = (others.len() > 0).then(|| {
         let names = others.clone().map(|other| snapshot.describe_party(*other));
         format!(
-            "the search also loses {}",
+            "the lookup also stops matching {}",
             join_briefly(others.len(), names)
         )
     });
@@ -99,8 +100,8 @@ pub(super) fn is_search(snapshot: &Snapshot, victim: &Victim) -> bool {
 pub(super) fn describe_search(snapshot: &Snapshot, victim: &Victim) -> String {
     let row = victim.party.row();
     let search = row.and_then(|row| SearchType::find(&snapshot.address(row).resource_type));
-    let verb = search.map_or("reads", |_| "searches for");
-    format!("{} {verb} it", snapshot.describe_party(victim.party))
+    let verb = search.map_or("reads it", |_| "looks it up");
+    format!("{} {verb}", snapshot.describe_party(victim.party))
 }
 
 /// Names the tag or attribute by which a victim searches. The value of a tag is never printed.

@@ -12,11 +12,12 @@
 //! The apply removes nothing, but the plan of `app` then fails, because two VPCs match.
 
 use gantrycd_analysis::{Snapshot, second_matches};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::quote;
 use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
 
 use super::CHECK;
 use super::searches::describe_search;
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 
@@ -40,8 +41,7 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
     let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, victims.collect())?;
     let stacks = conflict.victim_stacks();
     let noun = snapshot.noun(reader);
-    let names = join_briefly(stacks.len(), &stacks);
-    let ending = if stacks.len() == 1 { "s" } else { "" };
+    let names = describe_stack_ids(&stacks);
     let location = block
         .location
         .clone()
@@ -49,10 +49,10 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
     let mut finding = CHECK
         .finding(
             location,
-            format!("After the next apply, {names} find{ending} a second {noun}"),
+            format!("After the next apply, a lookup in {names} matches a second {noun}"),
         )
         .with_severity(Severity::Warning)
-        .with_label(format!("the search also finds {}", block.address))
+        .with_label(format!("the lookup also matches {}", quote(&block.address)))
         .with_note(format!(
             "{} needs exactly one {noun}, so its next plan fails",
             snapshot.describe_party(reader)

@@ -54,7 +54,7 @@ fn finding(wording: &OverlapWording) -> Finding {
         _ if used.is_renamed() && used.rule().redirects => (
             Severity::Information,
             Some(format!(
-                "the old name leads to the {noun} only until a new one takes that name"
+                "the old name redirects to the {noun}, but only until someone reuses that name"
             )),
         ),
         // The title says it all.
@@ -62,12 +62,12 @@ fn finding(wording: &OverlapWording) -> Finding {
         OverlapEffect::Empty => (
             Severity::Warning,
             Some(format!(
-                "the next plan of {stacks} then gets empty values, and does not fail"
+                "the next plan for {stacks} then gets empty values instead of failing"
             )),
         ),
         _ => (
             Severity::Error,
-            Some(format!("the next plan of {stacks} then usually fails")),
+            Some(format!("the next plan for {stacks} then usually fails")),
         ),
     };
     let finding = wording

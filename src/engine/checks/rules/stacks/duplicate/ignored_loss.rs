@@ -12,10 +12,11 @@
 //! The comment hides the duplicate, but `legacy` still loses its bucket.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{quote_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
 use gantrycd_plan::object_noun;
 
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::Finding;
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
@@ -61,18 +62,15 @@ fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
         let addresses = conflict.victim_rows().map(|row| snapshot.address(row));
         (
             duplicate_in_stack::CHECK,
-            join_briefly(conflict.victims.len(), addresses),
+            quote_briefly(conflict.victims.len(), addresses),
         )
     } else {
         let stacks = conflict.victim_stacks();
-        (
-            duplicate_identity::CHECK,
-            join_briefly(stacks.len(), stacks),
-        )
+        (duplicate_identity::CHECK, describe_stack_ids(&stacks))
     };
     let object = with_article(object_noun(&snapshot.address(cause).resource_type));
     let title = format!(
-        "The next apply {} {object} of {keepers}",
+        "The next apply {} {object} managed by {keepers}",
         conflict.harm?.as_str()
     );
     let location = snapshot

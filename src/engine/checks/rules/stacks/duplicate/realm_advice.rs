@@ -15,6 +15,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::{Duplicate, RowRef};
 
 use crate::fixes::download_calls::is_downloaded;
@@ -50,7 +51,9 @@ impl RealmAdvice {
         let has_one_realm =
             group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
         (group.claimants().across_stacks && !has_one_realm).then(|| Self {
-            reason: format!("{stack} uses an emulator, so the objects may only look the same"),
+            reason: format!(
+                "{stack} uses an emulator, so these may be separate objects with the same ID"
+            ),
             step: Add::Realms,
             needs_comment: false,
         })
@@ -63,10 +66,10 @@ impl RealmAdvice {
         let subject = if is_emulated {
             format!("{stack} uses an emulator, but its {declaration}")
         } else {
-            format!("the {declaration} of {stack}")
+            format!("the {declaration} in {stack}")
         };
         Self {
-            reason: format!("{subject} does not reach {resource_type}"),
+            reason: format!("{subject} can't be set on {}", quote(resource_type)),
             step: Add::IgnoreComment {
                 is_emulated,
                 is_at_call: is_downloaded(snapshot, row),

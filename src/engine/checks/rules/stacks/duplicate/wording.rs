@@ -1,10 +1,13 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
 //!
-//! The words depend on the next apply. Two applied buckets give "legacy also manages this bucket",
-//! and the deletion of one block gives "The next apply destroys a bucket of legacy".
+//! The words depend on the next apply. Two applied buckets give "This bucket is also managed by
+//! stack `legacy`", and the deletion of one block gives "The next apply destroys a bucket managed
+//! by stack `legacy`".
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
-use gantrycd_base::text::{capitalize, join_briefly, with_article};
+use gantrycd_base::text::{
+    capitalize, describe_stacks, join_briefly, quote, quote_briefly, with_article,
+};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::stand_in::readable_id;
 use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
@@ -14,6 +17,7 @@ use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow,
 
 use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, describe_object, have_one_identity, is_tentative};
+use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, Alternative, Learn, Recipe, Step};
 use crate::model::{Audience, Check, Finding, Severity};
 use crate::remedies::kept_object::advise_on_loss;
@@ -116,7 +120,7 @@ impl DuplicateWording<'_> {
                 .stacks
                 .iter()
                 .filter(|it| **it != self.row.stack);
-            format!("in {}", join_briefly(count, stacks))
+            format!("in {}", describe_stacks(count, stacks.map(|it| it.name())))
         } else {
             format!("as {addresses}")
         };
@@ -131,7 +135,7 @@ impl DuplicateWording<'_> {
     /// The finding for resources that share an identity tag, although each has its own object.
     fn copied_tag(&self) -> Finding {
         self.titled(self.also_managed())
-            .with_note("the objects differ, but gantrycd treats them as one")
+            .with_note("these are different objects, but the tag makes gantrycd treat them as one")
             .with_step(self.advise_own_tags())
     }
 
@@ -152,7 +156,7 @@ impl DuplicateWording<'_> {
             let victims: Vec<_> = self.conflict.victim_rows().collect();
             let (_, keepers) = self.names(&NamedRows::new(&victims));
             self.titled(format!(
-                "The next apply {verb} {} of {keepers}",
+                "The next apply {verb} {} managed by {keepers}",
                 with_article(noun)
             ))
             .with_label(change)
@@ -179,14 +183,16 @@ impl DuplicateWording<'_> {
         let change = &self.snapshot.row(cause).change;
         let is_renamed = matches!(change.action, Action::Replace | Action::Rename);
         let title = match owner.map(|owner| self.name(*owner, cause)) {
-            Some(owner) if fails => format!("{apply} fails, because {owner} has {object}"),
+            Some(owner) if fails => {
+                format!("{apply} fails because {owner} already manages {object}")
+            }
             Some(owner) => format!("{apply} takes over {object} from {owner}"),
             None if !self.group.claimants().across_stacks => return self.overwriting(),
             None => {
                 let (_, others) = self.names(self.claimants);
                 if is_renamed {
                     format!(
-                        "The new name of {object} collides with {} of {others}",
+                        "The new name of {object} collides with {} managed by {others}",
                         with_article(noun)
                     )
                 } else {
@@ -229,7 +235,7 @@ impl DuplicateWording<'_> {
             || have_one_identity(self.snapshot, self.group, ResolvedRow::recorded_claim);
         let next_apply = match self.group.timing() {
             Timing::AfterApply if !changes_only_realm() => {
-                Some("the duplicate begins with the next apply")
+                Some("the next apply introduces this duplicate")
             }
             Timing::UntilApply => {
                 Some("the next apply may destroy the object. To be sure, run `check --plan`")
@@ -241,9 +247,9 @@ impl DuplicateWording<'_> {
             Some(advice) => advice.add_to(finding),
             // An equal tag usually comes from a copy or from `count`.
             None if self.objects == ClaimedObjects::Unknown => finding
-                .with_note("their identity tags are equal, so gantrycd treats them as one object")
+                .with_note("they have the same identity tag, so gantrycd treats them as one object")
                 .with_detail(format!(
-                    "if they are one object, see {}",
+                    "if they really are one object, see {}",
                     Recipe::ChooseOwner
                 ))
                 .with_step(self.advise_own_tags()),
@@ -299,7 +305,7 @@ impl DuplicateWording<'_> {
             Some(row) => self
                 .titled(self.also_managed())
                 .with_note(format!(
-                    "the next plan of {} fails, because `prevent_destroy` protects the object",
+                    "the next plan for {} fails because `prevent_destroy` protects the object",
                     row.stack
                 ))
                 .with_step(
@@ -307,9 +313,31 @@ impl DuplicateWording<'_> {
                         .map_or_else(|| self.advise(), |advice| advice.step.clone().into()),
                 ),
             None => self
-                .titled(format!("{} until the next apply", self.also_managed()))
-                .with_summary("the next apply resolves this"),
+                .titled(format!(
+                    "{} until {}",
+                    self.also_managed(),
+                    self.resolving_apply()
+                ))
+                .with_summary("the next apply resolves the duplicate"),
         }
+    }
+
+    /// Names the apply that ends a duplicate, as in ``stack `legacy` is applied``.
+    fn resolving_apply(&self) -> String {
+        let key = &self.group.key;
+        let leaves = |row: &&RowRef| {
+            let claim = self.snapshot.row(**row).planned_claim();
+            claim.is_none_or(|it| it.id != key.id || it.realm != key.realm)
+        };
+        let rows = self.claimants.rows.iter();
+        let rows = rows.filter(|row| !row.stack.is_elsewhere()).filter(leaves);
+        let mut stacks: Vec<_> = rows.map(|row| row.stack).collect();
+        stacks.dedup();
+        if stacks.is_empty() || !self.group.claimants().across_stacks {
+            return "the next apply".to_owned();
+        }
+        let verb = if stacks.len() == 1 { "is" } else { "are" };
+        format!("{} {verb} applied", describe_stack_ids(&stacks))
     }
 
     /// The finding for objects on different servers, which only have the same id.
@@ -321,7 +349,7 @@ impl DuplicateWording<'_> {
             Server::Cloud | Server::Unknown => "the provider's own cloud".to_owned(),
         });
         self.titled(format!(
-            "This id is also in {others}, but on another server"
+            "This ID is also used by {others}, but on a different server"
         ))
         .with_severity(Severity::Information)
         .with_note(format!(
@@ -332,9 +360,9 @@ impl DuplicateWording<'_> {
     }
 
     fn also_managed(&self) -> String {
-        let (count, others) = self.names(self.claimants);
+        let (_, others) = self.names(self.claimants);
         if !self.group.claimants().across_stacks {
-            let own = self.snapshot.address(self.row);
+            let own = quote(self.snapshot.address(self.row));
             let noun = self.noun();
             return if self.has_identity_tag() || self.objects == ClaimedObjects::OneEach {
                 format!("{own} has the same identity tag as {others}")
@@ -343,10 +371,12 @@ impl DuplicateWording<'_> {
             };
         }
         if self.objects == ClaimedObjects::OneEach {
-            return format!("Another {} in {others} has this identity tag", self.noun());
+            return format!(
+                "Another {} in {others} has the same identity tag",
+                self.noun()
+            );
         }
-        let verb = if count == 1 { "manages" } else { "manage" };
-        format!("{others} also {verb} {}", self.object())
+        format!("{} is also managed by {others}", capitalize(&self.object()))
     }
 
     fn titled(&self, title: String) -> Finding {
@@ -358,7 +388,7 @@ impl DuplicateWording<'_> {
             .with_summary(&self.facts)
             .with_notes_for(
                 Audience::OnlyReports,
-                [format!("the shared id is {}", describe_object(self.group))],
+                [format!("the shared ID is {}", describe_object(self.group))],
             )
             .with_notes_for(Audience::Editors, id)
     }
@@ -385,20 +415,20 @@ impl DuplicateWording<'_> {
         let count = named.stacks.len() - usize::from(named.stacks.binary_search(&own).is_ok());
         if count > 0 {
             let others = named.stacks.iter().filter(|stack| **stack != own);
-            return (count, join_briefly(count, others));
+            return (count, describe_stacks(count, others.map(|it| it.name())));
         }
         let others = named.rows.iter().filter(|row| **row != self.row);
         let count = others.clone().count();
         (
             count,
-            join_briefly(count, others.map(|row| self.snapshot.address(*row))),
+            quote_briefly(count, others.map(|row| self.snapshot.address(*row))),
         )
     }
 
     /// The stack of a row, or its address if `viewer` is in the same stack.
     fn name(&self, row: RowRef, viewer: RowRef) -> String {
         if row.stack == viewer.stack {
-            self.snapshot.address(row).to_string()
+            quote(self.snapshot.address(row))
         } else {
             row.stack.to_string()
         }

@@ -12,7 +12,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{describe_resource, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{NewName, Stack, object_noun};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -56,11 +56,10 @@ fn report(
         }
     };
     let noun = object_noun(&new.address.resource_type);
-    let names = join_briefly(others.len(), others.iter().map(|(address, _)| address));
-    let verb = match (&new.owner, others.len()) {
-        (Some(_), _) => "already manages",
-        (None, 1) => "also creates",
-        (None, _) => "also create",
+    let names = quote_briefly(others.len(), others.iter().map(|(address, _)| address));
+    let verb = match new.owner {
+        Some(_) => "already managed",
+        None => "also created",
     };
     let block = stack.resource(new.block);
     let written = new
@@ -73,10 +72,11 @@ fn report(
         _ => format!("`{}`", arguments.join("` and `")),
     };
     let mut finding = CHECK
-        .finding(location, format!("{names} {verb} this {noun}"))
+        .finding(location, format!("This {noun} is {verb} by {names}"))
         .with_note(format!(
-            "{} of {} has the same {equal}, so the apply fails, or both manage one {noun}",
-            new.address, stack.id
+            "{} has the same {equal}, so either the apply fails or both resources manage the same \
+             {noun}",
+            describe_resource(&new.address, stack.id.name())
         ))
         .with_step(
             Target::for_address(stack.id, &new.address).revise(Revision::Rename(arguments, None)),
@@ -91,7 +91,7 @@ fn report(
     let blocks = blocks
         .filter_map(|(address, block)| Some((address, snapshot.resource_location(stack, block)?)));
     finding.text.related = limit_related(blocks, |(address, location)| {
-        RelatedLocation::new(format!("{address} has the same {equal}"), location)
+        RelatedLocation::new(format!("{} has the same {equal}", quote(address)), location)
     });
     findings.report_about(finding, stack.backend_location());
 }

@@ -12,7 +12,7 @@
 //! The name after `outputs` selects a unit. `base` has no unit `subnets`, so `app` fails.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::describe_stack;
+use gantrycd_base::text::{capitalize, describe_stack, quote};
 
 use super::CHECK;
 use crate::model::Finding;
@@ -26,12 +26,14 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
             let reader = stack.id;
             let owner = describe_stack(&snapshot.relative(directory));
             let title = format!(
-                "{reader} reads the unit {}, which {owner} does not declare",
-                name.text
+                "{reader} reads the unit {}, which {owner} doesn't declare",
+                quote(&name.text)
             );
             let mut finding = CHECK
-                .finding(name.location.clone(), title)
-                .with_label("no `unit` block of the stack file has this label, so each apply fails")
+                .finding(name.location.clone(), capitalize(&title))
+                .with_label(
+                    "the stack file has no `unit` block with this name, so every apply fails",
+                )
                 .with_step(Add::Update(vec![reader], ConsumerUpdate::UnitName));
             finding.parties.push(reader.into());
             findings.push(finding);

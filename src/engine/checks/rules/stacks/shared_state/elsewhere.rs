@@ -14,8 +14,7 @@
 
 use crate::remedies::own_state::Departure;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::shell_word;
-use gantrycd_base::text::{count_noun, join_first};
+use gantrycd_base::text::{count_noun, join_first, quote, shell_word};
 use gantrycd_claims::Conflict;
 
 use super::{CHECK, describe_backend_files, locate_address};
@@ -33,29 +32,33 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let departure = Departure::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);
     let (title, note) = match destroyed.len() {
         0 => (
-            format!("Each apply overwrites the state of {other}"),
-            "each apply destroys what its configuration does not declare".to_owned(),
+            format!("Every apply overwrites the state of {other}"),
+            "applying either stack destroys the resources that it doesn't declare".to_owned(),
         ),
         count => (
             format!(
-                "The next apply destroys {} of {other}",
+                "The next apply destroys {} managed by {other}",
                 count_noun(count, "resource")
             ),
-            format!("{id} destroys {}", join_first(1, count, destroyed)),
+            format!(
+                "{id} destroys {}",
+                join_first(1, count, destroyed.iter().map(quote))
+            ),
         ),
     };
     let published = &snapshot.first_row_elsewhere(other)?.stack;
     let names = published.repository.as_ref().zip(published.name.as_ref());
     let old_name = names.map(|(repository, name)| {
         format!(
-            "if that is an old name of this stack, run `gantrycd-ls index forget {} {}`",
+            "if the other stack is just this one under an old name, run \
+             `gantrycd-ls index forget {} {}`",
             shell_word(repository),
             shell_word(name)
         )
     });
     let finding = CHECK
         .finding(locate_address(stack)?, title)
-        .with_label(format!("{id} and {other} write this state"))
+        .with_label(format!("{id} and {other} write to the same state"))
         .with_note(note)
         .with_details(describe_backend_files(snapshot, stack))
         .with_notes(old_name)

@@ -12,7 +12,7 @@
 
 use crate::remedies::moves::advise_on_absorbed_stack;
 use gantrycd_analysis::{AbsorbedStack, Snapshot, declaration_locations, find_absorbed_stacks};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{capitalize, quote, quote_briefly};
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_plan::object_noun;
 
@@ -36,19 +36,29 @@ fn finding(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> Option<Finding> {
         .next();
     let noun = object_noun(&first.resource_type);
     let title = format!(
-        "{to} creates this {noun} again, although {} has it",
+        "{to} recreates this {noun}, which belongs to {}",
         from.describe_deleted()
     );
-    let others = (!others.is_empty())
-        .then(|| format!("the move also has {}", join_briefly(others.len(), others)));
+    let others = (!others.is_empty()).then(|| {
+        format!(
+            "the move also includes {}",
+            quote_briefly(others.len(), others)
+        )
+    });
     let finding = CHECK
-        .finding(location.or_else(|| snapshot.target_location(*to))?, title)
+        .finding(
+            location.or_else(|| snapshot.target_location(*to))?,
+            capitalize(&title),
+        )
         .with_severity(Severity::Warning)
-        .with_label(format!("{to} declares {first} without an `import` block"))
-        .with_note("the apply fails, or creates an empty object beside the old one")
+        .with_label(format!(
+            "{to} declares {} without an `import` block",
+            quote(first)
+        ))
+        .with_note("the apply either fails or creates an empty object alongside the old one")
         .with_notes(others)
         .with_caveats([
-            describe_assumed_apply(revision).because(format!("no state of {from} is known"))
+            describe_assumed_apply(revision).because(format!("no state is available for {from}"))
         ])
         .with_step(advise_on_absorbed_stack(snapshot, absorbed));
     let victims = created.iter().map(|address| Victim {

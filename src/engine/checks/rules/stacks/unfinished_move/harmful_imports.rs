@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, declaration_locations, is_import_added, stack_moves};
 use gantrycd_base::cache::Digest;
+use gantrycd_base::text::capitalize;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
@@ -61,7 +62,7 @@ pub(super) fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     ignored.add(snapshot, stack, &address, unread).ok()?;
     let edits = ignored.into_edits();
     let title = format!(
-        "Keep the object: ignore changes of {}",
+        "Keep the object: ignore changes to {}",
         list_entries(unread)
     );
     (!edits.is_empty()).then(|| Fix::new(title, edits))
@@ -81,12 +82,12 @@ fn finding(
         None => ImportHarm::Unread(&import.risks.unread),
     };
     let noun = object_noun(&address.resource_type);
-    let title = format!(
-        "{stack} imports this {noun}, and {}",
-        harm.describe_result()
-    );
+    let title = format!("{stack} imports this {noun} and {}", harm.describe_result());
     let mut finding = CHECK
-        .finding(location.or_else(|| snapshot.target_location(stack))?, title)
+        .finding(
+            location.or_else(|| snapshot.target_location(stack))?,
+            capitalize(&title),
+        )
         .with_severity(harm.severity())
         .with_label(harm.describe_cause(stack, address))
         .with_step(harm.to_step(stack, address));
@@ -114,7 +115,7 @@ fn finding(
             Severity::Information
         };
         finding = finding.with_severity(limit).with_caveats([format!(
-            "no state of {stack} is known, so the import may be applied already"
+            "no state is available for {stack}, so the import may already have been applied"
         )]);
     }
     let victim = Victim {

@@ -3,6 +3,7 @@
 //! For example, an import does not read the `password` of an `aws_db_instance`, so the title ends
 //! in "may then overwrite its secret".
 
+use gantrycd_base::text::quote;
 use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_identity::{Address, ImportEffect};
 use gantrycd_inputs::project::StackId;
@@ -28,7 +29,7 @@ impl ImportHarm<'_> {
         }
     }
 
-    /// The end of a title, after "imports this table, and".
+    /// The end of a title, after "imports this table and".
     pub(super) fn describe_result(self) -> &'static str {
         let Self::Unread([worst, ..]) = self else {
             return "then destroys it";
@@ -47,10 +48,11 @@ impl ImportHarm<'_> {
     }
 
     pub(super) fn describe_cause(self, stack: StackId, address: &Address) -> String {
+        let address = quote(address);
         match self {
             Self::OtherValues(cause) => format!("{stack} replaces {address}, because {cause}"),
             Self::Unread(unread) => format!(
-                "an import does not read {} of {address}, so the apply sees a change",
+                "importing doesn't populate {} in {address}, so the apply sees a change",
                 describe_paths(unread.iter())
             ),
         }

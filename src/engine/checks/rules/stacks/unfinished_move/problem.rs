@@ -15,7 +15,7 @@
 //! creation fails, because the table still exists. Without the `removed` block, its data is lost.
 
 use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
-use gantrycd_base::text::with_article;
+use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::{Harm, RowRef};
 use gantrycd_identity::{ProviderRules, ResourceType};
 use gantrycd_inputs::project::StackId;
@@ -190,21 +190,21 @@ impl<'a> MoveProblem<'a> {
         // The block in the old stack is gone, so "this" would point to another block.
         let object = with_article(noun);
         let known = ResourceType::find(&self.object.new_address.resource_type);
-        match self.outcome {
+        let title = match self.outcome {
             MoveOutcome::Abandoned if self.found.is_absorbed => {
                 format!(
-                    "{to} creates this {noun} again, although {} has it",
+                    "{to} recreates this {noun}, which belongs to {}",
                     from.describe_deleted()
                 )
             }
             MoveOutcome::Adopted => {
-                format!("{to} takes over this {noun} from {from} without an import")
+                format!("{to} takes over this {noun} from {from} without importing it")
             }
             MoveOutcome::Abandoned => {
-                format!("{from} forgets {object}, but {to} does not import it")
+                format!("{from} stops managing {object}, but {to} doesn't import it")
             }
             MoveOutcome::Blocked => {
-                format!("The next apply of {to} fails: this {noun} of {from} still exists")
+                format!("The next apply of {to} fails because this {noun} from {from} still exists")
             }
             MoveOutcome::Recreated if known.holds_data => {
                 format!("{from} destroys {object}, and {to} creates an empty one")
@@ -213,14 +213,15 @@ impl<'a> MoveProblem<'a> {
                 format!("{from} destroys {object}, and {to} creates a new one")
             }
             MoveOutcome::Destroyed => {
-                format!("{from} destroys {object}, although {to} imports it")
+                format!("{from} destroys {object} that {to} imports")
             }
             MoveOutcome::Replaced => {
                 let harm = self.import_harm();
                 let result = harm.map_or("then destroys it", ImportHarm::describe_result);
-                format!("{to} imports this {noun} from {from}, and {result}")
+                format!("{to} imports this {noun} from {from} and {result}")
             }
-        }
+        };
+        capitalize(&title)
     }
 
     pub(super) fn describe_arrival(&self) -> String {
@@ -228,8 +229,11 @@ impl<'a> MoveProblem<'a> {
         let address = &self.object.new_address;
         match self.import_harm() {
             Some(harm) => harm.describe_cause(stack, address),
-            None if self.object.has_import() => format!("{stack} imports {address}"),
-            None => format!("{stack} declares {address} without an `import` block"),
+            None if self.object.has_import() => format!("{stack} imports {}", quote(address)),
+            None => format!(
+                "{stack} declares {} without an `import` block",
+                quote(address)
+            ),
         }
     }
 
@@ -243,14 +247,14 @@ impl<'a> MoveProblem<'a> {
         match (&self.object.loss, self.holder) {
             (Some(Loss::Content(content)), _) => Some(format!("the {noun} loses {content}")),
             (Some(Loss::OutsideValue(argument)), _) => Some(format!(
-                "Terraform does not compare `{argument}`, so a value that was set by hand is lost"
+                "Terraform doesn't track changes to `{argument}`, so any value set by hand is lost"
             )),
-            (Some(Loss::Unknown), _) => {
-                Some(format!("the {noun} may hold data that a new one lacks"))
-            }
+            (Some(Loss::Unknown), _) => Some(format!(
+                "the {noun} may hold data that a new one won't have"
+            )),
             (Some(Loss::Data), _) | (None, None) => None,
             (None, Some(holder)) => Some(format!(
-                "the apply of {} fails, because the cloud refuses to delete the {noun} while {} uses it",
+                "the apply of {} fails because the {noun} can't be deleted while {} uses it",
                 self.found.from,
                 snapshot.describe_party(holder)
             )),
@@ -263,22 +267,26 @@ impl<'a> MoveProblem<'a> {
         let evidence = match self.object.evidence {
             MoveEvidence::Id => None,
             _ if self.object.mismatch == Some(Mismatch::OtherValues) => None,
-            MoveEvidence::Import => Some("imports an object of this type"),
-            MoveEvidence::Arguments => Some("has arguments of the old one"),
-            MoveEvidence::Name => Some("has the name of the object"),
-            MoveEvidence::Address => Some("has the old address"),
-            MoveEvidence::Company => Some("fits a part of a moved object"),
+            MoveEvidence::Import => Some("imports an object of the same type"),
+            MoveEvidence::Arguments => Some("shares argument values with the old one"),
+            MoveEvidence::Name => Some("uses the old object's name"),
+            MoveEvidence::Address => Some("has the same address as the old one"),
+            MoveEvidence::Company => Some("matches one that belongs to a moved object"),
         };
         if let Some(evidence) = evidence
             && self.severity() < Severity::Error
         {
             notes.push(
-                FindingNote::from("this move is only likely").because(format!(
-                    "the new resource {evidence}, but its id is unknown"
+                FindingNote::from("this looks like a move, but may not be one").because(format!(
+                    "the new resource {evidence}, but its ID is unknown"
                 )),
             );
             if !self.object.has_import() && self.severity() == Severity::Warning {
-                notes.push("if it is unrelated, write `# gantrycd-ls: allow unfinished-move` above its block".into());
+                notes.push(
+                    "if the new resource is unrelated, add `# gantrycd-ls: allow unfinished-move` \
+                     above its block"
+                        .into(),
+                );
             }
             let provider = ProviderRules::for_type(&self.object.new_address.resource_type);
             let has_scopes = provider.has_identities() || provider.endpoint().is_some();
@@ -288,12 +296,18 @@ impl<'a> MoveProblem<'a> {
             }
         }
         if self.is_removal_open {
-            notes.push("the tool or the provider decides whether the object stays".into());
+            notes.push(
+                "whether the object is kept depends on the provider, or on whether you run \
+                 Terraform or OpenTofu"
+                    .into(),
+            );
         }
         if !self.found.is_new {
             notes.push(
-                format!("no state of {stack} is known, so it may have this resource already")
-                    .into(),
+                format!(
+                    "no state is available for {stack}, so it may already manage this resource"
+                )
+                .into(),
             );
         }
         notes

@@ -15,7 +15,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::join_with;
+use gantrycd_base::text::{join_with, quote};
 use gantrycd_claims::{OtherScope, PossibleCollision, RowRef};
 use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{LazyStack, object_noun};
@@ -115,10 +115,7 @@ fn describe(
     taken: &BTreeSet<&str>,
 ) -> Finding {
     let noun = object_noun(&own.name.address.resource_type);
-    let title = format!(
-        "This {noun} has the same name as one in {}",
-        other.stack.id
-    );
+    let title = format!("This {noun} has the same name as one in {}", other.stack.id);
     let doubt = own.describe_doubt().or_else(|| other.describe_doubt());
     let collision = own
         .ask_for_scope(other)
@@ -131,12 +128,15 @@ fn describe(
         .header_location();
     let mut finding = CHECK
         .finding(block.header.clone(), title)
-        .with_label(format!("it may conflict with `{}`", other.name.address))
+        .with_label(format!(
+            "it may conflict with {}",
+            quote(&other.name.address)
+        ))
         .with_step(
             Target::for_address(own.stack.id, &own.name.address).revise(Revision::ReadInstead),
         )
         .with_related(
-            format!("{} has the same name", other.stack.id),
+            format!("{} uses the same name", other.stack.id),
             snapshot.written_location(header),
         )
         .with_choices(fixes.unwrap_or_default());
@@ -149,7 +149,9 @@ fn describe(
         (Some(doubt), _) => finding.with_caveats([doubt]),
         // Declaring the scopes wouldn't tell these two apart.
         (None, Some(namesake)) => finding.tentative_in(namesake.stack.id).with_choices([]),
-        (None, None) => finding.with_caveats(["this rests on a default or an unknown value"]),
+        (None, None) => {
+            finding.with_caveats(["the match depends on a default or an unknown value"])
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
 use gantrycd_identity::stand_in::stand_in;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules};
@@ -83,28 +83,26 @@ impl<'a> ScopeWording<'a> {
         let subject = if is_at_resource && address.key.is_none() {
             format!("This {noun}")
         } else {
-            format!("The {noun} `{address}`")
+            format!("The {noun} {}", quote(address))
         };
         let scope = self.behavior.scope_noun();
         let mut finding = CHECK
             .finding(
                 location,
-                format!("{subject} has the same name as one in {}", other),
+                format!("{subject} has the same name as one in {other}"),
             )
             .with_label(format!(
-                "they conflict if both stacks use the same {scope}, which is unknown for {}",
-                stack
+                "they conflict if both stacks use the same {scope}, which is unknown for {stack}"
             ));
         if addresses.len() > 1 {
             let rest = addresses.iter().filter(|it| **it != address);
-            let rest = join_briefly(addresses.len() - 1, rest.map(|it| format!("`{it}`")));
+            let rest = quote_briefly(addresses.len() - 1, rest);
             finding = finding.with_detail(format!("the same applies to {rest}"));
         }
         let counterpart = find_same_name(&self.snapshot.claims, *stack, address, *other);
         let location = counterpart.and_then(|it| locate_in_stack(other_stack, it));
         if let Some(location) = location.or_else(|| other_stack.location()) {
-            finding =
-                finding.with_related(format!("{} uses the same name", other), location);
+            finding = finding.with_related(format!("{other} uses the same name"), location);
         }
         finding.parties.push((*stack).into());
         finding.address = Some(address.to_string());
