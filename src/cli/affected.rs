@@ -27,18 +27,20 @@ use super::since::RevisionLookup;
 /// Arguments of `affected`.
 #[derive(clap::Args)]
 pub(super) struct AffectedArgs {
-    /// Files that were changed, added or deleted. A directory stands for all files in it
+    /// Files that were changed, added or deleted. A directory includes all files in it
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Also take the files that git shows as changed since the merge base with this commit or branch,
-    /// and list the stacks that were deleted
+    /// Also include the files changed since the merge base with this commit or branch, and list
+    /// deleted stacks
     #[arg(long, value_name = "REV")]
     since: Option<String>,
-    /// Print the stacks in the order of their applies, one wave on each line. Exit with 1 if stacks
-    /// wait for each other, or a move loses data. The order prevents no other harm: run `check` too
+    /// Print the stacks in apply order, with those that can be applied in parallel on one line.
+    /// Exits with 1 if stacks must wait for each other or a move would lose data. The order doesn't
+    /// prevent other breaking changes, so run `check` too
     #[arg(long)]
     order: bool,
-    /// Also list the stacks that read from an affected stack, or have an id or a name of its objects
+    /// Also list downstream stacks, which read from an affected stack or refer to its objects by ID
+    /// or name
     #[arg(long)]
     dependents: bool,
     /// The output format
@@ -148,7 +150,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     }
     for name in deleted {
         super::print_message(format!(
-            "note: {} was deleted, so no apply destroys its resources",
+            "note: {} was deleted, but that doesn't destroy its resources",
             describe_stack(name)
         ));
     }
@@ -215,8 +217,8 @@ fn warn_of_unready_stacks(snapshot: &Snapshot, listed: &BTreeSet<StackId>) {
 fn report_order_problems(order: &ApplyOrder) -> ExitCode {
     for (later, earlier) in &order.outside {
         super::print_message(format!(
-            "warning: {later} must wait for {earlier}, which these files do not affect. Review \
-             the plan of {earlier}, because it has other changes"
+            "warning: {later} must wait for {earlier}, which isn't affected by these files. \
+             Review the plan for {earlier}, because it contains other changes"
         ));
     }
     order

@@ -29,7 +29,7 @@ pub(super) use selection::is_in_paths;
 const AFTER_HELP: &str = "\
 Exit code: 0 no problems, 1 problems found, 2 the check could not run
 
-Codes, which `gantrycd-ls explain CODE` describes:
+Finding codes (run `gantrycd-ls explain CODE` for details):
   Between stacks       duplicate-identity, duplicate-in-stack, duplicate-elsewhere, same-slot,
                        exclusive-list, destroys-parent, breaks-reader, missing-output,
                        missing-stack, unfinished-move, abandoned-state, shared-state, apply-order,
@@ -40,19 +40,19 @@ Codes, which `gantrycd-ls explain CODE` describes:
                        unknown-gantrycd-tag, ignored-tags, unsupported-provider, lonely-realm,
                        emulator-without-realm
   Comments             malformed-ignore, misplaced-ignore, unused-ignore, malformed-allow
-  Files and states     unreadable-state, unreadable-file, analysis-limit, syntax, workspace-file,
+  Files and state      unreadable-state, unreadable-file, analysis-limit, syntax, workspace-file,
                        github-settings, unchecked-module, unused-var-file";
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct CheckArgs {
-    /// Report only the problems of these files and directories, and of their stacks. All stacks below
-    /// the nearest gantrycd.hcl or .git are still compared
+    /// Only report problems in these files, directories and their stacks. Every stack under the
+    /// nearest gantrycd.hcl or .git is still compared
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
-    /// Report only the problems that your change adds to this commit or branch. This also works
-    /// without states
+    /// Only report problems that your change introduces, compared with this commit or branch. Works
+    /// even without state
     #[arg(long, value_name = "REV", conflicts_with_all = ["fix", "write_baseline"])]
     since: Option<String>,
     #[command(flatten)]
@@ -61,57 +61,58 @@ pub(super) struct CheckArgs {
     #[arg(long, conflicts_with = "plan")]
     fix: bool,
 
-    /// The lowest severity that gives exit code 1: error, warning, information, hint or never
+    /// Minimum severity that causes exit code 1: error, warning, information, hint or never
     #[arg(long, value_name = "SEVERITY", value_enum, default_value_t = FailOn::Warning)]
     #[arg(help_heading = "When to fail", hide_possible_values = true)]
     fail_on: FailOn,
-    /// Exit with 2 if a stack has no current state, or a plan does not fit its stack
+    /// Exit with 2 if any stack lacks current state, or a plan doesn't match its stack
     #[arg(long, help_heading = "When to fail")]
     require_states: bool,
-    /// Exit with 2 if the organization index is not configured or does not answer, or if no stack
-    /// has a state or published resources
+    /// Exit with 2 if the organization index isn't configured or can't be queried, or if no stack
+    /// has state or published resources
     #[arg(long, help_heading = "When to fail")]
     require_index: bool,
-    /// Fail if a stack with a --plan must wait for the apply of another stack
+    /// Fail if a stack passed to --plan needs another stack to be applied first
     #[arg(long, requires = "plan", help_heading = "When to fail")]
     before_apply: bool,
 
-    /// Report only these codes, separated by commas
+    /// Only report these finding codes (comma-separated)
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code_parser())]
     #[arg(help_heading = "Filters", hide_possible_values = true)]
     only: Vec<String>,
-    /// Do not report these codes
+    /// Don't report these finding codes (comma-separated)
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code_parser())]
     #[arg(help_heading = "Filters", hide_possible_values = true)]
     exclude: Vec<String>,
-    /// Report only problems that are not in this baseline
+    /// Only report problems that aren't in this baseline file
     #[arg(long, value_name = "FILE", help_heading = "Filters")]
     baseline: Option<PathBuf>,
-    /// Write all problems to a baseline instead of reporting them
+    /// Write all problems to a baseline file instead of reporting them
     #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix", "plan"])]
     #[arg(help_heading = "Filters")]
     write_baseline: Option<PathBuf>,
 
-    /// The output format: text, concise (one line for each finding), json, sarif, github
+    /// The output format: text, concise (one line per finding), json, sarif, github
     /// (annotations), gitlab (code quality), markdown or junit
     #[arg(long, value_enum, default_value_t = CheckFormat::Text)]
     #[arg(help_heading = "Output", hide_possible_values = true)]
     format: CheckFormat,
-    /// Also write the findings to FILE. Repeat the option for more files
+    /// Also write the findings to FILE in the given format. Can be repeated
     #[arg(long = "report", value_name = "FORMAT=FILE", help_heading = "Output")]
     #[arg(conflicts_with = "write_baseline")]
     report_files: Vec<ReportFile>,
-    /// Print only the number of problems, and nothing if there are none
+    /// Only print the number of problems, or nothing if there are none
     #[arg(short, long, help_heading = "Output")]
     quiet: bool,
-    /// Also print each finding that a summary stands for, and with --since each gap and its remedy
+    /// List every finding instead of summarizing. With --since, also list everything that wasn't
+    /// checked and how to check it
     #[arg(long, conflicts_with = "quiet", help_heading = "Output")]
     details: bool,
-    /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
+    /// When to use color. `auto` uses it on a terminal, unless NO_COLOR is set
     #[arg(long, value_name = "WHEN", value_enum, default_value_t)]
     #[arg(help_heading = "Output")]
     color: ColorChoice,
-    /// Print on standard error how much was read, and how long each step took
+    /// Print input sizes and timings to standard error
     #[arg(long, help_heading = "Output")]
     stats: bool,
 }
@@ -122,7 +123,7 @@ enum FailOn {
     Warning,
     Information,
     Hint,
-    /// Problems do not change the exit code
+    /// Never fail because of findings
     Never,
 }
 
@@ -147,7 +148,7 @@ fn code_parser() -> PossibleValuesParser {
 pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let start = Instant::now();
     if arguments.quiet && arguments.format != CheckFormat::Text {
-        return Err("--quiet works only with --format text".to_owned());
+        return Err("--quiet only works with --format text".to_owned());
     }
     let parts = resolve_paths(&arguments.paths)?;
     if let Some(file) = &arguments.write_baseline {
@@ -212,8 +213,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let selection = selection.get();
     if selection.may_hide_victims {
         super::print_message(
-            "warning: an older gantrycd-ls wrote the baseline, so it may hide further victims of \
-             known harm. Write it again with --write-baseline",
+            "warning: the baseline was written by an older gantrycd-ls, so it may hide resources \
+             that are newly affected by a known problem. Regenerate it with --write-baseline",
         );
     }
     read.stats.add_phase("checks", start_of_checks.elapsed());
@@ -261,7 +262,7 @@ fn warn_of_skipped_copies(read: &LoadedWorkspace, paths: &[PathBuf]) {
     let names: Vec<_> = meant.map(|copy| snapshot.relative(copy)).collect();
     if !names.is_empty() {
         super::print_message(format!(
-            "warning: skipped as a copy: {}",
+            "warning: skipped as a second checkout or a Git-ignored copy: {}",
             join_briefly(names.len(), &names)
         ));
     }
@@ -375,8 +376,8 @@ fn resolve_paths(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     match parts.iter().position(|it| !it.starts_with(&root)) {
         None => Ok(parts),
         Some(at) => Err(format!(
-            "{} is not in the workspace of {}, whose root is {}. Check them one by one, or create a \
-             gantrycd.hcl in a directory above both",
+            "{} is not in the same workspace as {} (rooted at {}). Check them separately, or \
+             create a gantrycd.hcl in a directory that contains both",
             paths[at].display(),
             paths[0].display(),
             root.display()

@@ -8,7 +8,7 @@ use clap_complete::Shell;
 /// Arguments of `completions`.
 #[derive(clap::Args)]
 pub(super) struct CompletionsArgs {
-    /// The shell that runs the script
+    /// The shell to generate completions for
     shell: Shell,
 }
 

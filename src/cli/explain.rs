@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::nearest::nearest;
+use gantrycd_base::text::quote;
 use gantrycd_checks::{self as checks, Check};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
@@ -31,13 +32,13 @@ use super::{OutputFormat, WorkspaceArgs};
 /// Arguments of `explain`.
 #[derive(clap::Args)]
 pub(super) struct ExplainArgs {
-    /// ADDRESS or STACK/ADDRESS (without a key: all instances), an ARN, the id of an identity tag,
-    /// FILE:LINE[:COLUMN], STACK/local.NAME, STACK/var.NAME, a stack or its directory, or the code
-    /// of a finding
+    /// What to explain: a resource (ADDRESS or STACK/ADDRESS; omit the instance key for all
+    /// instances), an ARN, the ID in an identity tag, FILE:LINE[:COLUMN], STACK/local.NAME,
+    /// STACK/var.NAME, a stack or its directory, or a finding code
     subject: String,
     #[command(flatten)]
     workspace: WorkspaceArgs,
-    /// Search only the resources of the stack with this name
+    /// Only search for resources in this stack
     #[arg(long, value_name = "NAME")]
     stack: Option<String>,
     #[command(flatten)]
@@ -133,7 +134,11 @@ fn suggest_name(snapshot: &Snapshot, subject: &str) -> Option<String> {
     let stacks = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
     let codes = checks::ALL.iter().map(|check| check.code);
     let similar = nearest(subject, stacks.chain(codes))?.word;
-    Some(format!("{subject} was not found; did you mean {similar}?"))
+    Some(format!(
+        "{} was not found; did you mean {}?",
+        quote(subject),
+        quote(similar)
+    ))
 }
 
 impl ExplainArgs {

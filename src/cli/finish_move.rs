@@ -7,7 +7,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, StackMove, find_absorbed_stacks, find_data_losses, stack_moves};
-use gantrycd_base::text::{Span, join_briefly, shell_word, with_unix_line_ends};
+use gantrycd_base::text::{
+    Span, describe_resource, quote_briefly, shell_word, with_unix_line_ends,
+};
 use gantrycd_checks::{
     DirectoryMove, Edit, UnsoundState, advise_on_stale_state, describe_old_state, finish_together,
 };
@@ -21,20 +23,21 @@ use similar::{ChangeTag, TextDiff};
 use super::since::RevisionLookup;
 use super::{LoadedWorkspace, apply, print_error, print_message};
 
-const NEXT_STEPS: &str = "Next, update the references, and run `gantrycd-ls check`, which names the \
-                          stack to apply first. No plan may create or destroy a moved resource.";
+const NEXT_STEPS: &str = "\
+    Next, update the references, then run `gantrycd-ls check` to see which stack to apply first. \
+    Make sure that no plan creates or destroys a moved resource.";
 
 /// Arguments of `finish-move`.
 #[derive(clap::Args)]
 pub(super) struct FinishMoveArgs {
-    /// Finish only the moves from or to the stacks at this path
+    /// Only finish moves into or out of the stacks under this path
     #[arg(default_value = ".")]
     path: PathBuf,
-    /// Change the files. Without it, the command only prints the diff
+    /// Write the changes. By default, only the diff is printed
     #[arg(long)]
     write: bool,
-    /// Also compare with the merge base of this commit or branch. That finds blocks with new labels,
-    /// and those of a deleted stack
+    /// Also compare against the merge base with this commit or branch, to detect resources that
+    /// were renamed during the move or came from a deleted stack
     #[arg(long, value_name = "REV")]
     since: Option<String>,
 }
@@ -55,13 +58,13 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     };
     super::warn_unreadable_states(before);
     if refuse_stale_states(before, &mut loaded, &path) {
-        print_message("No file was changed.");
+        print_message("No files were changed.");
         return Ok(ExitCode::FAILURE);
     }
     let finished = finish_all(before, &path);
     let has_merge = refuse_merges(before, &path);
     let Some(FinishedMoves { after, files }) = finished.filter(|_| !has_merge) else {
-        print_message("No file was changed.");
+        print_message("No files were changed.");
         return Ok(ExitCode::FAILURE);
     };
     if let Some(merge) = &before.merge
@@ -73,17 +76,20 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         let revision = before.base_at(path).unwrap_or_default();
         let name = before.relative(path);
         print_error(&format!(
-            "{revision} has changed the stack of {name}: merge it first. No file was changed"
+            "{revision} has newer changes to the stack that uses {name}, so merge it first. No \
+             files were changed"
         ));
         return Ok(ExitCode::FAILURE);
     }
     warn_of_remaining_losses(&after);
     if warn_of_unsound_states(before, &path) && files.is_empty() {
-        print_error("cannot tell whether a move is unfinished, because such a state can hide it");
+        print_error(
+            "cannot tell whether there are unfinished moves, because of the state problems above",
+        );
         return Ok(ExitCode::FAILURE);
     }
     if files.is_empty() {
-        print_message("No unfinished move was found.");
+        print_message("No unfinished moves found.");
         super::print_coverage(&CoverageReport::new(&Advisor::new(before)));
         return Ok(ExitCode::SUCCESS);
     }
@@ -107,7 +113,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     if arguments.write {
         print_message(NEXT_STEPS);
     } else {
-        print_message("No file was changed. To write these blocks, add --write.");
+        print_message("No files were changed. To write these blocks, add --write.");
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -248,14 +254,13 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
     let losses = find_data_losses(snapshot);
     for row in &losses {
-        let stack = row.stack;
-        let address = snapshot.address(*row);
-        print_message(format!(
-            "warning: the next apply of {stack} still destroys {address}"
-        ));
+        let resource = describe_resource(snapshot.address(*row), row.stack.name());
+        print_message(format!("warning: the next apply still destroys {resource}"));
     }
     if !losses.is_empty() && snapshot.revision.is_none() {
-        print_message("note: to find a pasted block with a new label, add `--since HEAD`");
+        print_message(
+            "note: to detect a resource that was renamed during the move, add `--since HEAD`",
+        );
     }
 }
 
@@ -277,8 +282,8 @@ fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
     for stack in moves.stacks() {
         if let Some(cause) = describe_old_state(snapshot, stack, &settings) {
             print_message(format!(
-                "warning: {cause}, so the blocks may miss a resource; run `gantrycd-ls refresh {}`, \
-                 and then `finish-move` again",
+                "warning: {cause}, so the generated blocks may miss a resource. Run `gantrycd-ls \
+                 refresh {}`, then run `finish-move` again",
                 shell_word(&stack.name)
             ));
         }
@@ -288,16 +293,17 @@ fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
 fn warn_if_likely(found: &StackMove) {
     if found.is_in_base {
         print_message(format!(
-            "warning: the base has this code of {} too. If a colleague has applied the opposite move, these blocks undo it",
+            "warning: this code in {} is already in the base commit. If a colleague has applied \
+             the opposite move, these blocks would undo it",
             found.from
         ));
     }
     let likely = found.objects.iter().filter(|object| !object.is_certain());
     let addresses: Vec<_> = likely.map(|object| &object.new_address).collect();
     if !addresses.is_empty() {
-        let addresses = join_briefly(addresses.len(), addresses);
+        let addresses = quote_briefly(addresses.len(), addresses);
         print_message(format!(
-            "note: no id proves the move of {addresses} to {}, so it is only likely",
+            "note: {addresses} probably moved to {}, but there is no matching ID to confirm it",
             found.to
         ));
     }

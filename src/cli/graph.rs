@@ -14,26 +14,27 @@ use super::index::lookup::IndexLookup;
 /// Arguments of `graph`.
 #[derive(clap::Args)]
 pub(super) struct GraphArgs {
-    /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
+    /// Directory to start from. The workspace root is the closest directory at or above it with a
+    /// gantrycd.hcl, or else the Git root
     #[arg(default_value = ".")]
     path: PathBuf,
-    /// The output format. Default: the format with the extension of --output, or else `dot`
+    /// The output format. Inferred from the extension of --output by default, falling back to `dot`
     #[arg(long, value_enum)]
     format: Option<GraphFormat>,
-    /// Only stacks whose names match, and their neighbours
+    /// Only show stacks whose names match, and their neighbors
     #[arg(long = "stack", value_name = "GLOB")]
     stacks: Vec<String>,
-    /// With --stack: how many lines away a neighbour may be
-    #[arg(long, value_name = "LINES", requires = "stacks", default_value_t = DEFAULT_DEPTH)]
+    /// Maximum number of hops from a stack selected with --stack
+    #[arg(long, value_name = "HOPS", requires = "stacks", default_value_t = DEFAULT_DEPTH)]
     depth: usize,
-    /// Only dependencies and duplicates in this realm; '' means objects without a realm
+    /// Only show dependencies and duplicates in this realm. Pass '' for objects without a realm
     #[arg(long)]
     realm: Option<String>,
-    /// The links from a page to source files: {path} is absolute, {relative} starts at the workspace
-    /// root, {line} and {column} count from 1
+    /// URL template for links to source files. {path} is the absolute path, {relative} is relative
+    /// to the workspace root, and {line} and {column} start at 1
     #[arg(long, value_name = "TEMPLATE", default_value = DEFAULT_LINKS, value_parser = parse_links)]
     links: String,
-    /// Add the direct neighbours in other repositories, from the organization index
+    /// Include direct neighbors from other repositories, using the organization index
     #[arg(long)]
     index: bool,
     /// Write the graph to FILE
@@ -63,7 +64,8 @@ fn parse_links(text: &str) -> Result<String, String> {
     for name in names {
         if !matches!(name, "path" | "relative" | "line" | "column") {
             return Err(format!(
-                "there is no {{{name}}}, only {{path}}, {{relative}}, {{line}} and {{column}}"
+                "unknown placeholder {{{name}}}; expected {{path}}, {{relative}}, {{line}} or \
+                 {{column}}"
             ));
         }
     }
@@ -108,8 +110,9 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         && let count @ 1.. = graph.unowned_readers().len()
     {
         super::print_message(format!(
-            "note: the graph lacks the owner for {} of a state. `--format json` says why",
-            count_noun(count, "reader")
+            "note: the graph omits {} whose upstream stack wasn't found. Use `--format json` to \
+             see why",
+            count_noun(count, "remote state reference")
         ));
     }
     Ok(ExitCode::SUCCESS)

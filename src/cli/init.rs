@@ -19,10 +19,11 @@ const MAX_NAMES: usize = 4;
 /// Arguments of `init`.
 #[derive(clap::Args)]
 pub(super) struct InitArgs {
-    /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
+    /// Directory to start from. The workspace root is the closest directory at or above it with a
+    /// gantrycd.hcl, or else the Git root
     #[arg(default_value = ".")]
     path: PathBuf,
-    /// Print the proposed settings, but do not write gantrycd.hcl
+    /// Print the proposed settings without writing gantrycd.hcl
     #[arg(long)]
     dry_run: bool,
 }
@@ -30,7 +31,8 @@ pub(super) struct InitArgs {
 #[derive(Debug, thiserror::Error)]
 enum InitError {
     #[error(
-        "{WORKSPACE_FILE} cannot be read completely, so it was not changed. `gantrycd-ls check` says why"
+        "{WORKSPACE_FILE} couldn't be fully read, so it wasn't changed. Run `gantrycd-ls check` \
+         to see why"
     )]
     Unreadable,
     #[error(
@@ -38,7 +40,8 @@ enum InitError {
     )]
     NestedSettings,
     #[error(
-        "new settings would break {WORKSPACE_FILE}, so it is unchanged. Add them yourself:\n{0}"
+        "adding these settings would break {WORKSPACE_FILE}, so it wasn't changed. Add them \
+         manually:\n{0}"
     )]
     Misfit(String),
     #[error("cannot write {WORKSPACE_FILE}: {0}")]
@@ -50,7 +53,8 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     require_readable_settings(&before).map_err(|it| it.to_string())?;
     if has_settings_errors(&before) {
         super::print_message(format!(
-            "warning: {WORKSPACE_FILE} has errors, so some settings are ignored. `gantrycd-ls check` shows them"
+            "warning: {WORKSPACE_FILE} has errors, so some settings are ignored. Run \
+             `gantrycd-ls check` to see the errors"
         ));
     }
     let mut proposal = find_proposal(&before).map_err(|it| it.to_string())?;
@@ -65,7 +69,10 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
         } else {
             "Wrote"
         };
-        format!("{verb} {blocks} to {WORKSPACE_FILE}. Compare it with your Terraform flags.\n")
+        format!(
+            "{verb} {blocks} to {WORKSPACE_FILE}. Check the settings against the flags you pass \
+             to Terraform.\n"
+        )
     };
     proposal.ask_for_values(&after);
     let out = describe_proposal(&proposal, &edit) + &result + &describe_stacks(&after);
@@ -162,7 +169,7 @@ fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {
     }
     for (question, subjects) in &proposal.questions {
         let question = escape_control_characters(question);
-        _ = writeln!(out, "Not decided: {}\n  {question}.\n", list(subjects));
+        _ = writeln!(out, "Needs your input: {}\n  {question}.\n", list(subjects));
     }
     out
 }
@@ -174,7 +181,7 @@ fn describe_stacks(snapshot: &Snapshot) -> String {
         .filter(|it| it.backend.as_ref().is_some_and(|it| !it.is_local()));
     let (known, unknown): (Vec<_>, Vec<_>) = remote.partition(|it| it.state_address.is_some());
     let mut out = format!(
-        "{}: {} with the address of a remote state, {} with an incomplete backend.\n",
+        "{}: {} with a known remote state location, {} with an incomplete backend configuration.\n",
         count_noun(snapshot.stacks.len(), "stack"),
         known.len(),
         unknown.len()

@@ -34,7 +34,7 @@ use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 use gantrycd_analysis::{Snapshot, find_cut_links};
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::{run_in_pool, start_pool};
-use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::describe_stacks;
 use gantrycd_inputs::project::{GivenPlan, StackDefinition, find_root};
 use gantrycd_inputs::state::LostRows;
 use gantrycd_views::report::{OutputSyntax, escape_output};
@@ -47,37 +47,37 @@ const HELP_TEMPLATE: &str = "\
 {about-with-newline}
 {usage-heading} {usage}
 
-Start:
-  init          Add the backend files and variable files of all stacks to gantrycd.hcl
-  refresh       Fetch remote states or modules with your own login
-  status        Print the state of each stack, or the command that gets it
-  check         Compare all stacks, and report problems
+Get started:
+  init          Detect backend and variable files for each stack and add them to gantrycd.hcl
+  refresh       Fetch remote state or modules using your credentials
+  status        Show which stacks have state, and how to fetch the rest
+  check         Compare all stacks and report problems
 
 Inspect:
-  explain       Explain a resource, a value, a stack, or the code of a finding
-  graph         Draw the dependencies and duplicates between stacks
-  affected      Print the stacks that a change can affect, or the order of their applies
-  export        Print all identities, duplicates and dependencies
+  explain       Explain a resource, value, stack or finding code
+  graph         Graph the dependencies and duplicates between stacks
+  affected      List the stacks a change may affect, or their apply order
+  export        Export all resource identities, duplicates and dependencies
 
 Other repositories:
-  publish       Publish the stacks with a state to the organization index
-  index         Set up and inspect the organization index, which compares all repositories
+  publish       Publish stacks that have state to the organization index
+  index         Manage the organization index, which compares stacks across repositories
 
 GitHub:
   github        Manage environments and Actions variables from .github/settings.hcl
 
 More:
-  finish-move   Write the `removed` and `import` blocks of resources that move to another stack
-  import-state  Store a state that you already have
-  completions   Print the script that completes commands and options in a shell
-  help          Print the options of a command
+  finish-move   Generate `removed` and `import` blocks for resources moved to another stack
+  import-state  Cache state for a stack from a file you already have
+  completions   Generate a shell completion script
+  help          Show help for a command
 
 Options:
 {options}";
 
-/// Warns you before one OpenTofu or Terraform stack harms another.
+/// Find conflicts and breaking changes between Terraform or OpenTofu stacks before you apply.
 ///
-/// Without a command, and with standard input from a program, it runs the language server.
+/// Runs as a language server if no command is given and standard input isn't a terminal.
 #[derive(Parser)]
 #[command(name = "gantrycd-ls", version, args_conflicts_with_subcommands = true)]
 #[command(help_template = HELP_TEMPLATE)]
@@ -85,14 +85,14 @@ struct CliArgs {
     /// Run the language server on standard input and output
     #[arg(long, hide_short_help = true)]
     stdio: bool,
-    /// Write the messages and timings of the language server to FILE, without file contents, values
-    /// or paths
+    /// Log the language server's messages and timings to FILE, omitting file contents, values and
+    /// paths
     #[arg(long, value_name = "FILE", hide_short_help = true)]
     log: Option<PathBuf>,
-    /// Record all messages of the client in FILE, with file contents, for `replay`
+    /// Record all client messages to FILE for `replay`, including file contents
     #[arg(long, value_name = "FILE", hide = true)]
     record: Option<PathBuf>,
-    /// Replace letters and digits of recorded texts, and the user name in paths
+    /// Mask letters and digits in recorded text, and the user name in paths
     #[arg(long, requires = "record", hide = true)]
     redact: bool,
     #[command(subcommand)]
@@ -101,51 +101,52 @@ struct CliArgs {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Add the backend files and variable files of all stacks to gantrycd.hcl
+    /// Detect backend and variable files for each stack and add them to gantrycd.hcl
     Init(init::InitArgs),
-    /// Fetch remote states or modules with your own login
+    /// Fetch remote state or modules using your credentials
     #[command(after_help = "Exit code: 0 done, 1 a download failed, 2 could not run")]
     Refresh(refresh::RefreshArgs),
-    /// Print the state of each stack, or the command that gets it
+    /// Show which stacks have state, and how to fetch the rest
     Status(WorkspaceArgs),
-    /// Compare all stacks, and report problems
+    /// Compare all stacks and report problems
     Check(check::CheckArgs),
-    /// Explain a resource, a value, a stack, or the code of a finding
+    /// Explain a resource, value, stack or finding code
     #[command(after_help = "Exit code: 0 found, 1 not found, 2 could not run")]
     Explain(explain::ExplainArgs),
-    /// Draw the dependencies and duplicates between stacks
+    /// Graph the dependencies and duplicates between stacks
     #[command(after_help = "Exit code: 0 done, 1 no such stack or realm, 2 could not run")]
     Graph(graph::GraphArgs),
-    /// Print the stacks that a change can affect, or the order of their applies
+    /// List the stacks a change may affect, or their apply order
     Affected(affected::AffectedArgs),
-    /// Print all identities, duplicates and dependencies
+    /// Export all resource identities, duplicates and dependencies
     Export(WorkspaceArgs),
-    /// Publish the stacks with a state to the organization index
+    /// Publish stacks that have state to the organization index
     #[command(
-        after_help = "Exit code: 0 done, 1 a stack was refused or has no state, 2 could not run"
+        after_help = "Exit code: 0 done, 1 a stack was rejected or has no state, 2 could not run"
     )]
     Publish(index::publish::PublishArgs),
-    /// Set up and inspect the organization index, which compares all repositories
+    /// Manage the organization index, which compares stacks across repositories
     Index(index::IndexArgs),
     /// Manage environments and Actions variables from .github/settings.hcl
     Github(github::GithubArgs),
-    /// Write the `removed` and `import` blocks of resources that move to another stack
+    /// Generate `removed` and `import` blocks for resources moved to another stack
     #[command(after_help = "Exit code: 0 done, 1 a move was refused, 2 could not run")]
     FinishMove(finish_move::FinishMoveArgs),
-    /// Store a state that you already have
+    /// Cache state for a stack from a file you already have
     ImportState(refresh::ImportStateArgs),
-    /// Print the script that completes commands and options in a shell
+    /// Generate a shell completion script
     Completions(completions::CompletionsArgs),
-    /// Send a recorded session to a language server, and print each answer as a line of JSON
+    /// Replay a recorded session against the language server, printing each response as a line of
+    /// JSON
     #[command(hide = true)]
     Replay(ReplayArgs),
 }
 
 #[derive(clap::Args)]
 struct ReplayArgs {
-    /// A file that `--record` wrote
+    /// A recording made with `--record`
     file: PathBuf,
-    /// The longest pause between two messages, in milliseconds
+    /// Maximum delay between two messages, in milliseconds
     #[arg(long, value_name = "MILLISECONDS", default_value_t = 200)]
     longest_pause: u64,
 }
@@ -173,7 +174,8 @@ pub enum ServerMode {
 /// The workspace and the output format.
 #[derive(clap::Args)]
 struct WorkspaceArgs {
-    /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
+    /// Directory to start from. The workspace root is the closest directory at or above it with a
+    /// gantrycd.hcl, or else the Git root
     #[arg(default_value = ".")]
     path: PathBuf,
     /// The output format
@@ -183,9 +185,9 @@ struct WorkspaceArgs {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum OutputFormat {
-    /// Text to read
+    /// Human-readable text
     Text,
-    /// One JSON document with a version
+    /// A versioned JSON document
     Json,
 }
 
@@ -298,8 +300,8 @@ fn load_workspace_with_plans(
         |stack: &StackDefinition| stack.state.is_none() && stack.unreadable.is_empty();
     if unread == read.files && read.snapshot.stacks.iter_lazy().all(|it| has_no_state(it)) {
         let reason = match read.files {
-            0 if read.snapshot.unread_paths.is_empty() => "no configuration and no state found",
-            _ => "no file can be read",
+            0 if read.snapshot.unread_paths.is_empty() => "no configuration or state found",
+            _ => "none of the files could be read",
         };
         return Err(format!("{}: {reason}", path.display()));
     }
@@ -335,9 +337,10 @@ fn print_gaps<'a>(coverage: &CoverageReport, messages: impl Iterator<Item = &'a 
 /// Warns of the stacks whose links a limit may hide, for commands that print links but no findings.
 fn warn_of_missing_links(snapshot: &Snapshot) {
     for (limit, stacks) in find_cut_links(snapshot) {
-        let stacks = join_briefly(stacks.len(), &stacks);
+        let stacks = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
         print_message(format!(
-            "warning: links of {stacks} may be missing: the search exceeds the limit of {limit}"
+            "warning: some dependencies of {stacks} may be missing, because the analysis hit the \
+             limit of {limit}"
         ));
     }
 }

@@ -15,7 +15,7 @@ pub(super) use sensitive_fixes::remove_sensitive_fixes;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::nearest::nearest;
-use gantrycd_base::text::shell_word;
+use gantrycd_base::text::{quote, shell_word};
 use gantrycd_inputs::project::{GivenPlan, Workspace, normalize};
 
 use super::LoadedWorkspace;
@@ -31,12 +31,13 @@ const STANDARD_INPUT: &str = "-";
 
 #[derive(clap::Args)]
 pub(super) struct PlanOptions {
-    /// Use the real plan of a stack instead of a prediction. FILE is the output of `show -json
-    /// plan.bin`, or - for standard input. Repeat the option for more stacks
+    /// Use a stack's real plan instead of predicting it. FILE is the output of `show -json
+    /// plan.bin`, or - for standard input. Can be repeated for more stacks
     #[arg(long, value_name = "STACK=FILE", value_parser = PlanOption::parse)]
     plan: Vec<PlanOption>,
-    /// The account, project or subscription of the stacks with a --plan, as in aws=111122223333 or
-    /// aws.dns=444455556666. It wins over `scopes` in gantrycd.hcl. Repeat the option for more providers
+    /// The account, project or subscription for the stacks passed to --plan, such as
+    /// aws=111122223333 or aws.dns=444455556666. Overrides `scopes` in gantrycd.hcl. Can be
+    /// repeated for more providers
     #[arg(long, value_name = "PROVIDER=ID", requires = "plan", value_parser = scopes::parse)]
     scope: Vec<(String, String)>,
 }
@@ -49,7 +50,7 @@ struct PlanOption {
 
 #[derive(Debug, thiserror::Error)]
 enum PlanOptionError {
-    #[error("name the stack and the file, as in --plan live/web=plan.json")]
+    #[error("expected a stack and a file, as in --plan live/web=plan.json")]
     Malformed,
     #[error("only one plan can come from standard input. Save the others in files")]
     RepeatedInput,
@@ -59,11 +60,11 @@ enum PlanOptionError {
     Unreadable(#[from] io::Error),
     #[error(transparent)]
     File(#[from] PlanFileError),
-    #[error("this stack already has a plan. Pass one plan for each stack")]
+    #[error("this stack already has a plan. Pass only one plan per stack")]
     RepeatedStack,
-    #[error("there is no such stack. {0}`gantrycd-ls status` lists all stacks")]
+    #[error("there is no such stack. {0}Run `gantrycd-ls status` to list the stacks")]
     UnknownStack(String),
-    #[error("this directory has a stack for each environment: {0}")]
+    #[error("this directory contains one stack per environment: {0}")]
     Directory(String),
 }
 
@@ -100,8 +101,8 @@ impl PlanOptions {
         for stack in loaded.snapshot.stacks.iter_lazy() {
             if let Some(plan) = &stack.rejected_plan {
                 super::print_message(format!(
-                    "warning: the plan for {} is not used, because {}. Make the plan again, or \
-                     fetch the state if the known one is outdated",
+                    "warning: the plan for {} was ignored, because {}. Create a new plan, or \
+                     fetch state if your copy is outdated",
                     stack.id, plan.misfit
                 ));
             }
@@ -215,7 +216,7 @@ fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), Plan
         &plan.stack_names[0],
         snapshot.stacks.iter_lazy().map(|stack| &*stack.name),
     );
-    let suggestion = similar.map(|it| format!("Did you mean {}? ", it.word));
+    let suggestion = similar.map(|it| format!("Did you mean {}? ", quote(it.word)));
     Err(PlanOptionError::UnknownStack(
         suggestion.unwrap_or_default(),
     ))

@@ -35,37 +35,38 @@ const LISTS_PER_LINE: usize = 25;
     ArgGroup::new("what").multiple(true).args(["stacks", "all", "changed", "modules"])
 ))]
 pub(super) struct RefreshArgs {
-    /// Names of stacks as `status` prints them, globs, or directories: `network@blue`, `live/*`, `.`
+    /// Stack names (as shown by `status`), globs or directories, such as `network@blue`, `live/*`
+    /// or `.`
     #[arg(value_name = "STACK|PATH")]
     stacks: Vec<String>,
-    /// All stacks with a backend other than `local`, or a `cloud` block
+    /// Fetch every stack that has a `cloud` block or a backend other than `local`
     #[arg(long)]
     all: bool,
-    /// Like --all, but only stacks without a stored state, or with configuration that is newer
-    /// than it. This is the default
+    /// Like --all, but only fetch stacks that have no cached state, or whose configuration has
+    /// changed since it was cached. This is the default
     #[arg(long)]
     changed: bool,
-    /// Download the remote modules of all stacks, or of the named ones. This fetches no state,
-    /// except with --all or --changed
+    /// Download remote modules for the named stacks, or for all stacks. Doesn't fetch state unless
+    /// you also pass --all or --changed
     #[arg(long)]
     modules: bool,
-    /// Also download the older modules that `check --since REV` needs
+    /// Also download the earlier module versions that `check --since REV` needs
     #[arg(long, value_name = "REV", requires = "modules")]
     since: Option<String>,
-    /// The Terraform workspace of each stack. Default: `default`, the declared ones, and those with a
-    /// stored state
+    /// The Terraform workspace to fetch for each stack. Defaults to `default`, plus any declared or
+    /// already cached workspaces
     #[arg(long = "workspace", value_name = "NAME")]
     workspaces: Vec<String>,
-    /// All Terraform workspaces of each stack
+    /// Fetch all Terraform workspaces for each stack
     #[arg(long, conflicts_with = "workspaces")]
     all_workspaces: bool,
-    /// Replace a stored state even if it is newer or has another lineage, or if the backend has no
-    /// state. For a named stack whose directory is gone, delete the stored state. With --modules,
-    /// also download the pinned versions that are stored
+    /// Overwrite cached state even if it is newer than the backend's, has a different lineage, or
+    /// the backend has no state. If you name a stack whose directory is gone, delete its cached
+    /// state. With --modules, download pinned versions again even if they are cached
     #[arg(long, requires = "what")]
     force: bool,
-    /// Also run `init` for uninitialised stacks that cannot be read without a write. Their
-    /// backends create an empty state if there is none
+    /// Also run `init` for uninitialized stacks that can't be read without writing to the backend.
+    /// This creates an empty state if none exists
     #[arg(long, requires = "what")]
     init: bool,
     #[command(flatten)]
@@ -75,7 +76,8 @@ pub(super) struct RefreshArgs {
 /// The workspace as an option, for commands whose positional arguments mean something else.
 #[derive(clap::Args)]
 pub(super) struct DirectoryArgs {
-    /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
+    /// Directory to start from. The workspace root is the closest directory at or above it with a
+    /// gantrycd.hcl, or else the Git root
     #[arg(short = 'C', long, value_name = "PATH", default_value = ".")]
     pub(super) directory: PathBuf,
 }
@@ -83,11 +85,12 @@ pub(super) struct DirectoryArgs {
 /// Arguments of `import-state`.
 #[derive(clap::Args)]
 pub(super) struct ImportStateArgs {
-    /// The name of the stack as `status` prints it, or its directory
+    /// The stack name (as shown by `status`) or its directory
     stack: String,
-    /// A state file, or the output of `show -json`; `-` is standard input
+    /// A state file or the output of `show -json`. Pass `-` to read standard input
     file: PathBuf,
-    /// Replace a stored state even if it is newer, has another lineage, or has mostly other objects
+    /// Overwrite cached state even if it is newer, has a different lineage, or contains mostly
+    /// different objects
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -217,7 +220,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
             mention_orphaned_copies(&snapshot);
         }
         super::print(if is_only_changed {
-            "nothing to refresh: the stored states of all remote stacks are newer than their \
+            "nothing to refresh: every remote stack's cached state is newer than its \
              configuration\n"
         } else {
             "nothing to refresh: no stack has a remote backend or a `cloud` block\n"
@@ -338,7 +341,7 @@ fn show_progress(bar: &ProgressBar, event: &FetchProgress) {
         bar.set_message("Listing workspaces");
         if bar.is_hidden() && event.done.is_multiple_of(LISTS_PER_LINE) {
             super::print_message(format!(
-                "listed the workspaces of {} of {} stacks",
+                "listed workspaces for {} of {} stacks",
                 event.done, event.total
             ));
         }
@@ -364,7 +367,7 @@ fn result_line(name: &str, outcome: &FetchOutcome) -> Option<String> {
         }
         FetchOutcome::NoState => format!("{name}: no state yet"),
         FetchOutcome::Deleted => {
-            format!("{name}: the workspace is deleted, so it no longer counts")
+            format!("{name}: the workspace was deleted, so it is no longer checked")
         }
         FetchOutcome::Skipped => format!("{name}: skipped"),
         FetchOutcome::Failed(failure) => format!("{name}: {failure}"),

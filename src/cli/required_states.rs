@@ -16,20 +16,20 @@ use super::LoadedWorkspace;
 pub(super) enum MissingStates {
     /// One line per stack, with the reason and the remedy that `status` would show.
     #[error(
-        "--require-states needs a current state of every stack:\n    {}\n  \
-         To skip a stack whose state isn't available here, list it in `exclude` in gantrycd.hcl",
+        "--require-states needs current state for every stack:\n    {}\n  To skip a stack whose \
+         state isn't available here, list it in `exclude` in gantrycd.hcl",
         join_names(.0.iter(), "\n    ")
     )]
     Stacks(Vec<String>),
     #[error(
-        "--require-states found no stack, so nothing was compared. Run `check` in a repository \
+        "--require-states found no stacks, so nothing was compared. Run `check` in a repository \
          with root modules or Terragrunt units"
     )]
     NoStack,
     #[error(
-        "--require-states needs a state of every stack. These directories have resources, but no \
-         backend and no caller:\n    {}\n  \
-         Add them as stacks with `gantrycd-ls init`, or list them in `exclude` in gantrycd.hcl",
+        "--require-states needs state for every stack. These directories declare resources, but \
+         have no backend and aren't called as modules:\n    {}\n  Add them as stacks with \
+         `gantrycd-ls init`, or list them in `exclude` in gantrycd.hcl",
         join_names(.0.iter().map(|it| escape_control_characters(it)), "\n    ")
     )]
     UnnamedStacks(Vec<Box<str>>),
@@ -76,8 +76,8 @@ pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStat
 /// The stored states cannot be listed, so any stack may seem to have none.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "cannot read {path}: {reason}. Only the user who stored the states there may read them: run \
-     `check` as this user"
+    "cannot read {path}: {reason}. Cached state is only readable by the user who saved it, so \
+     run `check` as that user"
 )]
 pub(super) struct UnreadableInventories {
     path: Box<str>,

@@ -112,7 +112,7 @@ fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> 
             change.filtered.append(&mut clone.filtered);
         }
         Err(reason) => change.gaps.push(format!(
-            "the edits of a nested repository are not compared: {reason}"
+            "changes in a nested repository were not checked: {reason}"
         )),
     }
     change

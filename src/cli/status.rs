@@ -52,14 +52,14 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     if !copies.is_empty() {
         let names = join_briefly(copies.len(), &copies);
         super::print_message(format!(
-            "note: skipped as a second checkout, or as a copy that git ignores: {names}"
+            "note: skipped as a second checkout or a Git-ignored copy: {names}"
         ));
     }
     let modules = snapshot.list_unused(LikelyRole::Module);
     if !modules.is_empty() {
         super::print_message(format!(
-            "note: these directories count as modules or examples, and nothing calls them: {}. To \
-             check one as a stack, add `stack \"DIRECTORY\" {{}}` to {WORKSPACE_FILE}",
+            "note: these directories look like modules or examples, and no stack calls them: {}. \
+             To check one as a stack, add `stack \"DIRECTORY\" {{}}` to {WORKSPACE_FILE}",
             join_briefly(modules.len(), &modules)
         ));
     }
@@ -68,11 +68,11 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         .iter_lazy()
         .filter(|it| it.address_gap().is_some());
     if let Some(advice) = environment_advice(without_address.map(|it| &**it)) {
-        super::print_message(format!("note: to locate their states, {advice}"));
+        super::print_message(format!("note: to locate the missing state, {advice}"));
     }
     if let Some(proposal) = &advisor.proposal {
         super::print_message(format!(
-            "note: `gantrycd-ls init` writes this into {WORKSPACE_FILE}:"
+            "note: `gantrycd-ls init` would add this to {WORKSPACE_FILE}:"
         ));
         let blocks = proposal.edit(&snapshot).blocks;
         blocks
@@ -100,7 +100,7 @@ fn list_stacks(snapshot: &Snapshot, advisor: &Advisor, settings: &StateSettings)
         lines.push(format!("{}: {state}{}", first.name, advice.text));
         if !others.is_empty() {
             lines.push(format!(
-                "  likewise {}:",
+                "  same for {}:",
                 count_noun(others.len(), "more stack")
             ));
         }
@@ -145,7 +145,10 @@ impl StackAdvice {
             advice.add("before its first apply".to_owned(), &remedy);
         }
         if let Some(gap) = unit_gap(stack) {
-            advice.add(format!("its next apply is unknown, because {gap}"), "");
+            advice.add(
+                format!("its next apply can't be predicted, because {gap}"),
+                "",
+            );
         }
         advice
     }
@@ -161,9 +164,9 @@ fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> Str
         (Some(state), _) => {
             let details = describe_state(stack, Some(settings));
             let origin = if *state.file.missing_facts == [InventoryFact::ProviderKeys] {
-                ", stored with other rules for providers"
+                ", cached with different provider rules"
             } else if state.file.is_from_older_release() {
-                ", stored by an older gantrycd-ls"
+                ", cached by an older gantrycd-ls"
             } else {
                 ""
             };
@@ -219,8 +222,10 @@ fn find_steps(
 fn unit_gap(stack: &Stack) -> Option<String> {
     let gap = stack.unit.as_ref()?.gap?;
     Some(match gap {
-        UnitGap::NotDownloaded => format!("{gap}; `gantrycd-ls refresh --modules` does it"),
-        UnitGap::OutdatedDownload => format!("{gap}; `gantrycd-ls refresh --modules` updates it"),
+        UnitGap::NotDownloaded => format!("{gap}; run `gantrycd-ls refresh --modules`"),
+        UnitGap::OutdatedDownload => {
+            format!("{gap}; run `gantrycd-ls refresh --modules` to update it")
+        }
         _ => gap.to_string(),
     })
 }

@@ -57,7 +57,7 @@ impl<'a> Checkout<'a> {
         let path = GithubCache::path(&self.workspace_root);
         let mut client = GithubClient::new(connection, GithubCache::read(&path), |wait| {
             print_message(format!(
-                "GitHub's rate limit is reached. Waiting {} s.",
+                "Reached GitHub's rate limit. Waiting {} s.",
                 wait.as_secs()
             ));
         });
@@ -119,7 +119,9 @@ impl<'a> Checkout<'a> {
     pub(super) fn replace_file(&self, file: &ConfigFile, text: &str) -> io::Result<()> {
         let path = canonical_path(self.root.join(&file.path))?;
         if !path.starts_with(&self.root) {
-            return Err(io::Error::other("it is a link that leaves the repository"));
+            return Err(io::Error::other(
+                "it is a symbolic link that points outside the repository",
+            ));
         }
         let content = file.source().file_encoding().encode(text.as_bytes());
         files::write(&path, &content.ok_or(io::ErrorKind::InvalidData)?)

@@ -19,7 +19,7 @@ use output::{PlanPrinter, change_line};
 
 #[derive(clap::Args)]
 pub(super) struct GithubArgs {
-    /// The repository. The default is GITHUB_REPOSITORY, or else the Git remote `origin`
+    /// The GitHub repository. Defaults to GITHUB_REPOSITORY, then to the Git remote `origin`
     #[arg(long, global = true, value_name = "OWNER/NAME")]
     repo: Option<String>,
     #[command(subcommand)]
@@ -32,16 +32,16 @@ enum GithubCommand {
     Plan {
         #[command(flatten)]
         plan: GithubPlanArgs,
-        /// Use the exit codes of Terraform: 0 no changes, 1 could not run, 2 changes
+        /// Use Terraform's exit codes: 0 no changes, 1 could not run, 2 changes pending
         #[arg(long)]
         detailed_exitcode: bool,
     },
-    /// Change GitHub to match the settings file. Exit code: 0 done, 1 a change failed or you
+    /// Update GitHub to match the settings file. Exit code: 0 done, 1 a change failed or you
     /// declined, 2 could not run
     Apply {
         #[command(flatten)]
         plan: GithubPlanArgs,
-        /// Apply the plan without asking
+        /// Apply the plan without asking for confirmation
         #[arg(long)]
         yes: bool,
     },
@@ -51,13 +51,15 @@ enum GithubCommand {
 
 #[derive(clap::Args)]
 struct GithubPlanArgs {
-    /// Plan only these kinds of settings. `variables` includes those of environments
+    /// Only include these kinds of settings. `variables` covers both repository and environment
+    /// variables
     #[arg(long, value_enum, value_delimiter = ',', value_name = "KIND")]
     only: Vec<KindId>,
-    /// Delete undeclared settings. Lists that the file does not have are never pruned
+    /// Delete environments and variables that the file doesn't declare. A list that the file omits
+    /// entirely is never pruned
     #[arg(long, conflicts_with = "no_prune")]
     prune: bool,
-    /// Delete no environment and no variable, even if the file has `prune = true`
+    /// Don't delete any environments or variables, even if the file sets `prune = true`
     #[arg(long)]
     no_prune: bool,
     /// The output format
@@ -67,13 +69,13 @@ struct GithubPlanArgs {
 
 #[derive(clap::Args)]
 struct GithubExportArgs {
-    /// The language of the output. An existing settings file keeps its own
+    /// The output format. An existing settings file keeps its current format
     #[arg(long, value_enum, default_value_t = SettingsFormat::Hcl)]
     format: SettingsFormat,
-    /// Create or update the settings file. Comments, order and spelling stay
+    /// Create or update the settings file, preserving its comments, order and spelling
     #[arg(long)]
     write: bool,
-    /// Remove declarations that do not exist on GitHub from the file
+    /// Remove entries from the file if they don't exist on GitHub
     #[arg(long, requires = "write")]
     prune: bool,
 }

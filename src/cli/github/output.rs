@@ -92,7 +92,8 @@ impl PlanPrinter<'_> {
             )
         });
         let has_parts = change.kind == KindId::Environments && !change.fields.is_empty();
-        let note = "GitHub may have applied a part of this change; the next plan shows the rest";
+        let note =
+            "GitHub may have applied part of this change; the next plan will show what is left";
         let group = Group::with_title(Level::ERROR.primary_title(title))
             .elements(declaration)
             .elements(error.help.as_ref().map(|help| Level::HELP.message(help)))
@@ -179,7 +180,7 @@ pub(super) fn problem_text(file: &SettingsFile, problem: &SettingsProblem) -> St
         .map(|span| AnnotationKind::Context.span(span.range()));
     let snippet = snippet(file)
         .annotation(AnnotationKind::Primary.span(problem.span.range()))
-        .annotations(first.map(|first| first.label("the first declaration")));
+        .annotations(first.map(|first| first.label("first declared here")));
     Renderer::styled().render(&[Level::ERROR
         .primary_title(escape_control_characters(&rejection_message(problem)))
         .element(snippet)])

@@ -63,11 +63,13 @@ fn describe_shared_states(stacks: &[ListedStack]) -> String {
     };
     let sections = [
         section(
-            "One state has several names. Remove the old ones with `gantrycd-ls index forget`",
+            "The same state is published under several names. Remove the old names with \
+             `gantrycd-ls index forget`",
             true,
         ),
         section(
-            "These stacks have one lineage and unknown addresses. Each is a copy or an old name",
+            "These stacks share a state lineage but their backend locations are unknown, so they \
+             are either copies or old names for the same stack",
             false,
         ),
     ];

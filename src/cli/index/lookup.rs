@@ -122,8 +122,9 @@ impl IndexLookup {
         let mut own = selected.iter().map(|id| loaded.snapshot.stacks.lazy(*id));
         if checkout.repository(&loaded.snapshot).is_none() && own.any(|it| it.state.is_none()) {
             print_message(
-                "note: `git` names no remote `origin`, so stacks without a state find their published \
-                 resources only by their backend. Set `index.repository` in gantrycd.hcl",
+                "note: there is no Git remote `origin`, so stacks without state can only be \
+                 matched to their published resources by backend. Set `index.repository` in \
+                 gantrycd.hcl",
             );
         }
         let mut answers = self.ask(IndexQuery::default())?;
@@ -206,10 +207,11 @@ impl IndexLookup {
             Err(error) => error,
         };
         let advice = match error {
-            IndexError::Denied(_) => "Check the user and the password.",
+            IndexError::Denied(_) => "Check the username and password.",
             IndexError::Untrusted(_) => "Check the host, `sslmode` and `sslrootcert`.",
             IndexError::Handshake(_) => {
-                "The server needs TLS 1.2 or later, and a key of RSA, P-256, P-384 or Ed25519."
+                "The server must support TLS 1.2 or later, with an RSA, P-256, P-384 or Ed25519 \
+                 key."
             }
             _ => "Run the command again.",
         };

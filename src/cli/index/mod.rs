@@ -33,25 +33,25 @@ pub(super) struct IndexArgs {
 
 #[derive(Subcommand)]
 enum IndexCommand {
-    /// Create or migrate the schema and the roles, as the owner of the database
+    /// Create or migrate the schema and roles (run as the database owner)
     Init {
-        /// Print the SQL for an administrator, and do not connect
+        /// Print the SQL for an administrator to run, without connecting
         #[arg(long)]
         print: bool,
     },
-    /// List the repositories and their stacks, as an auditor
+    /// List the published repositories and their stacks (needs the auditor role)
     Status,
-    /// List all objects that several states manage, as an auditor
+    /// List all objects managed by more than one state (needs the auditor role)
     Duplicates {
         /// The output format
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
     },
-    /// Remove a repository or one of its stacks from the index, as a publisher
+    /// Remove a repository or one of its stacks from the index (needs the publisher role)
     Forget {
-        /// The name of the repository, such as github.com/acme/payments
+        /// The repository name, such as github.com/acme/payments
         repository: String,
-        /// The name of the stack, relative to the root of the repository
+        /// The stack name, relative to the repository root
         stack: Option<String>,
     },
 }
@@ -87,7 +87,7 @@ fn forget(server: &IndexServer, repository: &str, stack: Option<&str>) -> Result
     });
     if !with_connection(server, async |index| index.forget(repository, stack).await)? {
         return Err(format!(
-            "the index does not have {name}. `gantrycd-ls index status` lists what it has"
+            "{name} is not in the index. Run `gantrycd-ls index status` to list its contents"
         ));
     }
     super::print(&format!("removed {name}\n"))
@@ -111,8 +111,8 @@ async fn note_old_schema(index: &IndexConnection) -> Result<bool, IndexError> {
     let is_current = index.knows_backends().await?;
     if !is_current {
         super::print_message(
-            "note: the index has version 1, so outdated states and the old names of stacks are not \
-             recognised. Its owner must run `gantrycd-ls index init`",
+            "note: the index uses schema version 1, which can't detect outdated state or renamed \
+             stacks. Ask its owner to run `gantrycd-ls index init`",
         );
     }
     Ok(is_current)

@@ -75,7 +75,7 @@ pub(crate) fn relations_json(relations: &[RelationElsewhere]) -> Value {
     relations.collect()
 }
 
-/// `aws_sqs_queue.a of live/a in github.com/acme/a (published 3 days ago, ask #team) https://…`
+/// Describes a published resource, followed by its age, its contact and a link to its source.
 pub(super) fn describe_with_link(row: &IndexRow) -> String {
     let age = format_age(published_age(row));
     let ask = row.stack.person_to_ask().map(|it| format!(", ask {it}"));

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::shell_word;
-use gantrycd_base::text::{count_noun, describe_stack, escape_control_characters};
+use gantrycd_base::text::{count_noun, describe_stack, escape_control_characters, quote};
 use gantrycd_inputs::project::{StackId, normalize};
 use gantrycd_inputs::published::IndexKey;
 use gantrycd_inputs::settings::compile_glob;
@@ -31,13 +31,13 @@ use super::{note_old_schema, require_server, with_connection};
 /// Arguments of `publish`.
 #[derive(clap::Args)]
 pub(crate) struct PublishArgs {
-    /// Names of stacks as `status` prints them, globs, or directories. Default: all stacks
+    /// Stack names (as shown by `status`), globs or directories. Defaults to all stacks
     #[arg(value_name = "STACK|PATH")]
     stacks: Vec<String>,
-    /// Also remove the published stacks that are excluded, deleted or renamed
+    /// Also remove published stacks that have been excluded, deleted or renamed
     #[arg(long)]
     prune: bool,
-    /// Separates several states of one stack, for example one for each branch
+    /// A name that distinguishes multiple states of the same stack, such as one per branch
     #[arg(
         long,
         value_name = "NAME",
@@ -82,7 +82,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let publisher = find_publisher(snapshot, &checkout, &arguments.instance)?;
     let prune_rule = PruneRule::new(snapshot, &checkout);
     if let (true, Err(reason)) = (arguments.prune, &prune_rule) {
-        print_message(format!("note: nothing is pruned, because {reason}"));
+        print_message(format!("note: nothing will be pruned, because {reason}"));
     }
 
     let mut report = PublishReport::default();
@@ -145,15 +145,15 @@ fn warn_older_inventory(stack: &Stack) {
             .is_some_and(|state| state.file.lacks(fact))
     };
     let effect = if lacks(InventoryFact::PlainNames) {
-        "not all its uses are published"
+        "some of its dependencies aren't published"
     } else if lacks(InventoryFact::VettedHashes) {
-        "the index can get the hash of a password"
+        "a password's hash could end up in the index"
     } else {
         return;
     };
     print_message(format!(
-        "warning: an older gantrycd-ls stored the state of {}, so {effect}. Run \
-         `gantrycd-ls refresh --changed`, and publish again",
+        "warning: the state of {} was cached by an older gantrycd-ls, so {effect}. Run \
+         `gantrycd-ls refresh --changed`, then publish again",
         escape_control_characters(&describe_stack(&stack.name))
     ));
 }
@@ -185,18 +185,20 @@ fn find_publisher(
     // An ignored `hidden` or `exclude` would publish what the user wants to keep back.
     if gantrycd_checks::has_settings_errors(snapshot) {
         return Err(
-            "gantrycd.hcl has errors, so nothing was published. `gantrycd-ls check` shows them"
+            "gantrycd.hcl has errors, so nothing was published. Run `gantrycd-ls check` to see \
+             the errors"
                 .into(),
         );
     }
     let settings = &snapshot.settings().index;
     Ok(PublishSource {
         repository: checkout.repository(snapshot).ok_or(
-            "the repository has no name, because it has no Git remote `origin`. Set `index.repository` in gantrycd.hcl",
+            "cannot determine the repository's name, because it has no Git remote `origin`. Set \
+             `index.repository` in gantrycd.hcl",
         )?,
-        commit: checkout
-            .commit()
-            .ok_or("`git` finds no commit here, and links need one. Publish from a Git checkout")?,
+        commit: checkout.commit().ok_or(
+            "no Git commit was found, and source links need one. Publish from a Git checkout",
+        )?,
         contact: settings.contact.clone(),
         links: settings.links.clone(),
         is_hidden: settings.hidden,
@@ -232,8 +234,10 @@ fn select_stacks(
             found.extend(stacks().filter(|stack| glob.is_match(&*stack.name)));
         }
         if found.is_empty() {
+            let argument = quote(argument);
             return Err(format!(
-                "no stack of this workspace is called {argument}: `gantrycd-ls status` lists them"
+                "no stack in this workspace matches {argument}. Run `gantrycd-ls status` to list \
+                 the stacks"
             ));
         }
         for stack in found {
@@ -251,12 +255,13 @@ fn describe_unpublished(name: &str, reason: UnpublishedReason) -> (&'static str,
         UnpublishedReason::Leftover => (
             "skipped",
             format!(
-                "Only its stored state is left. To publish that, run `gantrycd-ls publish {name}`."
+                "Only its cached state is left. To publish it anyway, run `gantrycd-ls publish \
+                 {name}`."
             ),
         ),
         UnpublishedReason::NoState => ("no state", refresh),
         UnpublishedReason::IncompleteState => {
-            ("no state", format!("Only a part of it is known. {refresh}"))
+            ("no state", format!("Its state is incomplete. {refresh}"))
         }
     }
 }
@@ -265,31 +270,43 @@ impl PublishReport {
     fn add(&mut self, stack: &StackToPublish, outcome: PublishOutcome) {
         let objects = count_noun(stack.object_count(), "object");
         let kept = self.kept_readers.get(&stack.name).map(|kept| {
-            let readers = count_noun(kept.count, "reader");
-            format!(". Kept {readers} from the index, because {}.", kept.doubt)
+            let readers = count_noun(kept.count, "dependency");
+            format!(
+                ". Kept {readers} from the previous publish, because {}.",
+                kept.doubt
+            )
         });
         let kept = kept.unwrap_or_default();
         let line = match outcome {
-            PublishOutcome::Published { new, removed } => {
-                ("published", format!("{objects}: {new} new, {removed} removed{kept}"))
-            }
+            PublishOutcome::Published { new, removed } => (
+                "published",
+                format!("{objects}: {new} new, {removed} removed{kept}"),
+            ),
             PublishOutcome::Unchanged => ("unchanged", objects + &kept),
             PublishOutcome::KeptSerial(serial) => (
                 "kept",
-                format!("The index has serial {serial}, this state has serial {}.", stack.serial),
+                format!(
+                    "The index has newer state (serial {serial}; yours is {}).",
+                    stack.serial
+                ),
             ),
-            PublishOutcome::KeptCommit => {
-                ("kept", "The index has this serial from a newer commit.".into())
-            }
-            PublishOutcome::KeptState => {
-                ("kept", "The index has another state, which was read later.".into())
-            }
-            PublishOutcome::KeptLaterRead => {
-                ("kept", "The index has a version that was read later.".into())
-            }
+            PublishOutcome::KeptCommit => (
+                "kept",
+                "The index has the same serial from a newer commit.".into(),
+            ),
+            PublishOutcome::KeptState => (
+                "kept",
+                "The index has a different state that was fetched more recently.".into(),
+            ),
+            PublishOutcome::KeptLaterRead => (
+                "kept",
+                "The index has a version that was fetched more recently.".into(),
+            ),
             PublishOutcome::Refused => (
                 "refused",
-                "Two states take turns under this name, so one would hide the other. Give each an `--instance`.".into(),
+                "Two different states are being published under this name and would overwrite \
+                 each other. Give each its own `--instance`."
+                    .into(),
             ),
         };
         self.has_failures |= outcome == PublishOutcome::Refused;

@@ -6,7 +6,7 @@ use std::fmt;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::shell_word;
-use gantrycd_base::text::{describe_stack, escape_control_characters, join_names};
+use gantrycd_base::text::{describe_stack, describe_stacks, escape_control_characters};
 use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
 use gantrycd_network::organization_index::{IndexConnection, IndexError};
 
@@ -82,9 +82,9 @@ pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<()
         return Ok(());
     }
     Err(format!(
-        "--require-states needs a current state of every stack, but the index has newer ones of \
-         {}. Fetch them with `gantrycd-ls refresh`",
-        join_names(outdated.iter().map(|it| &it.stack), ", ")
+        "--require-states needs current state for every stack, but the index has newer state for \
+         {}. Fetch it with `gantrycd-ls refresh`",
+        describe_stacks(outdated.len(), outdated.iter().map(|it| &it.stack))
     ))
 }
 
@@ -104,8 +104,9 @@ pub(crate) fn require_known_stack(snapshot: &Snapshot) -> Result<(), String> {
     if has_any_state(snapshot) {
         return Ok(());
     }
-    let message = "--require-index found no stack with a state or with published resources, so no \
-                   deletion was checked. Run `gantrycd-ls publish` after an apply, set \
-                   `index.repository` to the published name, or run `gantrycd-ls refresh --all`";
+    let message = "--require-index found no stack with state or published resources, so \
+                   deletions weren't checked. Run `gantrycd-ls publish` after an apply, set \
+                   `index.repository` to the published name, or run \
+                   `gantrycd-ls refresh --all`";
     Err(message.to_owned())
 }

@@ -1,7 +1,7 @@
 //! Notes about a passed plan: its stack is new, or a part of it was not compared.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, quote};
 use gantrycd_identity::NoIdentity;
 use gantrycd_plan::{Action, IdentityAfter, ResolvedRow, Stack};
 
@@ -21,7 +21,7 @@ pub(crate) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
             && stack.stored_state().is_none()
         {
             notes.push(format!(
-                "{name} has no state, so it counts as a new Terraform workspace"
+                "{name} has no state, so it is treated as a new Terraform workspace"
             ));
         }
         let gaps = [
@@ -37,7 +37,7 @@ pub(crate) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
             ),
             (
                 "creates",
-                "with an id that is not known yet",
+                "whose ID isn't known yet",
                 list_rows(stack, creates_without_id),
             ),
             (
@@ -87,11 +87,7 @@ fn list_rows(stack: &Stack, is_wanted: fn(&ResolvedRow) -> bool) -> Option<(Stri
         .iter_enumerated()
         .filter(|(at, row)| is_wanted(row) && !is_compared(*at, row));
     let rows: Vec<_> = changed.map(|(at, _)| stack.address(at)).collect();
-    let mut addresses: Vec<_> = rows
-        .iter()
-        .take(MAX_ADDRESSES)
-        .map(ToString::to_string)
-        .collect();
+    let mut addresses: Vec<_> = rows.iter().take(MAX_ADDRESSES).map(quote).collect();
     addresses.extend((rows.len() > MAX_ADDRESSES).then(|| "…".to_owned()));
     (!rows.is_empty()).then(|| (count_noun(rows.len(), "resource"), addresses.join(", ")))
 }

@@ -7,11 +7,17 @@ use gantrycd_inputs::settings::{ScopeSource, ScopeValues};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ScopeOptionError {
-    #[error("name the provider and its scope, as in --scope aws=111122223333")]
+    #[error("expected a provider and its scope, as in --scope aws=111122223333")]
     Malformed,
-    #[error("`{0}` has no scope. Use {names}", names = join_with("or", provider_names()))]
+    #[error(
+        "`{0}` is not a provider that takes a scope. Expected {names}",
+        names = join_with("or", provider_names())
+    )]
     UnknownProvider(String),
-    #[error("`{0}` has two values. Pass one, and run `check` again for other stacks")]
+    #[error(
+        "`{0}` was given two different values. Pass only one, and run `check` separately for the \
+         other stacks"
+    )]
     Repeated(String),
 }
 
@@ -51,10 +57,11 @@ pub(super) fn find_warnings(snapshot: &Snapshot) -> Vec<String> {
     contradictions.retain(|it| it.shown.setting.source == ScopeSource::CommandLine);
     let warnings = contradictions.iter().map(|contradiction| {
         let stack = contradiction.stack;
-let shown = contradiction.shown;
+        let shown = contradiction.shown;
         let behavior = ProviderRules::for_type(shown.key.provider()).behavior;
         format!(
-            "--scope {} is not used for {stack}, because its provider block or its state has the {} {}",
+            "--scope {} is ignored for {stack}, because its provider block or state specifies {} \
+             {}",
             shown.setting.key,
             behavior.scope_noun(),
             shown.id

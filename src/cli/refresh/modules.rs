@@ -1,6 +1,7 @@
 //! `refresh --modules`: downloads remote modules.
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::describe_stack;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::{
     CancelToken, PackageOutcome, PackageResult, PackageRun, StackFilter, find_package_requests,
@@ -60,7 +61,8 @@ fn show_progress(bar: &ProgressBar, result: &PackageResult, total: usize) {
     let line = match &result.outcome {
         PackageOutcome::Downloaded(_) => format!("{}: downloaded", result.package),
         PackageOutcome::Failed(failure) => {
-            format!("{} (for {}): {failure}", result.package, result.stack)
+            let stack = describe_stack(&result.stack);
+            format!("{} (for {stack}): {failure}", result.package)
         }
         PackageOutcome::AlreadyStored | PackageOutcome::Cancelled => return,
     };
