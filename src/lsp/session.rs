@@ -220,8 +220,8 @@ impl Session {
             return;
         };
         let message = format!(
-            "The edits of {} do not fit the text that gantrycd-ls has, so it uses the saved file. \
-             To fix this, close the file and open it again.",
+            "gantrycd-ls is out of sync with your edits to {}, so it is using the saved file \
+             instead. Close and reopen the file to fix this.",
             path.display()
         );
         self.log_to_client(MessageType::WARNING, message);

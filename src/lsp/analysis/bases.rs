@@ -147,7 +147,7 @@ impl Bases {
             Some(match self.by_root.len() {
                 1 => describe_failure(error),
                 _ => format!(
-                    "the edits in {} are not compared: {error}",
+                    "gantrycd cannot compare your changes in {} with a commit: {error}",
                     files::file_name(root)
                 ),
             })
@@ -156,5 +156,5 @@ impl Bases {
 }
 
 pub(super) fn describe_failure(reason: &str) -> String {
-    format!("gantrycd cannot compare your change with a commit: {reason}")
+    format!("gantrycd cannot compare your changes with a commit: {reason}")
 }

@@ -41,7 +41,9 @@ impl CoverageStatus {
         let gaps = if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
             let mut lines = report.lines_above_step();
             if lacks_modules {
-                lines.push(format!("Without a cloud login, run \"{DOWNLOAD_ACTION}\""));
+                lines.push(format!(
+                    "You can run \"{DOWNLOAD_ACTION}\" without cloud credentials"
+                ));
             }
             lines
         } else {

@@ -31,8 +31,8 @@ impl Failure {
         revision: u64,
     ) -> AnalysisResult {
         let message = format!(
-            "The analysis failed, so findings may be outdated or missing: {}. It starts again with \
-             the next change. If it keeps failing, restart the server.",
+            "The analysis failed, so findings may be outdated or missing: {}. It will run again \
+             after the next change. If it keeps failing, restart the server.",
             self.0
         );
         // Each key press may fail again, and one notification is enough.

@@ -55,12 +55,12 @@ impl AnalysisThread {
 
     pub(crate) async fn run(&self, event: Event) -> StepResult {
         if let Some(error) = &self.refusal {
-            return Err(Failure(format!("the system refused a thread: {error}")));
+            return Err(Failure(format!("couldn't start a thread: {error}")));
         }
         let _work = Work::start();
         let (reply, result) = oneshot::channel();
         _ = self.events.send((event, reply));
-        let ended = |_| Err(Failure("its thread has ended".to_owned()));
+        let ended = |_| Err(Failure("the analysis thread has stopped".to_owned()));
         result.await.unwrap_or_else(ended)
     }
 }

@@ -146,8 +146,8 @@ impl OpenWorkspaces {
                 .for_each(OpenWorkspace::outdate_review);
         }
         if changes.has_lost_rows {
-            let message =
-                "The cache is damaged, and a state has changed. All stacks are read again.";
+            let message = "The cache is damaged and a state file has changed, so all stacks are \
+                           being reloaded.";
             session.log_to_client(MessageType::WARNING, message.to_owned());
             self.reset();
         }

@@ -11,7 +11,7 @@ pub(crate) enum CommandError {
     NoWorkspace,
     #[error("this file does not belong to an open workspace")]
     ForeignFile,
-    #[error("{0} is in no open workspace")]
+    #[error("{0} does not belong to an open workspace")]
     ForeignUri(String),
     #[error("this workspace is not trusted, so gantrycd-ls does not run programs in it")]
     NotTrusted,
@@ -21,9 +21,7 @@ pub(crate) enum CommandError {
     InvalidWorkspaces,
     #[error("`answer` must be \"keep\", \"once\" or \"never\"")]
     InvalidAnswer,
-    #[error(
-        "several repositories are open, and an answer is for one: give it in a file of that repository"
-    )]
+    #[error("several repositories are open, so run this command from a file in the one you mean")]
     UnclearRepository,
     #[error("there is no cache directory")]
     NoCacheDirectory,

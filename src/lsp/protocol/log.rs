@@ -119,7 +119,9 @@ impl SessionLog {
             }
             Err(invalid) => {
                 let length = invalid.body.len();
-                self.write_log(format_args!("received {length} bytes that are no message"));
+                self.write_log(format_args!(
+                    "received {length} bytes that are not a valid message"
+                ));
             }
         }
         if let Some(recording) = &self.recording {

@@ -234,7 +234,7 @@ fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> Offere
         .states;
     let mut stacks = list_state_sources(finding).filter_map(|id| snapshot.stacks.get_lazy(id));
     if let Some(cause) = stacks.find_map(|it| describe_old_state(snapshot, it, &settings)) {
-        action.fix.title += &format!(" (fetch the states first: {cause})");
+        action.fix.title += &format!(" (fetch state first: {cause})");
     }
     action
 }

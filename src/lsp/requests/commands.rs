@@ -49,9 +49,7 @@ async fn run_command(server: Arc<Server>, params: ExecuteCommandParams) -> Resul
             Ok(state_fetch::execute_status(server.fetcher.clone()).await)
         }
         web_links::COMMAND => web_links::execute(server.session.clone(), parse(argument)?),
-        other => Err(Error::invalid_params(format!(
-            "there is no command {other}"
-        ))),
+        other => Err(Error::invalid_params(format!("unknown command {other}"))),
     }
 }
 

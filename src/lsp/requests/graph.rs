@@ -88,7 +88,7 @@ pub(crate) async fn execute(server: Arc<Server>, params: ShowGraphParams) -> Res
         data: None,
     })?;
     if let Some(path) = response["path"].as_str() {
-        let message = format!("The graph of the stacks is in {path}");
+        let message = format!("The stack graph was saved to {path}");
         tasks::spawn(open_externally(
             server.session.clone(),
             uri_of(Path::new(path)),

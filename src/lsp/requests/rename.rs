@@ -21,9 +21,10 @@ use crate::analysis::view::AnalysisView;
 /// The protocol's code for a valid request that has failed.
 const REQUEST_FAILED: ErrorCode = ErrorCode::ServerError(-32803);
 
-const NO_INDEX: &str = "Readers in other repositories are unknown without an organization index.";
-const NO_ANSWER: &str = "Cannot rename the output: the organization index does not answer, \
-                         so its readers in other repositories are unknown.";
+const NO_INDEX: &str =
+    "Consumers in other repositories can't be found without an organization index.";
+const NO_ANSWER: &str = "Cannot rename the output: the organization index isn't responding, \
+                         so consumers in other repositories can't be found.";
 
 pub(crate) async fn prepare(
     server: Arc<Server>,

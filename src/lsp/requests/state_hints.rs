@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
-use gantrycd_base::text::{Span, count_noun, end_sentence, join_briefly};
+use gantrycd_base::text::{Span, count_noun, describe_stacks, end_sentence, join_briefly, quote};
 use gantrycd_checks::Help;
 use gantrycd_checks::{
     DOWNLOAD_ACTION, FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources,
@@ -111,7 +111,7 @@ pub(super) fn fetch_commands(
 ) -> Vec<Command> {
     let mut suffix = String::new();
     if !file.path.starts_with(&repository.root) {
-        suffix = format!(" of {}", file_name(&repository.root));
+        suffix = format!(" for repository {}", quote(file_name(&repository.root)));
     }
     let command = |title: &str, argument| {
         Command::new(
@@ -129,7 +129,7 @@ pub(super) fn fetch_commands(
     if !outdated.is_empty() {
         let title = format!(
             "{REPLACE_TITLE} ({})",
-            join_briefly(outdated.len(), &outdated)
+            join_briefly(outdated.len(), outdated.iter().map(|it| it.label()))
         );
         let root = uri_of(&repository.root);
         commands.push(command(
@@ -154,7 +154,7 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     match stacks.filter(|stack| lacks_remote_state(stack)).count() {
         0 => {}
         count => lines.push(format!(
-            "Not compared with {} without a state",
+            "Not compared with {} whose state hasn't been fetched",
             count_noun(count, "stack")
         )),
     }
@@ -223,7 +223,7 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     if let Some((age, base)) =
         describe_age(snapshot, &old).zip(file.workspace.bases.find(&file.path))
     {
-        lines.push(format!("{age}, and older than {}", base.name));
+        lines.push(format!("{age} and predates {}", quote(&base.name)));
     }
     // A fetch knows a stack by its name in its own repository.
     let names = own
@@ -241,12 +241,12 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
             lines.extend(describe_age(snapshot, &[*id]));
         }
         lines.push(format!(
-            "{id} cannot be kept current, because {}",
+            "The state of {id} can't be kept current, because {}",
             obstacle.reason
         ));
     }
     let failure = history.describe_failure(snapshot, |id| own.contains(&id));
-    lines.extend(failure.map(|text| format!("The last fetch has failed. {text}")));
+    lines.extend(failure.map(|text| format!("The last fetch failed. {text}")));
     lines
 }
 
@@ -261,6 +261,6 @@ fn describe_age(snapshot: &Snapshot, stacks: &[StackId]) -> Option<String> {
             .duration_since(dates.min()?)
             .unwrap_or_default(),
     );
-    let names = join_briefly(stacks.len(), stacks);
-    Some(format!("The stored state of {names} is {age} old"))
+    let names = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
+    Some(format!("The cached state of {names} is {age} old"))
 }

@@ -257,11 +257,11 @@ async fn warn_of_unsaved_files(server: Arc<Server>, seen: Arc<Path>) {
     let names = list_unsaved_files(&server, &seen);
     let (verb, them) = match names.len() {
         0 => return,
-        1 => ("is", "it"),
-        _ => ("are", "them"),
+        1 => ("was", "it"),
+        _ => ("were", "them"),
     };
     let message = format!(
-        "gantrycd: {} {verb} changed too, but not saved. Save {them} before any apply.",
+        "gantrycd: {} {verb} also changed but not saved. Save {them} before you apply.",
         join_briefly(names.len(), names.values())
     );
     show_notice(&server.session.client, MessageType::WARNING, &message).await;

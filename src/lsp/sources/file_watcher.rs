@@ -194,8 +194,8 @@ fn list_outermost(directories: BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
 fn describe_failure(error: &notify::Error) -> String {
     /// "Too many open files", which Linux also answers if the user has too many watchers.
     const EMFILE: i32 = 24;
-    let problem = "gantrycd-ls cannot watch all files, so it sees a new state or branch only when \
-                   you save a file";
+    let problem = "gantrycd-ls cannot watch all files, so it only notices new state or a branch \
+                   switch when you save a file";
     let limit = match &error.kind {
         notify::ErrorKind::MaxFilesWatch => Some("max_user_watches"),
         notify::ErrorKind::Io(cause) if cause.raw_os_error() == Some(EMFILE) => {

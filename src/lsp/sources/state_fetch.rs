@@ -211,11 +211,15 @@ async fn store_answer(
     fetcher.session.wake_analysis();
     if let Err(error) = stored {
         let message = format!(
-            "gantrycd cannot store your answer, so it holds only until the server ends: {error}"
+            "gantrycd couldn't save your choice, so it only applies until the server stops: \
+             {error}"
         );
         show_notice(&fetcher.session.client, MessageType::WARNING, &message).await;
     } else if answer == Answer::Never && (view.repositories().count() > 1 || repository != **root) {
-        let message = format!("gantrycd: {} will not be fetched", file_name(&repository));
+        let message = format!(
+            "gantrycd: fetching is turned off for {}",
+            file_name(&repository)
+        );
         show_notice(&fetcher.session.client, MessageType::INFO, &message).await;
     }
     Ok(())
@@ -309,7 +313,7 @@ async fn fetch(
         .iter()
         .any(|workspace| !workspace.states.is_empty());
     let title = if has_states {
-        "gantrycd: refreshing states"
+        "gantrycd: fetching state"
     } else {
         "gantrycd: downloading modules"
     };

@@ -100,12 +100,12 @@ impl<'a> IndexLink<'a> {
         match &result {
             Ok(_) => {
                 self.failures = None;
-                self.enter_state("answered", MessageType::INFO, "answers");
+                self.enter_state("answered", MessageType::INFO, "is responding");
                 self.remember_answer(Some(SystemTime::now()));
             }
             Err(error) => {
                 let count = self.failures.map_or(1, |(count, _)| count + 1);
-                let message = format!("at {server} {error}, so its last answers stay");
+                let message = format!("at {server} {error}, so any earlier results are still used");
                 self.failures = Some((count, clock::now() + retry_delay(count)));
                 self.enter_state(error.state(), MessageType::WARNING, &message);
             }

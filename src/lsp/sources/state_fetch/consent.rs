@@ -44,7 +44,7 @@ impl Consent {
         let path = locate(root).ok_or_else(|| io::Error::other("there is no home directory"))?;
         let old: serde_json::Value = files::read_json(&path).unwrap_or_default();
         if old["version"].as_u64() > Some(VERSION) {
-            let message = format!("a newer gantrycd-ls wrote {}", path.display());
+            let message = format!("{} was written by a newer gantrycd-ls", path.display());
             return Err(io::Error::other(message));
         }
         fs::create_dir_all(path.parent().unwrap_or(&path))?;

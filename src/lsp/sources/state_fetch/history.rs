@@ -163,7 +163,7 @@ impl FetchHistory {
             Some((_, login)) if failure.kind == FailureKind::NoCredentials => {
                 describe_login_failure(login, name, &failure.to_string())
             }
-            _ => format!("A state was not fetched. {name}: {failure}"),
+            _ => format!("Couldn't fetch state for {name}. Reason: {failure}"),
         };
         Some(end_sentence(advice))
     }
@@ -179,12 +179,12 @@ fn describe_login_failure(login: &str, name: StackId, failure: &str) -> String {
     ];
     let text = failure.to_lowercase();
     if text.contains("expired") {
-        format!("Your {login} login has expired. Log in, then try again")
+        format!("Your {login} credentials have expired. Log in, then try again")
     } else if NO_LOGIN.iter().any(|words| text.contains(words)) {
-        format!("No {login} login found for {name}. Log in, then try again")
+        format!("No {login} credentials found for {name}. Log in, then try again")
     } else {
         // The login may work for other states, so only the failure gives advice.
-        format!("Your {login} login cannot read a state. {name}: {failure}")
+        format!("Your {login} credentials can't read the state of {name}. Reason: {failure}")
     }
 }
 
@@ -197,8 +197,8 @@ mod tests {
         let describe = |failure| describe_login_failure("AWS", StackId::new("a"), failure);
         assert_eq!(
             describe("Error: No valid credential sources found"),
-            "No AWS login found for a. Log in, then try again"
+            "No AWS credentials found for stack `a`. Log in, then try again"
         );
-        assert!(describe("AccessDenied").ends_with("a: AccessDenied"));
+        assert!(describe("AccessDenied").ends_with("stack `a`. Reason: AccessDenied"));
     }
 }

@@ -22,6 +22,8 @@ use crate::protocol::uri::uri_of;
 use crate::runtime::tasks;
 use crate::session::notice::{ask, show_notice};
 
+/// Released Neovim plugins recognize a question by the title of its first button, so those titles
+/// must not change.
 const ANSWERS: [(&str, Answer); 3] = [
     ("Fetch and keep current", Answer::Keep),
     ("Fetch once", Answer::Once),
@@ -61,11 +63,13 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
         .count();
     let fault = match (count_remote_stacks(snapshot), missing) {
         (0, _) => return,
-        (stored, 0) => format!("{} may be outdated", count_noun(stored, "state")),
-        (_, 1) => "1 state is not fetched".to_owned(),
-        (_, count) => format!("{count} states are not fetched"),
+        (stored, 0) => format!("{} may have stale state", count_noun(stored, "stack")),
+        (_, 1) => "1 stack has no cached state".to_owned(),
+        (_, count) => format!("{count} stacks have no cached state"),
     };
-    let mut message = format!("{fault}. So gantrycd-ls can miss conflicts between stacks. {RISK}");
+    let mut message = format!(
+        "{fault}. Until you fetch it, gantrycd-ls may miss conflicts between stacks. {RISK}"
+    );
     if view.repositories().count() > 1 {
         // Neovim shows only the first sentence.
         let name = file_name(&snapshot.root);
@@ -79,8 +83,7 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
         ask_for_answer(fetcher, &snapshot.root, message);
     } else if missing > 0 {
         // Neovim waits for a key after a message that is wider than the screen.
-        let message =
-            format!("gantrycd: to find duplicates, take the quick fix \"{FETCH_ACTION}\"");
+        let message = format!("gantrycd: to find duplicates, use the quick fix \"{FETCH_ACTION}\"");
         fetcher.session.notify(MessageType::INFO, message);
     }
 }
@@ -88,7 +91,7 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
 /// Repeats the question for a user who asks for the states of a refused repository, maybe because
 /// its file has the focus.
 pub(super) fn ask_again(fetcher: &Arc<StateFetcher>, root: &Path) {
-    let message = format!("You have refused fetches for {}. {RISK}", file_name(root));
+    let message = format!("You turned off fetching for {}. {RISK}", file_name(root));
     ask_for_answer(fetcher, root, message);
 }
 

@@ -79,7 +79,7 @@ impl RefreshSummary {
         let (name, failure) = self
             .failures()
             .find(|(_, failure)| !failure.kind.needs_force())?;
-        let fallback = || end_sentence(format!("A download has failed. {name}: {failure}"));
+        let fallback = || end_sentence(format!("A download failed. {name}: {failure}"));
         Some(self.advice.clone().unwrap_or_else(fallback))
     }
 
@@ -136,7 +136,7 @@ impl fmt::Display for RefreshSummary {
                 self.refused.len(),
                 self.refused.iter().map(|root| file_name(root)),
             );
-            write!(f, "; skipped {names}, which you have refused")?;
+            write!(f, "; skipped {names}, where you turned off fetching")?;
         }
         Ok(())
     }

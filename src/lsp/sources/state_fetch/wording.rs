@@ -1,7 +1,7 @@
 //! The texts about fetches that messages, hovers and the status share.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_base::text::{count_noun, describe_stacks};
 use gantrycd_inputs::project::StackId;
 use gantrycd_network::fetch::{Obstacle, is_remote};
 use serde_json::{Value, json};
@@ -11,7 +11,7 @@ use crate::protocol::uri::uri_of;
 pub(crate) const REPLACE_TITLE: &str = "Replace the outdated states";
 
 pub(crate) const RISK: &str =
-    "Fetching uses your login, and can run this repository's tools, as a plan does.";
+    "Like a plan, fetching uses your credentials and can run this repository's tools.";
 
 pub(crate) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
     snapshot
@@ -32,9 +32,9 @@ pub(crate) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
 
 pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
     format!(
-        "The stored state of {} is outdated. Its backend has an older state, another one or none. \
-         Replace it only if the backend is right.",
-        join_briefly(stacks.len(), stacks)
+        "Cached state for {} is outdated. The state in the backend is older, unrelated or \
+         missing. Only replace the cached state if the backend is right.",
+        describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()))
     )
 }
 
@@ -43,7 +43,8 @@ pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
 pub(crate) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
     let (name, first) = obstacles.first()?;
     Some(format!(
-        "{} cannot be kept current. An apply shows up only after your next fetch ({name}: {}).",
+        "State for {} can't be kept current. New applies only show up after you fetch again \
+         ({name}: {}).",
         count_noun(obstacles.len(), "stack"),
         first.reason
     ))
