@@ -30,9 +30,9 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.showWalkthrough': () =>
       executeCommand('workbench.action.openWalkthrough', `${context.extension.id}#start`, false),
     'gantrycd.showFindings': () => executeCommand('workbench.actions.view.problems'),
-    'gantrycd.refreshState': () => refresh(session, 'fetch the states', { workspaces: 'all' }),
+    'gantrycd.refreshState': () => refresh(session, 'fetch state', { workspaces: 'all' }),
     'gantrycd.downloadModules': () => refresh(session, 'download the modules', { states: false }),
-    'gantrycd.keepStatesCurrent': () => refresh(session, 'fetch the states', { workspaces: 'all', answer: 'keep' }),
+    'gantrycd.keepStatesCurrent': () => refresh(session, 'fetch state', { workspaces: 'all', answer: 'keep' }),
     'gantrycd.stopFetching': () => refresh(session, 'stop fetching', { answer: 'never' }),
     'gantrycd.openGraph': () => parts.graph.show(),
     'gantrycd.explainResource': () => explainAtCursor(parts),
@@ -93,7 +93,7 @@ async function explainSubject(parts: Parts, given?: string): Promise<void> {
     given ??
     (await vscode.window.showInputBox({
       title: 'Explain a Resource',
-      prompt: 'An address, STACK/ADDRESS, an ARN, an id from a tag, or FILE:LINE',
+      prompt: 'An address, STACK/ADDRESS, an ARN, the ID in an identity tag, or FILE:LINE',
       placeHolder: 'aws_sqs_queue.orders',
     }));
   if (subject?.trim()) {

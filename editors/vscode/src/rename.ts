@@ -17,7 +17,7 @@ export async function renameAtCursor(session: Session, given?: unknown): Promise
     // The context menu passes the file.
     const isFound = editor && (await rename(client, editor, typeof given === 'string' ? given : undefined));
     if (!isFound) {
-      void vscode.window.showInformationMessage('gantrycd: Put the cursor on the name of a block or a local, and try again.');
+      void vscode.window.showInformationMessage('gantrycd: Put the cursor on the name of a block or local value and try again.');
     }
   } catch (error) {
     void vscode.window.showErrorMessage(`gantrycd: ${(error as Error).message}`);

@@ -21,7 +21,7 @@ export async function findServer(setting: string, extensionPath: string): Promis
     const command = setting.replace(/^~(?=[/\\])/, os.homedir());
     return (await isFile(command))
       ? checkVersion(command)
-      : { problem: `The setting gantrycd.server.path is wrong: there is no file ${command}.` };
+      : { problem: `The gantrycd.server.path setting points to ${command}, which is not a file.` };
   }
   const name = process.platform === 'win32' ? 'gantrycd-ls.exe' : 'gantrycd-ls';
   // A relative entry would let a workspace bring its own server.
@@ -49,7 +49,7 @@ async function checkVersion(command: string): Promise<FindResult> {
   }
   const version = /^gantrycd-ls (\d+\.\d+\.\d+\S*)$/.exec(output)?.[1];
   if (version === undefined) {
-    return { problem: `${command} is not gantrycd-ls. Its version is "${output.slice(0, 80)}".` };
+    return { problem: `${command} is not gantrycd-ls. Running it with --version printed "${output.slice(0, 80)}".` };
   }
   if (isOlder(version, OLDEST)) {
     return { problem: `${command} is gantrycd-ls ${version}, but this extension needs ${OLDEST} or later.` };
@@ -64,7 +64,7 @@ export function isOlder(version: string, other: string): boolean {
 function describe(error: unknown): string {
   const { killed, code, stderr, message } = error as NodeJS.ErrnoException & { killed?: boolean; stderr?: string };
   if (killed === true) {
-    return 'it does not answer';
+    return 'it is not responding';
   }
   if (code === 'EACCES') {
     return 'the file is not executable';

@@ -104,7 +104,7 @@ export function formatText(state: ServerState, status: Status | undefined): stri
     parts.push(`$(debug-disconnect) index ${status.index.state}`);
   }
   if (status.harm === undefined && countWithoutState(status) > 0) {
-    parts.push(`$(cloud-download) ${countWithoutState(status)} without a state`);
+    parts.push(`$(cloud-download) ${countWithoutState(status)} without state`);
   }
   const characters = parts.join('  ').match(/\$\([^)]*\)|./g) ?? [];
   return characters.length > MAX_LENGTH ? `${characters.slice(0, MAX_LENGTH - 1).join('')}…` : characters.join('');
@@ -134,7 +134,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
       lines.push(count(status.unreadable, 'unreadable state'));
     }
     if (countWithoutState(status) > 0) {
-      lines.push(`${countWithoutState(status)} without a state`);
+      lines.push(`${count(countWithoutState(status), 'stack')} without state`);
     }
     if (status.oldestState !== null) {
       lines.push(`oldest state: ${formatAge(status.oldestState, now)}`);
@@ -150,7 +150,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     }
   }
   for (const { workspace, revision, commitsBehind } of status?.bases ?? []) {
-    const behind = commitsBehind > 0 ? `, and lacks ${count(commitsBehind, 'commit')} of it` : '';
+    const behind = commitsBehind > 0 ? ` and is ${count(commitsBehind, 'commit')} behind` : '';
     page.appendMarkdown('\n\n').appendText(`${workspace} is compared with ${revision}${behind}`);
   }
   if (status?.coverage !== undefined && !status.loading) {
@@ -169,7 +169,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
 }
 
 function formatIndex(index: NonNullable<Status['index']>, now: number): string {
-  const age = index.answered_at === null ? '' : `, last answer ${formatAge(index.answered_at, now)} ago`;
+  const age = index.answered_at === null ? '' : `, last response ${formatAge(index.answered_at, now)} ago`;
   return `index ${index.state}${age}`;
 }
 

@@ -9,7 +9,7 @@ import { openStacks, PACKAGE, runScenario, SCRATCH, screenshot, SERVER, withEdit
 await runScenario(async () => {
   const missing = path.join(SCRATCH, 'gantrycd-ls');
   await withEditor({ install: PACKAGE, machine: { 'gantrycd.server.path': missing } }, async page => {
-    const toast = page.locator('.notification-toast', { hasText: `there is no file ${missing}` });
+    const toast = page.locator('.notification-toast', { hasText: `points to ${missing}, which is not a file` });
     await toast.waitFor();
     const buttons = await toast.locator('.monaco-button').allInnerTexts();
     assert.deepEqual(buttons, ['Open Setting', 'How to Install', 'Try Again']);

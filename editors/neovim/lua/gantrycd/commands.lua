@@ -151,19 +151,19 @@ function M.create()
   command('GantrycdFetch', function(call) M.fetch(call.args) end, {
     nargs = '?',
     complete = function() return { 'keep', 'once', 'never' } end,
-    desc = 'Fetch state of this repository with your login; "keep" also keeps them current',
+    desc = 'Fetch state for this repository using your credentials; "keep" also keeps it current',
   })
   command('GantrycdRetry', function(call) M.retry(call.bang) end, {
     bang = true,
-    desc = 'Repeat the failed fetches; with ! replace the outdated stored states',
+    desc = 'Retry failed fetches; with !, overwrite cached state that conflicts with the backend',
   })
   command('GantrycdRefresh', function(call) M.refresh(call.fargs) end, {
     nargs = '*',
     complete = function() return { 'all', 'changed' } end,
-    desc = 'Fetch remote states',
+    desc = 'Fetch remote state for the given stacks',
   })
   command('GantrycdModules', function() fetch_here({ states = false }) end, {
-    desc = 'Download the modules, without a cloud login',
+    desc = 'Download remote modules, without cloud credentials',
   })
   command('GantrycdGraph', function(call) M.graph(call.args) end, {
     nargs = '?',
@@ -171,18 +171,18 @@ function M.create()
   })
   command('GantrycdExplain', function(call) M.explain(call.args) end, {
     nargs = '?',
-    desc = 'Show everything known about the resource at the cursor, an address or an ARN',
+    desc = 'Explain the resource at the cursor, or a given address or ARN',
   })
   command('GantrycdIgnoreAll', M.ignore_all, {
     desc = 'Ignore every resource in this file that default_tags do not reach',
   })
   command('GantrycdRename', function(call) M.rename(call.args) end, {
     nargs = '?',
-    desc = 'Rename the name at the cursor in all stacks, with a moved block',
+    desc = 'Rename the symbol at the cursor in all stacks, adding a moved block where needed',
   })
   command('GantrycdRestart', M.restart, { desc = 'Restart the server' })
   command('GantrycdLog', function() vim.cmd.tabedit(require('vim.lsp.log').get_filename()) end, {
-    desc = 'Open the log of language servers',
+    desc = 'Open the LSP log',
   })
 end
 

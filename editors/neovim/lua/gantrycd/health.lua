@@ -56,8 +56,8 @@ local function report_numbers(status)
   end
   health.info(('Stacks: %d, duplicates: %d, unreadable: %d'):format(status.stacks, status.duplicates, status.unreadable))
   if status.coverage then
-    health.info(('%d without a state'):format(status.coverage.stacksWithoutState))
-    health.info(('%d of %d compared'):format(status.coverage.compared, status.coverage.total))
+    health.info(('Stacks without state: %d'):format(status.coverage.stacksWithoutState))
+    health.info(('Resources compared: %d of %d'):format(status.coverage.compared, status.coverage.total))
   end
   if type(status.oldestState) == 'number' then
     health.info('Oldest state: ' .. format_age(status.oldestState))
@@ -65,7 +65,7 @@ local function report_numbers(status)
   local index = status.index or {}
   if index.state == 'unreachable' or index.state == 'denied' then
     local age = type(index.answered_at) == 'number' and format_age(index.answered_at) or 'none'
-    health.warn(('Index %s, last answer: %s'):format(index.state, age))
+    health.warn(('Index %s, last response: %s'):format(index.state, age))
   end
 end
 
@@ -78,7 +78,7 @@ local function check_clients()
     local buffers = vim.tbl_count(client.attached_buffers)
     local root = client.config.root_dir
     if root then
-      health.ok(('The server runs for %s, with %d open buffers'):format(root, buffers))
+      health.ok(('The server is running in %s, with %d open buffers'):format(root, buffers))
     else
       health.warn(
         'No workspace root was found, so directories outside a repository are not compared with each other',
@@ -92,7 +92,7 @@ local function check_clients()
     health.info(require('gantrycd').status())
     report_numbers(server.status)
     for _, base in ipairs(server.status.bases or {}) do
-      local behind = base.commitsBehind > 0 and (', and is %d behind'):format(base.commitsBehind) or ''
+      local behind = base.commitsBehind > 0 and (' (commits behind: %d)'):format(base.commitsBehind) or ''
       health.info(('%s is compared with %s%s'):format(base.workspace, base.revision, behind))
     end
     if server.status.fetchFailure then
@@ -111,11 +111,11 @@ end
 local function check_tools()
   for _, tool in ipairs({ 'tofu', 'terraform' }) do
     if vim.fn.executable(tool) == 1 then
-      health.ok(('`%s` can fetch states'):format(tool))
+      health.ok(('`%s` is available for fetching state'):format(tool))
       return
     end
   end
-  health.info('Neither `tofu` nor `terraform` was found: `:GantrycdRefresh` will not work.')
+  health.info('Neither `tofu` nor `terraform` was found. `:GantrycdRefresh` needs one of them for some backends.')
 end
 
 function M.check()

@@ -42,7 +42,7 @@ function M.status()
   end
   local without_state = vim.tbl_get(status, 'coverage', 'stacksWithoutState') or 0
   if without_state > 0 and not status.harm then
-    table.insert(parts, without_state .. ' without a state')
+    table.insert(parts, without_state .. ' without state')
   end
   local text = table.concat(parts, ', ')
   return #text > MAX_LENGTH and text:sub(1, MAX_LENGTH - 1) .. '…' or text

@@ -6,7 +6,7 @@ local M = {}
 ---@type table<string, string[]>
 local ENDINGS = {
   ['Fetch and keep current'] = {
-    "Fetch with your login and this repository's tools: :GantrycdFetch keep|once|never",
+    "Fetch with your credentials and this repo's tools: :GantrycdFetch keep|once|never",
     'Log in, then run :GantrycdFetch keep',
   },
   ['Fetch again'] = { 'After each apply, run :GantrycdFetch', 'Run :GantrycdFetch' },

@@ -44,7 +44,7 @@ end
 function M.finish(uris, saved)
   local failure = write(uris, saved)
   if failure then
-    vim.notify(failure .. '. Save all files before any apply.', vim.log.levels.ERROR)
+    vim.notify(failure .. '. Save all files before you apply.', vim.log.levels.ERROR)
   elseif #saved > 0 then
     -- Neovim waits for Enter after a message that wraps, or that stands below "written".
     local message = 'gantrycd: also saved ' .. table.concat(saved, ', ')
@@ -86,7 +86,7 @@ function M.start()
   local function get_uri(file) return file.uri end
   pending = { saved = {}, after = vim.tbl_map(get_uri, files.after) }
   local failure = write(vim.tbl_map(get_uri, files.before), pending.saved)
-  local advice = '. It has the `removed` block, so this file is not saved either. Save that file first.'
+  local advice = '. It contains the `removed` block, so this file was not saved either. Save that file first.'
   return failure and 'throw ' .. vim.fn.string(failure .. advice) or ''
 end
 

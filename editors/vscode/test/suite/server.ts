@@ -138,7 +138,7 @@ export const server: Test[] = [
         });
         await serverProcess();
       });
-      assert.deepEqual(messages, ['The setting gantrycd.server.path is wrong: there is no file /nowhere/gantrycd-ls.']);
+      assert.deepEqual(messages, ['The gantrycd.server.path setting points to /nowhere/gantrycd-ls, which is not a file.']);
     },
   ],
   [
@@ -158,7 +158,7 @@ export const server: Test[] = [
       const cases = [
         [writeScript('locked', '', 0o644), 'cannot be started: the file is not executable.'],
         [writeScript('failing', 'echo no libraries >&2; exit 3'), 'cannot be started: no libraries.'],
-        [writeScript('other', 'echo something-else 1.2.3'), 'is not gantrycd-ls. Its version is "something-else 1.2.3".'],
+        [writeScript('other', 'echo something-else 1.2.3'), 'is not gantrycd-ls. Running it with --version printed "something-else 1.2.3".'],
       ] as const;
       for (const [file, problem] of cases) {
         const messages = await collectMessages('showErrorMessage', async messages => {
@@ -188,7 +188,7 @@ export const server: Test[] = [
           await vscode.commands.executeCommand('gantrycd.explainSubject', 'aws_sqs_queue.orders');
         });
         assert.deepEqual(messages, [
-          `gantrycd-ls ${ownVersion()} cannot fetch the states. Install a newer version.`,
+          `gantrycd-ls ${ownVersion()} cannot fetch state. Install a newer version.`,
           `gantrycd-ls ${ownVersion()} cannot draw the stack graph. Install a newer version.`,
           `gantrycd-ls ${ownVersion()} cannot explain resources. Install a newer version.`,
         ]);
@@ -214,7 +214,7 @@ export const server: Test[] = [
         await serverProcess();
       };
       const messages = await collectMessages('showErrorMessage', run, install);
-      assert.deepEqual(messages, [`The setting gantrycd.server.path is wrong: there is no file ${file}.`]);
+      assert.deepEqual(messages, [`The gantrycd.server.path setting points to ${file}, which is not a file.`]);
     },
   ],
 ];

@@ -87,7 +87,7 @@ export const views: Test[] = [
       const coverage = { compared: 0, total: 0, stacksWithoutState: 128, gaps: [] };
       const counts = { stacks: 128, duplicates: 0, unreadable: 0, errors: 1, warnings: 0, tree: 1 };
       const status = { ...counts, coverage, oldestState: null, loading: false };
-      assert.equal(formatText(running, status), '$(layers) 128 stacks  $(cloud-download) 128 without a state');
+      assert.equal(formatText(running, status), '$(layers) 128 stacks  $(cloud-download) 128 without state');
       assert.equal(formatText(running, { ...status, harm: '1 failure' }), '$(error) next apply: 1 failure');
       const clicks = [{}, { oldestState: 1, errors: 0 }, { oldestState: 1 }, { loading: true }];
       assert.deepEqual(
