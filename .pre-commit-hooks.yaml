@@ -1,7 +1,7 @@
 # https://pre-commit.com
 - id: gantrycd-ls
   name: gantrycd-ls check
-  description: Warns you before one OpenTofu or Terraform stack harms another.
+  description: Finds conflicts and breaking changes between Terraform or OpenTofu stacks.
   entry: gantrycd-ls check
   language: rust
   # a finding can depend on several stacks, so the hook always checks the whole repository

@@ -1,62 +1,62 @@
 name: gantrycd-ls
-description: Fails a pull request in which one OpenTofu or Terraform stack harms another
+description: Checks pull requests for conflicts and breaking changes between Terraform or OpenTofu stacks
 branding:
   icon: shield
   color: blue
 
 inputs:
   working-directory:
-    description: The directory in which the commands run. The other paths start there
+    description: The directory to run in. Other paths are relative to it
     default: .
   refresh:
-    description: Whether to fetch all remote states first, with the credentials of the job
+    description: Whether to fetch remote state for all stacks first, using the job's credentials
     default: "false"
   modules:
-    description: Whether to download remote modules first. By default, the same as `refresh`
+    description: Whether to download remote modules first. Defaults to the value of `refresh`
   all-workspaces:
-    description: Whether `refresh` fetches all Terraform workspaces, and not only `default`
+    description: Whether `refresh` fetches all Terraform workspaces rather than just `default`
     default: "true"
   require-states:
-    description: Whether a stack without a current state fails the job
+    description: Whether to fail the job if a stack lacks current state
     default: "false"
   require-modules:
-    description: Whether a failed download of a module fails the job. It also turns `modules` on
+    description: Whether to fail the job if a module can't be downloaded. Implies `modules`
     default: "false"
   plans:
-    description: Real plans, one STACK=FILE on each line. FILE is the output of `show -json PLAN`
+    description: Real plans to check, one STACK=FILE per line. FILE is the output of `show -json PLAN`
   before-apply:
-    description: Whether the job fails if a stack in `plans` must wait for the apply of another stack
+    description: Whether to fail the job if a stack in `plans` needs another stack to be applied first
     default: "false"
   baseline:
-    description: A file of `check --write-baseline`. Only new findings and new harm are reported
+    description: A baseline file created by `check --write-baseline`. Only findings that are new or have a new impact are reported
   since:
-    description: A commit or branch, such as HEAD^ in a pull request or after its merge, and github.event.merge_group.base_sha in a merge queue. Only new findings and new harm are reported, also for stacks without a state
+    description: The commit or branch to compare with, such as HEAD^ in a pull request or after it is merged, or github.event.merge_group.base_sha in a merge queue. Only findings that are new or have a new impact are reported. Works even for stacks without state
   paths:
-    description: Reports only problems in these paths, one on each line
+    description: Only report problems in these paths, one per line
   fail-on:
-    description: The lowest severity that fails the job, or `never`
+    description: The minimum severity that fails the job, or `never`
     default: warning
   sarif:
-    description: Also writes the findings to this file, for code scanning
+    description: Also write the findings to this SARIF file, for code scanning
   cache:
-    description: Whether GitHub's cache keeps the stored states and the analysis. Each pull request can read it, so `auto` keeps them only in private repositories. Only `false` also leaves out a binary that the action has built
+    description: Whether to keep cached state and analysis results in the GitHub Actions cache. Any pull request can read that cache, so `auto` only does this in private repositories. A binary built by the action is cached unless this is `false`
     default: auto
   check:
-    description: With `false`, the action only installs gantrycd-ls for later steps
+    description: Set to `false` to only install gantrycd-ls for later steps
     default: "true"
   version:
-    description: The release to install. By default, that of the action's version. If there is none, the action builds its own sources
+    description: The release to install. Defaults to the action's own version, which is built from source if it has no release
   release-url:
-    description: The directory with the archives and SHA256SUMS. By default, the release of this version in the repository of the action
+    description: The URL of the directory that contains the release archives and SHA256SUMS. Defaults to this version's release in the action's repository
   sha256:
-    description: The checksum of the archive. It replaces the one in SHA256SUMS
+    description: The expected checksum of the archive, used instead of the one in SHA256SUMS
 
 outputs:
   exit-code:
-    description: 0 for no problems, 1 for problems, 2 if the check could not run or a state or a required module is missing
+    description: 0 if there are no problems, 1 if there are, and 2 if the check could not run, or state or a required module is missing
     value: ${{ steps.check.outputs.exit-code }}
   summary-file:
-    description: The path of the summary in Markdown, which fits into a comment
+    description: The path to a Markdown summary that is short enough to post as a comment
     value: ${{ steps.check.outputs.summary-file }}
 
 # Inputs reach the scripts only through the environment, so the shell never runs them as code.
