@@ -55,7 +55,10 @@ impl Git {
             if name.contains(['=', char::REPLACEMENT_CHARACTER]) {
                 return Err(GitFailure::Failed {
                     command: "config".to_owned(),
-                    message: "the name of a filter is too unusual to turn it off".to_owned(),
+                    message:
+                        "a Git filter can't be disabled, because its name contains unsupported \
+                         characters"
+                            .to_owned(),
                 });
             }
             git.settings.push(format!("{name}="));

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::{IndexSubject, RowRef};
 use gantrycd_identity::Mode;
 use gantrycd_inputs::project::StateAddress;
@@ -78,7 +79,7 @@ impl ReaderDoubts {
             let doubt = if let Some(id) = row.resource_id.filter(|it| state_readers.contains(it)) {
                 let block = stack.resource(id);
                 let doubt = if block.is_complete() {
-                    Doubt::UnknownArgument(format!("an argument of {address}").into())
+                    Doubt::UnknownArgument(format!("an argument of {}", quote(address)).into())
                 } else {
                     Doubt::for_syntax_error(stack, &block.base().file.path)
                 };

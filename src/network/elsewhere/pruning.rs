@@ -62,10 +62,10 @@ impl<'a> PruneRule<'a> {
             return Err("the checkout is sparse");
         }
         if !checkout.has_working_tree() {
-            return Err("the files of the commit are not checked out");
+            return Err("the commit's files aren't checked out");
         }
         if !snapshot.unread_paths.is_empty() || !snapshot.unread_stack_files().is_empty() {
-            return Err("some files of the workspace cannot be read");
+            return Err("some files in the workspace can't be read");
         }
         let stacks: Vec<_> = snapshot
             .stacks

@@ -147,7 +147,7 @@ impl ToolExit {
             Self::Cancelled => (FailureKind::Failed, format!("`{name}` was stopped")),
             Self::TimedOut => {
                 let seconds = limit.as_secs_f64();
-                let message = format!("`{name}` did not finish within {seconds} s and was stopped");
+                let message = format!("`{name}` timed out after {seconds} s and was stopped");
                 (FailureKind::TimedOut, message)
             }
             Self::NotStarted(error) => {

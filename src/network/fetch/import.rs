@@ -44,13 +44,13 @@ pub fn import_state(
         ReadError::FileFault(problem) => unreadable(&problem),
     })?;
     if state.format == StateFormat::Inventory {
-        let problem = "this is a stored state of gantrycd-ls: copy it to .gantrycd/state";
+        let problem = "this file is already gantrycd-ls cached state: copy it to .gantrycd/state";
         return Err(unreadable(&problem));
     }
     if !force && let Some(loss) = describe_loss(&target, &state) {
         let message = format!(
-            "{name} {loss}, so it may come from another environment or from a directory without a \
-             state: to replace the stored state, use `--force`"
+            "{name} {loss}, so it may come from a different environment or from a directory \
+             without state: use `--force` to overwrite the cached state"
         );
         return Err(FetchFailure::new(FailureKind::OtherLineage, message));
     }
@@ -81,9 +81,9 @@ fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
     };
     if 2 * lost > total {
         let known = count_noun(total, "known resource");
-        return Some(format!("lacks {lost} of {known}"));
+        return Some(format!("is missing {lost} of {known}"));
     }
     let is_emptied = cached.file.has_content() && !state.has_content()
         || !cached.file.rows.is_empty() && state.rows.is_empty();
-    is_emptied.then(|| "has an empty state".to_owned())
+    is_emptied.then(|| "contains empty state".to_owned())
 }

@@ -227,7 +227,7 @@ pub(super) fn not_initialised_message(
     let stack = &target.stack;
     let directory = relative_directory(snapshot, target);
     let mut message = format!(
-        "not initialised: run `{} init` in {directory}",
+        "not initialized: run `{} init` in {directory}",
         tool.as_str()
     );
     if let Some(path) = stack.backend_files.last() {
@@ -239,7 +239,7 @@ pub(super) fn not_initialised_message(
         } else {
             "and"
         };
-        message += &format!(" {word} the arguments of `backend_config`");
+        message += &format!(" {word} the arguments from `backend_config`");
     }
     if copy_if_complete(context, target).is_some() {
         message +=
@@ -253,7 +253,8 @@ pub(super) fn not_initialised_message(
         .exists()
     {
         // The tool proposes a migration, which can overwrite the state at the new address.
-        message += ". If the backend has changed, give `init` the option `-reconfigure`, and migrate no state";
+        message += ". If the backend has changed, pass `-reconfigure` to `init`, and don't migrate \
+            the state";
     }
     message
 }

@@ -4,6 +4,7 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::pool::run_in_pool;
+use gantrycd_base::text::describe_stack;
 use gantrycd_identity::Mode;
 use gantrycd_inputs::state::{self, RowVerdict, SourceVersion, State};
 
@@ -73,15 +74,16 @@ fn explain_refusal(refusal: ReplacementRefusal, directory: &str) -> FetchFailure
             new_serial,
         } => {
             let message = format!(
-                "the state has serial {new_serial}, but the stored state has serial \
-                 {cached_serial}: to replace it, use `--force`"
+                "this state (serial {new_serial}) is older than the cached state (serial \
+                 {cached_serial}): use `--force` to overwrite the cached state"
             );
             FetchFailure::new(FailureKind::OlderState, message)
         }
         ReplacementRefusal::OtherLineage => {
             let message = format!(
-                "the state has another lineage than the stored state, so it may belong to another \
-                 environment: to keep both, import it as {directory}@NAME; to replace it, use `--force`"
+                "this state has a different lineage from the cached state, so it may belong to \
+                 another environment: import it as {directory}@NAME to keep both, or use `--force` \
+                 to overwrite the cached state"
             );
             FetchFailure::new(FailureKind::OtherLineage, message)
         }
@@ -153,7 +155,8 @@ pub(super) fn discard_inventory(
         result.add_note(Some(describe_kept_state(context, name)));
     } else if path.exists() {
         let error = std::fs::remove_file(&path).err();
-        let note = error.map(|it| format!("the stored state of {name} could not be deleted: {it}"));
+        let stack = describe_stack(name);
+        let note = error.map(|it| format!("the cached state of {stack} couldn't be deleted: {it}"));
         result.add_note(note);
         result.changed_files.push(path);
     }
@@ -178,8 +181,9 @@ pub(super) fn mark_outdated(context: &FetchContext, name: &str, result: &mut Sta
         Ok(true) => result.changed_files.push(path),
         Ok(false) => {}
         Err(error) => result.add_note(Some(format!(
-            "the stored state of {name} is outdated, but `check` takes it for a current one, \
-             because it could not be marked: {error}"
+            "the cached state of {} is outdated, but `check` will treat it as current because \
+             marking it failed: {error}",
+            describe_stack(name)
         ))),
     }
 }
@@ -190,11 +194,12 @@ fn find_former_address<'a>(context: &'a FetchContext, name: &str) -> Option<&'a 
 }
 
 fn describe_kept_state(context: &FetchContext, name: &str) -> String {
+    let stack = describe_stack(name);
     match find_former_address(context, name) {
         Some(address) => format!(
-            "the stored state of {name} is from {address}: `gantrycd-ls check` says how to keep that \
-             state. To start without it, use `--force`"
+            "the cached state of {stack} came from {address}: run `gantrycd-ls check` to see how \
+             to keep that state, or use `--force` to start without it"
         ),
-        None => format!("the stored state of {name} still counts: to delete it, use `--force`"),
+        None => format!("the cached state of {stack} is still in use: pass `--force` to delete it"),
     }
 }

@@ -33,8 +33,9 @@ pub(super) fn refuse_overridden_address(
     }
     let other = other.map_or("unknown".to_owned(), |it| it.describe(&snapshot.root));
     let message = format!(
-        "its files put its state at {}, but with {} of your environment it is {other}: remove the \
-         value there, or repeat it with `variables` or `backend_config` in {WORKSPACE_FILE}",
+        "its configuration stores state at {}, but with {} from your environment the location is \
+         {other}: remove that value from your environment, or also set it in {WORKSPACE_FILE} with \
+         `variables` or `backend_config`",
         own.describe(&snapshot.root),
         join_names(variables.iter(), " and "),
     );

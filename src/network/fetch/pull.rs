@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{MAX_NAMES, join_first};
+use gantrycd_base::text::{MAX_NAMES, join_first, quote};
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId, WorkspaceScheme};
 use gantrycd_inputs::settings::Tool;
 use gantrycd_inputs::state::{self, ReadError, SourceVersion, State};
@@ -152,7 +152,22 @@ impl FailureKind {
         matches!(self, Self::OlderState | Self::OtherLineage)
     }
 
-    /// The name in a summary.
+    /// Describes the failure after a count in a summary, as in `2 not initialized`.
+    pub(super) fn describe(self) -> &'static str {
+        match self {
+            FailureKind::NotInitialised => "not initialized",
+            FailureKind::NoCredentials => "without credentials",
+            FailureKind::TimedOut => "timed out",
+            FailureKind::ToolMissing => "missing a required program",
+            FailureKind::NoWorkspace => "with no such workspace",
+            FailureKind::OlderState => "older than the cached state",
+            FailureKind::OtherLineage => "with a different lineage",
+            FailureKind::NotWritten => "not saved",
+            FailureKind::Unreadable | FailureKind::Failed => self.as_str(),
+        }
+    }
+
+    /// The `kind` in the language server's JSON. Clients may match on it, so it must not change.
     pub fn as_str(self) -> &'static str {
         match self {
             FailureKind::NotInitialised => "not initialised",
@@ -239,8 +254,9 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     match result.outcome {
         FetchOutcome::NoState if result.is_unlisted => {
             mark_outdated(&context, &target.name, &mut result);
-            let note = "so it does not count as never applied: allow the list, or name its \
-                        workspace with `--workspace NAME`, which can be `default`";
+            let note = "its state may be in another workspace, so it isn't assumed to be \
+                undeployed: grant permission to list workspaces, or name its workspace with \
+                `--workspace NAME` (which can be `default`)";
             result.add_note(Some(note.to_owned()));
         }
         FetchOutcome::NoState => record_absent_state(&context, &target, &mut result),
@@ -258,7 +274,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
             match context.schemas.cache_schemas(&context, &target).await {
                 Ok(paths) => result.changed_files = paths,
                 Err(error) => result.add_note(Some(format!(
-                    "the schemas of its providers could not be read: {error}"
+                    "its provider schemas couldn't be read: {error}"
                 ))),
             }
         }
@@ -392,8 +408,8 @@ async fn pull_state(
     if !target.is_default_workspace() && !target.workspace_exists {
         let names = list_workspaces(context, target, deadline).await?;
         if names == [DEFAULT_WORKSPACE] && (target.is_list_denied || target.has_state) {
-            let message = "your login may not list the workspaces, and the tool reads only a \
-                           listed one: allow the list";
+            let message = "your credentials don't have permission to list workspaces, and \
+                Terraform or OpenTofu can only read a listed workspace: grant that permission";
             return Err(FetchFailure::new(FailureKind::NoCredentials, message).into());
         }
         if is_new_workspace(context, target, &names) {
@@ -412,7 +428,10 @@ async fn pull_state(
         Ok(state) => Ok(Some(state)),
         Err(ReadError::Empty) => Ok(None),
         Err(ReadError::FileFault(problem)) => {
-            let message = format!("`{} state pull` printed no state: {problem}", tool.as_str());
+            let message = format!(
+                "`{} state pull` didn't print valid state: {problem}",
+                tool.as_str()
+            );
             Err(FetchFailure::new(FailureKind::Unreadable, message).into())
         }
     }
@@ -451,7 +470,7 @@ pub(super) fn missing_workspace(
         return None;
     }
     let message = format!(
-        "there is no workspace {} in {}: {}",
+        "there is no workspace `{}` in {}: {}",
         target.workspace,
         relative_directory(&context.snapshot, target),
         describe_workspaces(names)
@@ -495,7 +514,7 @@ pub(super) async fn list_workspaces(
     let (tool, list) = run_stack_tool(context, target, command, deadline, read_list).await?;
     let list = list.map_err(|problem| {
         let message = format!(
-            "`{} workspace list` printed no list: {problem}",
+            "the output of `{} workspace list` couldn't be read: {problem}",
             tool.as_str()
         );
         FetchFailure::new(FailureKind::Unreadable, message)
@@ -531,11 +550,11 @@ fn read_list(stdout: &mut impl Read) -> Result<String, &'static str> {
 }
 
 pub(super) fn describe_workspaces(names: &[String]) -> String {
-    match names.len() {
-        0 => "none is listed".to_owned(),
-        1..=MAX_NAMES => format!("it has {}", names.join(", ")),
-        count => format!("it has {}", join_first(MAX_NAMES, count, names)),
+    if names.is_empty() {
+        return "the backend lists no workspaces".to_owned();
     }
+    let names = join_first(MAX_NAMES, names.len(), names.iter().map(quote));
+    format!("the backend has {names}")
 }
 
 /// The names in the output of `workspace list`. Messages can follow after an empty line.
@@ -659,10 +678,13 @@ mod tests {
         let many: Vec<_> = (0..12).map(|it| it.to_string()).collect();
         assert_eq!(
             describe_workspaces(&many),
-            "it has 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and 2 more"
+            "the backend has `0`, `1`, `2`, `3`, `4`, `5`, `6`, `7`, `8`, `9` and 2 more"
         );
-        assert_eq!(describe_workspaces(&many[..2]), "it has 0, 1");
-        assert_eq!(describe_workspaces(&[]), "none is listed");
+        assert_eq!(
+            describe_workspaces(&many[..2]),
+            "the backend has `0` and `1`"
+        );
+        assert_eq!(describe_workspaces(&[]), "the backend lists no workspaces");
     }
 
     #[test]

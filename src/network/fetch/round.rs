@@ -162,8 +162,10 @@ async fn check_other_workspaces(context: &FetchContext, target: &FetchTarget) ->
         let is_known = snapshot.stack_id(&name).is_some()
             || store::inventory_path(&snapshot.root, &name).exists();
         if workspace != DEFAULT_WORKSPACE && (!is_known || target.stack.origin.is_backend_file()) {
-            let message =
-                format!("the workspace `default` has no state, and {workspace} is not fetched");
+            let message = format!(
+                "the `default` workspace has no state, and workspace `{workspace}` hasn't been \
+                 fetched"
+            );
             let failure = FetchFailure::new(FailureKind::NoWorkspace, message);
             return Err(DirectError::Failed(failure));
         }

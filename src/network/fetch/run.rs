@@ -221,7 +221,7 @@ impl std::fmt::Display for FetchSummary {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let total = self.results.len();
         if total == 0 {
-            return f.write_str("no stack is to be refreshed");
+            return f.write_str("no stacks to refresh");
         }
         let stacks = count_noun(total, "stack");
         write!(f, "{} of {stacks} refreshed", self.fetched_count())?;
@@ -239,7 +239,7 @@ impl std::fmt::Display for FetchSummary {
         }
         let stateless = self.count(|outcome| matches!(outcome, FetchOutcome::NoState));
         if stateless > 0 {
-            write!(f, ", {stateless} without a state yet")?;
+            write!(f, ", {stateless} without state yet")?;
         }
         let deleted = self.count(|outcome| matches!(outcome, FetchOutcome::Deleted));
         if deleted > 0 {
@@ -250,7 +250,7 @@ impl std::fmt::Display for FetchSummary {
             write!(f, ", {skipped} skipped")?;
         }
         if self.is_cancelled() {
-            write!(f, ", {} cancelled", self.cancelled_count())?;
+            write!(f, ", {} canceled", self.cancelled_count())?;
         }
         let mut kinds: BTreeMap<FailureKind, usize> = BTreeMap::new();
         for (_, failure) in self.failures() {
@@ -260,7 +260,7 @@ impl std::fmt::Display for FetchSummary {
             let failed: usize = kinds.values().sum();
             let kinds = kinds
                 .iter()
-                .map(|(kind, count)| format!("{count} {}", kind.as_str()));
+                .map(|(kind, count)| format!("{count} {}", kind.describe()));
             write!(
                 f,
                 ", {failed} failed ({})",

@@ -31,11 +31,11 @@ pub(super) enum SchemaError {
     #[error("{0}")]
     Tool(FetchFailure),
     /// The message does not quote the output, which could have a secret.
-    #[error("the output is no schema (line {}, column {})", .0.line(), .0.column())]
+    #[error("the output isn't a valid schema (line {}, column {})", .0.line(), .0.column())]
     NoSchema(serde_json::Error),
-    #[error("there is none of {0}")]
+    #[error("the output has no schema for {0}")]
     MissingProvider(String),
-    #[error("the name of a provider is invalid")]
+    #[error("a provider name is invalid")]
     InvalidName,
     #[error(transparent)]
     Write(#[from] std::io::Error),
@@ -222,7 +222,7 @@ mod tests {
     #[test]
     fn errors_do_not_quote_the_output() {
         let error = parse_schemas(&b"{\"provider_schemas\": \"not-for-you\"}"[..]).err();
-        let expected = "the output is no schema (line 1, column 34)";
+        let expected = "the output isn't a valid schema (line 1, column 34)";
         assert_eq!(error.unwrap().to_string(), expected);
         assert!(parse_schemas(&b"{}"[..]).is_ok());
     }

@@ -36,8 +36,8 @@ impl SilentServers {
     /// The failure for a stack whose server is silent.
     pub(super) fn find_failure(&self, target: &FetchTarget) -> Option<FetchFailure> {
         let server = identify_server(target)?;
-        let message = "its server did not answer for another stack with the same login: check the \
-                       network, or raise `states.timeout_seconds`";
+        let message = "its server already timed out for another stack with the same credentials: \
+            check your network, or raise `states.timeout_seconds`";
         let is_silent = self.0.lock().contains(&server);
         is_silent.then(|| FetchFailure::new(FailureKind::TimedOut, message))
     }

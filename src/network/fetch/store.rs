@@ -152,7 +152,7 @@ pub(super) fn create_cache_directory(root: &Path, path: &Path) -> io::Result<()>
     let mut directory = root.to_path_buf();
     for part in relative.components() {
         let Component::Normal(part) = part else {
-            return Err(io::Error::other("the path is not below the workspace"));
+            return Err(io::Error::other("the path is outside the workspace"));
         };
         directory.push(part);
         create_private_directory(&directory)?;
@@ -175,7 +175,7 @@ fn create_private_directory(directory: &Path) -> io::Result<()> {
         },
     };
     if !metadata.is_dir() {
-        let message = format!("{} is no directory", directory.display());
+        let message = format!("{} is not a directory", directory.display());
         return Err(io::Error::other(message));
     }
     #[cfg(unix)]

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::describe_stack;
 use gantrycd_base::text::secrets::is_secret_name;
-use gantrycd_base::text::shell_word;
+use gantrycd_base::text::{describe_stack, quote, shell_word};
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
@@ -149,11 +148,13 @@ pub enum TargetError {
     #[error("{} has no configuration, so its backend is not known", describe_stack(.0))]
     NoConfiguration(String),
     #[error(
-        "{stack} has no configuration, so its backend is not known: to delete its stored state, run \
-         `gantrycd-ls refresh --force {name}`", stack = describe_stack(.0), name = shell_word(.0)
+        "{stack} has no configuration, so its backend is not known: to delete its cached state, \
+         run `gantrycd-ls refresh --force {name}`",
+        stack = describe_stack(.0),
+        name = shell_word(.0)
     )]
     OrphanedCopy(String),
-    #[error("no stack of this workspace is called {name}: {hint}")]
+    #[error("there is no stack named {} in this workspace: {hint}", quote(.name))]
     UnknownStack { name: String, hint: String },
 }
 
@@ -324,8 +325,8 @@ pub(super) fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
         .map(|other| (strsim::damerau_levenshtein(other, name), other))
         .min();
     let hint = suggest_stacks_in(snapshot, name).unwrap_or_else(|| match nearest {
-        Some((..=2, nearest)) => format!("did you mean {nearest}?"),
-        _ => "`gantrycd-ls status` lists them".to_owned(),
+        Some((..=2, nearest)) => format!("did you mean {}?", quote(nearest)),
+        _ => "run `gantrycd-ls status` to list the stacks".to_owned(),
     });
     let name = name.to_owned();
     TargetError::UnknownStack { name, hint }

@@ -31,8 +31,8 @@ const FIXED_VARIABLES: [(&str, &str); 9] = [
     ("TG_DISABLE_BUCKET_UPDATE", "true"),
 ];
 
-pub(super) const SKIPPED_NOTE: &str = "Terragrunt excludes the unit, so its state was not read: \
-                                       store it with `gantrycd-ls import-state`";
+pub(super) const SKIPPED_NOTE: &str = "Terragrunt excludes this unit, so its state wasn't read: \
+    import it with `gantrycd-ls import-state`";
 
 const PULL: &[&str] = &["state", "pull"];
 
@@ -56,8 +56,8 @@ pub(super) async fn check_unit(
     }
     let has_default = target.has_state || context.always_init || may_read_default(target);
     if target.scheme == WorkspaceScheme::CreatesDefault && !has_default {
-        let message = "Terragrunt would create an empty state if the unit has none: to accept \
-                       that, use `--init`";
+        let message = "Terragrunt would create empty state if the unit has none yet: use `--init` \
+            to allow that";
         return Err(FetchFailure::new(FailureKind::Failed, message).into());
     }
     let version = run(context, target, &["--version"], deadline).await?;
@@ -177,7 +177,7 @@ async fn run(
     deadline: Instant,
 ) -> Result<Vec<u8>, FetchOutcome> {
     let program = find_program("terragrunt").ok_or_else(|| {
-        FetchFailure::new(FailureKind::ToolMissing, "`terragrunt` is not on the path")
+        FetchFailure::new(FailureKind::ToolMissing, "`terragrunt` is not on the PATH")
     })?;
     let own = context
         .snapshot
@@ -255,17 +255,17 @@ fn find_state(output: &[u8]) -> Result<Option<State>, FetchFailure> {
     }
     states.dedup();
     let fail = |problem: &str| {
-        let message = format!("`terragrunt state pull` printed no state: {problem}");
+        let message = format!("`terragrunt state pull` didn't print valid state: {problem}");
         Err(FetchFailure::new(FailureKind::Unreadable, message))
     };
     match states[..] {
         [] if memmem::find(output, b"\"lineage\"").is_none() => Ok(None),
-        [] => fail("it is incomplete or damaged"),
+        [] => fail("it is incomplete or corrupt"),
         [state] => match state::read(state) {
             Ok(state) => Ok(Some(state)),
             Err(ReadError::Empty) => Ok(None),
             Err(ReadError::FileFault(problem)) => fail(&problem.to_string()),
         },
-        _ => fail("the output has several different states instead of one"),
+        _ => fail("the output contains several different state files"),
     }
 }

@@ -21,9 +21,9 @@ pub(super) struct InstalledTools {
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum MissingTool {
     /// With the reason why only this tool can be used.
-    #[error("`{tool}`, which {1}, is not on the path", tool = .0.as_str())]
+    #[error("{1} `{tool}`, which is not on the PATH", tool = .0.as_str())]
     Required(Tool, &'static str),
-    #[error("neither `tofu` nor `terraform` is on the path")]
+    #[error("neither `tofu` nor `terraform` is on the PATH")]
     Any,
 }
 
@@ -57,7 +57,7 @@ impl InstalledTools {
         directory: &Path,
         setting: Option<Tool>,
     ) -> Result<(Tool, &Path), MissingTool> {
-        let required = setting.map(|tool| (tool, "is set"));
+        let required = setting.map(|tool| (tool, "the `tool` setting requires"));
         if let Some((tool, reason)) = required.or_else(|| version_file_tool(root, directory)) {
             return self.find(tool).ok_or(MissingTool::Required(tool, reason));
         }
@@ -220,11 +220,11 @@ mod tests {
         let disk = ToolFixture::new(&["first/tofu"], &[("w/.terraform-version", "")]);
         assert_eq!(
             disk.tool(None).unwrap_err(),
-            "`terraform`, which `.terraform-version` asks for, is not on the path"
+            "`.terraform-version` requires `terraform`, which is not on the PATH"
         );
         assert_eq!(
             disk.tool(Some(Tool::Terraform)).unwrap_err(),
-            "`terraform`, which is set, is not on the path"
+            "the `tool` setting requires `terraform`, which is not on the PATH"
         );
         let lock = "provider \"registry.terraform.io/hashicorp/aws\" {\n}\n";
         let only_locked =
@@ -234,7 +234,7 @@ mod tests {
             ToolFixture::new(&[], &[("first/tofu", "no program")])
                 .tool(None)
                 .unwrap_err(),
-            "neither `tofu` nor `terraform` is on the path"
+            "neither `tofu` nor `terraform` is on the PATH"
         );
     }
 

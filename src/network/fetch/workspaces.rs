@@ -22,7 +22,7 @@ use super::pull::{
 };
 use super::targets::FetchTarget;
 
-const NONE_LISTED: &str = "its backend lists no workspace";
+const NONE_LISTED: &str = "its backend lists no workspaces";
 
 /// The value of `TF_WORKSPACE` for a command. `None` leaves the selection to the directory.
 pub(super) fn workspace_variable<'a>(
@@ -153,13 +153,13 @@ pub(super) async fn discard_unlisted_workspaces(
         if stack.is_declared && stack.local_state().is_none() {
             record_absent_state(context, &target, first);
             let note = format!(
-                "the declared workspace {} does not exist yet",
+                "the declared workspace `{}` doesn't exist yet",
                 stack.workspace
             );
             first.add_note(Some(note));
         } else if retire_if_deleted(context, &target, first).await {
             let note = format!(
-                "the workspace {} is deleted, so it no longer counts",
+                "workspace `{}` has been deleted, so it's now ignored",
                 stack.workspace
             );
             first.add_note(Some(note));
@@ -229,8 +229,9 @@ fn describe_empty_default(
         // The user asked for all workspaces. The target has a note about their list.
         _ if target.is_list_denied && has_state => {}
         _ if target.is_list_denied => {
-            let message = "the workspace `default` has no state, and your login may not list the \
-                           others: allow the list, or name them with `--workspace NAME`";
+            let message = "the `default` workspace has no state, and your credentials don't have \
+                permission to list the others: grant that permission, or name them with \
+                `--workspace NAME`";
             result.outcome = FetchFailure::new(FailureKind::NoCredentials, message).into();
         }
         Ok(names) => match describe_others(target, names, target.is_requested || has_state) {
@@ -296,7 +297,7 @@ fn describe_others(
     if is_default_enough || !target.fetched_workspaces.is_empty() {
         return Ok(Some(format!("besides the fetched workspaces, {hint}")));
     }
-    let message = format!("the workspace `default` has no state, but {hint}");
+    let message = format!("the `default` workspace has no state, but {hint}");
     let failure = FetchFailure::new(FailureKind::NoWorkspace, message);
     Err(failure.contradicting_copy().into())
 }
@@ -428,14 +429,14 @@ impl WorkspaceResolver<'_> {
         let hint = describe_unfetched(target, &others);
         // `--init` has just created it
         if others.is_empty() || may_read_default(target) || ready.temporary.is_some() {
-            ready.note = misses_others.then(|| format!("besides the workspace `default`, {hint}"));
+            ready.note = misses_others.then(|| format!("besides the `default` workspace, {hint}"));
             resolved.targets.push(ready);
             return Ok(resolved);
         }
-        let reason = "the workspace `default` was not read, because that creates its state if it \
-                      has none. If it has one, use `--workspace default`";
+        let reason = "the `default` workspace wasn't read, because reading it creates its state if \
+            there is none. If it already has state, use `--workspace default`";
         if misses_others {
-            return Err(no_workspace(format!("{reason}. Besides default, {hint}")));
+            return Err(no_workspace(format!("{reason}. Besides `default`, {hint}")));
         }
         resolved.results.push(StackResult {
             note: Some(reason.to_owned()),
@@ -449,7 +450,7 @@ impl WorkspaceResolver<'_> {
         let named: Vec<_> = named.collect();
         if named.is_empty() && target.fetched_workspaces.is_empty() {
             return Err(no_workspace(format!(
-                "its `cloud` block names no workspace: run `gantrycd-ls refresh {}@NAME`",
+                "its `cloud` block doesn't specify a workspace: run `gantrycd-ls refresh {}@NAME`",
                 shell_word(&target.name)
             )));
         }
@@ -510,7 +511,7 @@ impl From<StackResult> for ResolvedTargets {
 fn describe_unfetched(target: &FetchTarget, names: &[String]) -> String {
     // the stack of a backend file has only the default workspace
     let advice = if target.stack.origin.is_backend_file() {
-        "store them with `gantrycd-ls import-state`"
+        "import them with `gantrycd-ls import-state`"
     } else {
         "fetch them with `--workspace NAME` or `--all-workspaces`"
     };

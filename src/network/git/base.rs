@@ -65,7 +65,7 @@ impl Base {
             let mut base = Self::read(directory, Some("HEAD"))?;
             base.change
                 .gaps
-                .push(format!("your commits are not compared: {error}"));
+                .push(format!("your commits weren't compared: {error}"));
             Ok(base)
         })
     }

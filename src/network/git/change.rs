@@ -41,39 +41,42 @@ pub struct GitChange {
 
 #[derive(Debug, thiserror::Error)]
 pub enum GitError {
-    #[error("the comparison needs `git`, which is not on the path")]
+    #[error("comparing revisions requires `git`, which is not on the PATH")]
     NotInstalled,
-    #[error("the comparison cannot run `git`: {0}")]
+    #[error("couldn't run `git` to compare revisions: {0}")]
     Io(#[from] io::Error),
     #[error(transparent)]
     Thread(#[from] RefusedThread),
-    #[error("the comparison needs `git {command}`, which failed: {message}")]
+    #[error("`git {command}` failed while comparing revisions: {message}")]
     Failed { command: String, message: String },
-    #[error("this clone has no commit {revision}. Fetch it with `{command}`")]
+    #[error("revision {revision} isn't in this clone. Fetch it with `{command}`")]
     UnknownRevision { revision: String, command: String },
     #[error(
-        "this clone is shallow, and lacks the commit that HEAD and {0} have in common. Fetch it \
-         with `git fetch --unshallow`"
+        "this shallow clone doesn't include the merge base of HEAD and {0}. Fetch it with `git \
+         fetch --unshallow`"
     )]
     Shallow(String),
     #[error(
-        "HEAD and {0} have no commit in common. Pass the branch that the change is merged into"
+        "HEAD and {0} have no commit in common. Pass the branch that your change will be merged \
+         into"
     )]
     Unrelated(String),
     #[error(
-        "the submodule {path} lacks its older commit. Fetch it with `git -C {path} fetch origin {commit}`"
+        "submodule {path} is missing the commit to compare against. Fetch it with `git -C {path} \
+         fetch origin {commit}`"
     )]
     MissingSubmoduleCommit { path: String, commit: String },
-    #[error("this clone is partial, and lacks files of {0}. Fetch them with `git diff --stat {0}`")]
+    #[error("this partial clone is missing files from {0}. Fetch them with `git diff --stat {0}`")]
     MissingFiles(String),
     #[error(
-        "this clone is partial, and lacks files of {commit}. Fetch them and those of the newer commits \
-         with `git diff --stat {commit} && git diff --stat {commit}..{tip}`"
+        "this partial clone is missing files from {commit}. Fetch them, and those from the newer \
+         commits, with `git diff --stat {commit} && git diff --stat {commit}..{tip}`"
     )]
     MissingFilesBehind { commit: String, tip: String },
     #[error(
-        "this clone has no default branch of {0}. Fetch it with `git remote set-branches --add {0} '*' \
-         && git fetch {0} && git remote set-head {0} --auto`, or set `since`"
+        "this clone doesn't have the default branch of remote {0}. Fetch it with `git remote \
+         set-branches --add {0} '*' && git fetch {0} && git remote set-head {0} --auto`, or set \
+         `since`"
     )]
     NoDefaultBranch(String),
 }
@@ -119,7 +122,7 @@ impl GitChange {
             && let Err(error) = change.read_tip(&repository)
         {
             change.gaps.push(format!(
-                "the newer commits of {revision} are not compared: {error}"
+                "the newer commits on {revision} weren't compared: {error}"
             ));
         }
         change.repositories.push(repository.root().to_owned());
@@ -163,7 +166,8 @@ impl GitChange {
             let is_left_out = path.symlink_metadata().is_err() && !self.files.contains_key(&path);
             match (modes.old, modes.new) {
                 (SUBMODULE_MODE, _) | (_, SUBMODULE_MODE) => self.gaps.push(format!(
-                    "the newer commit of the submodule {name} is not compared: merge, and update it"
+                    "the newer commit in submodule {name} wasn't compared: merge, then update the \
+                     submodule"
                 )),
                 // This is a sparse checkout.
                 (old, _) if old != ABSENT_MODE && is_left_out => {}

@@ -153,7 +153,7 @@ fn check_variable_counts(api: &dyn SettingsApi, changes: &[SettingChange]) -> Ap
         if *count > max {
             let message = format!("{change}: GitHub allows at most {max} variables here");
             return Err(ApiError::new(message)
-                .with_help("first delete other variables, in an apply of its own"));
+                .with_help("delete other variables first, in a separate apply"));
         }
     }
     Ok(())

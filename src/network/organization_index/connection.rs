@@ -26,7 +26,7 @@ pub struct IndexConnection {
 /// Why the index gave no result. The text follows the name of the host.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum IndexError {
-    #[error("did not answer ({0})")]
+    #[error("did not respond ({0})")]
     Unreachable(Box<str>),
     #[error("is not trusted ({0})")]
     Untrusted(Box<str>),
@@ -67,7 +67,7 @@ impl From<tokio_postgres::Error> for IndexError {
             };
             let text = match reason {
                 CertificateError::UnknownIssuer | CertificateError::Other(_) => {
-                    format!("its certificate does not lead to a known root: {reason}")
+                    format!("its certificate doesn't chain to a trusted root: {reason}")
                 }
                 _ => reason.to_string(),
             };

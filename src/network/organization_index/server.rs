@@ -51,7 +51,9 @@ pub struct IndexServer {
 pub enum ServerUrlError {
     #[error("it must start with postgres://")]
     Scheme,
-    #[error("it has `@` after the host. Write `/`, `?` and `@` in a password as %2F, %3F and %40")]
+    #[error(
+        "it contains `@` after the host. In a password, encode `/`, `?` and `@` as %2F, %3F and %40"
+    )]
     MisplacedAt,
     #[error("its {0} is missing or not valid")]
     Part(&'static str),
@@ -60,8 +62,8 @@ pub enum ServerUrlError {
     #[error("`sslrootcert=system` needs `sslmode=verify-full`")]
     SystemRoots,
     #[error(
-        "it has another parameter than sslmode, sslrootcert, channel_binding, connect_timeout, host, \
-         port, user and password"
+        "it has an unsupported parameter. The supported ones are sslmode, sslrootcert, \
+         channel_binding, connect_timeout, host, port, user and password"
     )]
     UnknownParameter,
 }

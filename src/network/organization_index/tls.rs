@@ -47,7 +47,7 @@ impl RootSource {
         match self {
             Self::System => Ok(Vec::new()),
             Self::File(path) => read(path).map_err(|error| {
-                let reason = format!("cannot read the file of `sslrootcert`: {error}");
+                let reason = format!("cannot read the `sslrootcert` file: {error}");
                 IndexError::Untrusted(reason.into())
             }),
             // The variable may be meant for another program.

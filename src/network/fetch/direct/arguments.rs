@@ -52,7 +52,8 @@ impl BackendArguments {
 
     /// The value of an argument. `None` if neither the files nor `init` have it.
     pub(super) fn value(&self, name: &str) -> DirectResult<Option<&Json>> {
-        let computed = || DirectError::unsupported(format!("`{name}` of its backend is unknown"));
+        let computed =
+            || DirectError::unsupported(format!("the value of `{name}` in its backend is unknown"));
         let value = self.backend.arguments.get(name);
         value.map(|it| it.as_ref().ok_or_else(computed)).transpose()
     }
@@ -138,11 +139,13 @@ pub(super) fn user_directory() -> Option<PathBuf> {
 }
 
 pub(super) fn missing_argument(name: &str) -> DirectError {
-    DirectError::unsupported(format!("its backend lacks `{name}`"))
+    DirectError::unsupported(format!("its backend doesn't set `{name}`"))
 }
 
 pub(super) fn unsupported_argument(name: &str) -> DirectError {
-    DirectError::unsupported(format!("only the tool supports `{name}`"))
+    DirectError::unsupported(format!(
+        "`{name}` is only supported through Terraform or OpenTofu"
+    ))
 }
 
 /// Stands for the address of a stack's states, and for each argument that chooses a login. It fails if
@@ -164,7 +167,9 @@ pub(in crate::fetch) fn digest_direct_backend(stack: &StackInput) -> DirectResul
 /// A backend with the arguments of the last `init`.
 fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult<BackendConfig> {
     if !backend.is_complete {
-        return Err(DirectError::unsupported("its backend cannot be read"));
+        return Err(DirectError::unsupported(
+            "its backend configuration can't be read",
+        ));
     }
     let mut backend = backend.clone();
     // With options for `init`, the directory may be initialised for another stack.
@@ -188,7 +193,7 @@ fn add_recorded(
             Some(placeholder) if *placeholder == "" => placeholder.clone_from(recorded),
             // Only the tool can tell `-backend-config` from an edit after `init`.
             Some(written) if !is_same_value(recorded, written) => {
-                let reason = format!("the last `init` had another `{name}`");
+                let reason = format!("the last `init` used a different `{name}`");
                 return Err(DirectError::unsupported(reason));
             }
             _ => {}

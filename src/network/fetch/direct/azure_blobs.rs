@@ -283,7 +283,7 @@ impl BlobAccess {
     }
 
     fn from_key(key: &str) -> DirectResult<Self> {
-        let invalid = |_| DirectError::no_login("the key of the storage account is not Base64");
+        let invalid = |_| DirectError::no_login("the storage account key is not valid Base64");
         let key = BASE64_STANDARD.decode(key.trim()).map_err(invalid)?;
         Ok(Self::SharedKey(hmac::Key::new(hmac::HMAC_SHA256, &key)))
     }

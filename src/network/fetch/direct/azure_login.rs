@@ -57,14 +57,16 @@ impl AzureCloud {
             return Err(DirectError::untrusted(
                 FailureKind::NoCredentials,
                 "its `metadata_host`",
-                "sends your login to that cloud",
+                "sends your credentials to that cloud",
                 METADATA_VARIABLES[0],
             ));
         }
         let url = format!("https://{host}/metadata/endpoints?api-version=2022-09-01");
         let request = async { client.send(ServiceRequest::get(&url)).await?.text().await };
         let cloud = Self::from_description(&client.cached(url.clone(), request).await?);
-        cloud.ok_or_else(|| DirectError::unsupported("`metadata_host` describes no cloud"))
+        cloud.ok_or_else(|| {
+            DirectError::unsupported("`metadata_host` didn't return valid Azure cloud metadata")
+        })
     }
 
     fn from_name(name: &str) -> Option<Self> {
@@ -191,7 +193,7 @@ impl<'a> AzureLogin<'a> {
         };
         let (Some(tenant), Some(client_id)) = (&self.tenant, &self.client_id) else {
             return Err(DirectError::no_login(
-                "the login for Azure is incomplete: set ARM_TENANT_ID and ARM_CLIENT_ID",
+                "your Azure credentials are incomplete: set ARM_TENANT_ID and ARM_CLIENT_ID",
             ));
         };
         let url = format!(
@@ -249,7 +251,7 @@ impl<'a> AzureLogin<'a> {
         let key = format!("az {options:?}");
         let answer = self.client.log_in(key, self.run_cli(options)).await?;
         let value = answer[field].as_str().map(str::to_owned);
-        value.ok_or_else(|| DirectError::no_login("`az` printed no token"))
+        value.ok_or_else(|| DirectError::no_login("`az` didn't print a token"))
     }
 
     async fn run_cli(&self, options: Vec<String>) -> DirectResult<Login<Json>> {
@@ -261,7 +263,7 @@ impl<'a> AzureLogin<'a> {
         let text = output.map_err(|stderr| {
             DirectError::Failed(FetchFailure {
                 tool_message: tool_errors::summarize(&stderr, &tool_errors::environment_secrets()),
-                ..FetchFailure::new(FailureKind::NoCredentials, "`az` gave no token")
+                ..FetchFailure::new(FailureKind::NoCredentials, "`az` couldn't get a token")
             })
         })?;
         let answer: Json = serde_json::from_str(&text).unwrap_or_default();
@@ -304,7 +306,7 @@ impl EntraCredential {
             return Err(DirectError::untrusted(
                 FailureKind::NoCredentials,
                 "its `oidc_request_url`",
-                "sends the token of your pipeline there",
+                "sends your pipeline's token to that URL",
                 REQUEST_URL_VARIABLES[0],
             ));
         }
@@ -328,7 +330,7 @@ fn text_or_file(arguments: &BackendArguments, name: &str) -> DirectResult<Option
         return Err(DirectError::untrusted(
             FailureKind::Failed,
             &format!("its `{name}`"),
-            "sends that file as a part of the login",
+            "sends that file as part of your credentials",
             variables[0],
         ));
     }
@@ -342,5 +344,5 @@ fn variable_name(argument: &str) -> String {
 }
 
 fn no_login() -> DirectError {
-    DirectError::no_login("there is no login for Azure: run `az login`")
+    DirectError::no_login("no Azure credentials were found: run `az login`")
 }

@@ -252,7 +252,7 @@ impl ServiceClient {
         }
         self.silent_hosts.lock().insert(host.to_owned());
         let seconds = UNATTENDED_WAIT.as_secs();
-        let message = format!("{host} did not answer within {seconds} s: check the network");
+        let message = format!("{host} didn't respond within {seconds} s: check your network");
         Err(DirectError::failed(FailureKind::TimedOut, message))
     }
 
@@ -386,11 +386,11 @@ pub(super) fn parse_url(text: &str) -> DirectResult<Uri> {
     match text.parse().ok().filter(has_host) {
         Some(url) if is_confidential(&url) => Ok(url),
         Some(url) => Err(DirectError::unsupported(format!(
-            "the address of {} lacks `https://`",
+            "the URL for {} doesn't use `https://`",
             url.host().unwrap_or_default()
         ))),
         None => Err(DirectError::unsupported(
-            "an address of its backend or login is not valid",
+            "its backend or credentials contain an invalid URL",
         )),
     }
 }

@@ -122,7 +122,7 @@ pub(super) async fn read_body(
     // The page of a proxy says nothing about the stored state.
     if first_byte == Some(b'<') {
         let message =
-            format!("{host} sent no state, but a web page: check the network and the proxy");
+            format!("{host} returned a web page instead of state: check your network and proxy");
         return Err(DirectError::failed(FailureKind::Unreadable, message));
     }
     // A service sends a body only for a version that the copy lacks, so the copy is outdated.
@@ -133,26 +133,26 @@ pub(super) async fn read_body(
     };
     match parsed {
         _ if has_failed => {
-            let message = format!("{host} sent no state: the download was cut off");
+            let message = format!("the state download from {host} was interrupted");
             Ok(StateBody::CutOff(damaged(message)))
         }
         Ok(state) => Ok(StateBody::Whole(state.into())),
         // A service has a status for a missing state. Without a length, this may be a broken download.
         Err(ReadError::Empty) => {
             let message = format!(
-                "{host} sent a blank state: try again. If the stored object is blank, restore an \
-                 earlier version of it"
+                "{host} returned an empty state file: try again. If the file in the backend really \
+                 is empty, restore an earlier version of it"
             );
             Ok(StateBody::CutOff(damaged(message)))
         }
         Err(ReadError::FileFault(FileFault::Encrypted)) => Err(DirectError::Encrypted),
         // The tool upgrades such a state while it reads it.
         Err(ReadError::FileFault(FileFault::OldFormat(version))) => Err(DirectError::unsupported(
-            format!("the state has the old format {version}"),
+            format!("the state uses the old format version {version}"),
         )),
-        Err(ReadError::FileFault(problem)) => {
-            Err(damaged(format!("{host} sent no state: {problem}")))
-        }
+        Err(ReadError::FileFault(problem)) => Err(damaged(format!(
+            "{host} didn't return valid state: {problem}"
+        ))),
     }
 }
 

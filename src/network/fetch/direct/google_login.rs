@@ -155,7 +155,8 @@ impl GoogleLogin<'_> {
         let text = path.and_then(|path| gantrycd_base::files::read_text(&path).ok());
         text.ok_or_else(|| {
             DirectError::no_login(
-                "there is no login for Google Cloud: run `gcloud auth application-default login`",
+                "no Google Cloud credentials were found: run `gcloud auth application-default \
+                 login`",
             )
         })
     }
@@ -216,8 +217,8 @@ impl GoogleLogin<'_> {
         if self.is_from_repository {
             return Err(DirectError::untrusted(
                 FailureKind::NoCredentials,
-                "`credentials` of an external account",
-                "sends the token that they name",
+                "the external account in `credentials`",
+                "sends the token that this account points to",
                 "GOOGLE_CREDENTIALS",
             ));
         }
@@ -282,8 +283,8 @@ impl GoogleLogin<'_> {
             let host = url.host().unwrap_or_default();
             return Err(DirectError::untrusted(
                 FailureKind::NoCredentials,
-                &format!("`credentials` with the host {host}"),
-                "logs in there",
+                &format!("the host {host} in `credentials`"),
+                "authenticates with that host",
                 "GOOGLE_CREDENTIALS",
             ));
         }
@@ -304,7 +305,7 @@ fn parse_credentials(text: &str) -> Option<GoogleCredentials> {
 }
 
 fn unsupported_credentials() -> DirectError {
-    DirectError::no_login("the credentials for Google Cloud are damaged or of an unsupported type")
+    DirectError::no_login("the Google Cloud credentials are malformed or of an unsupported type")
 }
 
 /// The signed JWT with which a service account logs in. `None` if the key is not valid.

@@ -195,7 +195,7 @@ fn find_endpoint(arguments: &BackendArguments, has_key: bool) -> DirectResult<St
     Err(DirectError::untrusted(
         FailureKind::NoCredentials,
         &format!("the host {}", url.host().unwrap_or_default()),
-        "sends your login there",
+        "sends your credentials to that host",
         "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
     ))
 }
@@ -205,7 +205,7 @@ fn read_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8>>> {
         return Ok(None);
     };
     let key = BASE64_STANDARD.decode(arguments.path_or_content(key).trim());
-    let invalid = |_| DirectError::unsupported("`encryption_key` is not Base64");
+    let invalid = |_| DirectError::unsupported("`encryption_key` is not valid Base64");
     key.map(Some).map_err(invalid)
 }
 

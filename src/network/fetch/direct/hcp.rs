@@ -120,7 +120,9 @@ impl<'a> HcpOrganization<'a> {
         let name = match &self.selection {
             WorkspaceSelection::Name(name) => name.clone(),
             _ if workspace == DEFAULT_WORKSPACE => {
-                return Err(DirectError::unsupported("its backend names no workspace"));
+                return Err(DirectError::unsupported(
+                    "its backend doesn't specify a workspace",
+                ));
             }
             WorkspaceSelection::Prefix(prefix) => format!("{prefix}{workspace}"),
             WorkspaceSelection::Tags { .. } => workspace.to_owned(),
@@ -133,7 +135,9 @@ impl<'a> HcpOrganization<'a> {
             let has_state = !workspace.relationships["current-state-version"]["data"].is_null();
             let may_read = workspace.attributes["permissions"]["can-read-state-versions"] != false;
             if has_state || !may_read {
-                let message = format!("your token may not read the state of the workspace {name}");
+                let message = format!(
+                    "your token doesn't have permission to read the state of workspace `{name}`"
+                );
                 return Err(DirectError::failed(FailureKind::NoCredentials, message));
             }
             return Ok(StateDownload::Missing);
@@ -161,7 +165,10 @@ impl<'a> HcpOrganization<'a> {
         );
         let response = self.api.get(&path).await?;
         if response.is_not_found() {
-            let message = format!("{organization} has no workspace {name} that your token may see");
+            let message = format!(
+                "organization `{organization}` has no workspace `{name}`, or your token can't \
+                 access it"
+            );
             // A workspace that the list has just shown is not gone, so its copy must stay.
             let kind = match self.selection {
                 WorkspaceSelection::Name(_) => FailureKind::NoWorkspace,
@@ -181,7 +188,7 @@ impl<'a> HcpOrganization<'a> {
             .find(|project| project.attributes["name"] == name);
         project.map(|project| project.id).ok_or_else(|| {
             let message = format!(
-                "{} has no project {name} that your token may see",
+                "organization `{}` has no project `{name}`, or your token can't access it",
                 self.name
             );
             DirectError::failed(FailureKind::Failed, message)
@@ -279,7 +286,7 @@ impl<'a> HcpApi<'a> {
         let token = arguments.text("token", &[])?;
         let token = token.or_else(|| settings.token(host)).ok_or_else(|| {
             let advice = format!("run `terraform login {host}` or `tofu login {host}`");
-            DirectError::no_login(format!("there is no token for {host}: {advice}"))
+            DirectError::no_login(format!("no token was found for {host}: {advice}"))
         })?;
         let url = match settings.services(host) {
             Some(services) => find_api(&root, services)?,
@@ -300,7 +307,7 @@ impl<'a> HcpApi<'a> {
         let services = client.cached(root.to_string(), request).await?;
         let url = find_api(&root, &serde_json::from_str(&services).unwrap_or_default())?;
         if !is_same_origin(&url, &root) {
-            return Err(DirectError::unsupported("its API is on another host"));
+            return Err(DirectError::unsupported("its API is on a different host"));
         }
         Ok(url)
     }
@@ -317,7 +324,7 @@ impl<'a> HcpApi<'a> {
             let is_safe = |url: &Uri| url.scheme() == self.url.scheme();
             let current = url.ok().filter(is_safe);
             let current =
-                current.ok_or_else(|| refused("leads to an address without `https://`"))?;
+                current.ok_or_else(|| refused("pointed to a URL that doesn't use `https://`"))?;
             let mut request = ServiceRequest::get(current.to_string());
             if let Some(token) = &self.token
                 && is_same_origin(&current, &self.url)
@@ -332,7 +339,7 @@ impl<'a> HcpApi<'a> {
                 _ => return Ok(response),
             }
         }
-        Err(refused("redirects the request too often"))
+        Err(refused("redirected the request too many times"))
     }
 }
 
@@ -340,7 +347,8 @@ fn find_api(root: &Uri, services: &Json) -> DirectResult<Uri> {
     let api = SERVICE_NAMES
         .iter()
         .find_map(|name| services[name].as_str());
-    let api = api.ok_or_else(|| DirectError::unsupported("its host names no API for states"))?;
+    let api =
+        api.ok_or_else(|| DirectError::unsupported("its host doesn't advertise a state API"))?;
     resolve(root, &format!("{}/", api.trim_end_matches('/')))
 }
 

@@ -102,8 +102,9 @@ impl DirectError {
     /// guard, so the message must not sound like a protection. `effect` says what the tool does.
     fn untrusted(kind: FailureKind, subject: &str, effect: &str, variable: &str) -> Self {
         let message = format!(
-            "only the repository names {subject}. If the tool runs instead, it {effect}. If you \
-             intend that, set {variable} to the same value for direct reading"
+            "{subject} comes from the repository, not from your environment. If Terraform or \
+             OpenTofu runs instead, it {effect}. If that's what you intend, set {variable} to the \
+             same value to allow direct reads"
         );
         Self::NeedsTool(FetchFailure::new(kind, message))
     }
@@ -113,7 +114,7 @@ impl DirectError {
     }
 
     fn endless_list() -> Self {
-        let message = format!("the list of its workspaces has more than {MAX_PAGES} pages");
+        let message = format!("its workspace list is longer than {MAX_PAGES} pages");
         Self::failed(FailureKind::Unreadable, message)
     }
 
@@ -138,10 +139,10 @@ impl DirectError {
     /// tool would not help.
     pub(super) fn to_obstacle(&self) -> Option<Obstacle> {
         let reason = match self {
-            Self::OtherBackend => "only OpenTofu or Terraform can read its backend",
+            Self::OtherBackend => "only Terraform or OpenTofu can read its backend",
             Self::NeedsTool(reason) | Self::Refused(reason) => &reason.message,
             Self::Encrypted => "its state is encrypted",
-            Self::ExpiredToken(_) => "its token for AWS SSO has expired",
+            Self::ExpiredToken(_) => "its AWS SSO token has expired",
             Self::Failed(_) | Self::Cancelled => return None,
         };
         Some(Obstacle {
@@ -159,7 +160,8 @@ impl DirectError {
                 if reason.kind == NoCredentials
                     && matches!(failure.kind, NotInitialised | ToolMissing) =>
             {
-                let message = format!("{reason}. For other logins, initialise the stack");
+                let message =
+                    format!("{reason}. To use other kinds of credentials, initialize the stack");
                 *failure = FetchFailure::new(NoCredentials, message);
                 return None;
             }
@@ -175,7 +177,9 @@ impl DirectError {
             (Self::Encrypted, _) => "the state is encrypted",
             _ => return None,
         };
-        Some(format!("not read directly, because {reason}"))
+        Some(format!(
+            "the backend wasn't read directly, because {reason}"
+        ))
     }
 }
 
@@ -301,7 +305,7 @@ impl<'a> StateService<'a> {
                     let unasked = || {
                         DirectError::failed(
                             FailureKind::Unreadable,
-                            "its backend answered 304 without a reason",
+                            "its backend unexpectedly returned 304 Not Modified",
                         )
                     };
                     return copy.map(DirectRead::Unchanged).ok_or_else(unasked);
@@ -398,7 +402,8 @@ pub(super) async fn read_state(
                 return Err(DirectError::Failed(denial));
             }
             if service.has_listed_state(context, target).await {
-                let message = "its backend lists the state, but does not find it: try again";
+                let message =
+                    "its backend lists the state, but reported it missing on download: try again";
                 return Err(DirectError::failed(FailureKind::Unreadable, message));
             }
         }
@@ -429,7 +434,8 @@ async fn run_limited<T>(
     };
     let result = finished.unwrap_or_else(|_| {
         let seconds = context.timeout.as_secs_f64();
-        let message = format!("its backend or login did not answer within {seconds} s");
+        let message =
+            format!("its backend or credential provider didn't respond within {seconds} s");
         Err(DirectError::failed(FailureKind::TimedOut, message))
     });
     match result {

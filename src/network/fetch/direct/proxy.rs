@@ -23,7 +23,9 @@ pub(super) fn find_proxy() -> DirectResult<Option<Proxy>> {
         Ok(proxy) if matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https) => {
             Ok(Some(proxy))
         }
-        _ => Err(DirectError::unsupported("HTTPS_PROXY names no HTTP proxy")),
+        _ => Err(DirectError::unsupported(
+            "HTTPS_PROXY doesn't point to an HTTP proxy",
+        )),
     }
 }
 

@@ -78,7 +78,7 @@ impl ServiceResponse {
 
     /// The error for a body that lacks what the API promises.
     pub(super) fn malformed(&self) -> DirectError {
-        let message = format!("{} sent a malformed answer", self.host());
+        let message = format!("{} sent a malformed response", self.host());
         DirectError::failed(FailureKind::Unreadable, message)
     }
 
@@ -95,7 +95,7 @@ impl ServiceResponse {
     async fn into_coded_error(self, kind: FailureKind) -> (DirectError, Option<String>) {
         let status = self.status();
         let host = self.host().to_owned();
-        let mut message = format!("{host} answered {status}");
+        let mut message = format!("{host} returned {status}");
         let code = self.error_code().await;
         // AWS answers an expired login with 400.
         let kind = match code.as_deref() {
@@ -103,10 +103,12 @@ impl ServiceResponse {
             _ => kind,
         };
         let advice = match status {
-            StatusCode::FORBIDDEN => ": your login lacks a permission, or a firewall refuses you",
+            StatusCode::FORBIDDEN => {
+                ": your credentials lack a permission, or a firewall blocked the request"
+            }
             _ if kind == FailureKind::NoCredentials => ": log in again",
-            StatusCode::NOT_FOUND => ": check the names in the backend",
-            status if status.is_redirection() => ": the redirect is not followed",
+            StatusCode::NOT_FOUND => ": check the names in the backend configuration",
+            status if status.is_redirection() => ": redirects aren't followed",
             _ => "",
         };
         if let Some(code) = &code {

@@ -50,7 +50,7 @@ async fn download_and_save(
     let not_written = |error: io::Error| {
         FetchFailure::new(
             FailureKind::NotWritten,
-            format!("it cannot be stored: {error}"),
+            format!("it couldn't be saved: {error}"),
         )
     };
     let package = request.source.package.clone();

@@ -120,7 +120,7 @@ impl NestedSources {
             return Ok(found);
         }
         let copy = store.find(&request.source).ok_or_else(|| {
-            let message = format!("the package has no directory {subdirectory}");
+            let message = format!("the package has no directory `{subdirectory}`");
             FetchFailure::new(FailureKind::Failed, message)
         })?;
         let mut pending: Vec<_> = copy.directory.module().into_iter().collect();

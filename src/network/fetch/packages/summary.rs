@@ -80,18 +80,18 @@ impl fmt::Display for PackageSummary {
     /// How many packages were downloaded, and what happened to the others, without a full stop.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.results.is_empty() {
-            return f.write_str("no module to download: no stack has a known remote source");
+            return f.write_str("no modules to download: no stack uses a known remote source");
         }
         let downloaded = count_noun(self.written_files().count(), "module package");
         write!(f, "{downloaded} downloaded")?;
         let others = [
             (
                 self.count(|it| matches!(it, PackageOutcome::AlreadyStored)),
-                "already stored",
+                "already cached",
             ),
             (
                 self.count(|it| matches!(it, PackageOutcome::Cancelled)),
-                "cancelled",
+                "canceled",
             ),
             (self.failures().count(), "failed"),
         ];

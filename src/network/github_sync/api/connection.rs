@@ -25,15 +25,17 @@ pub struct GithubConnection {
 /// Why no request can be sent.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectionError {
-    #[error("the Git remote `origin` names no repository. Pass `--repo OWNER/NAME`.")]
+    #[error(
+        "couldn't determine the repository from the Git remote `origin`. Pass `--repo OWNER/NAME`."
+    )]
     NoRepository,
-    #[error("the name of the repository is not valid. Pass `--repo OWNER/NAME`.")]
+    #[error("the repository name is not valid. Pass `--repo OWNER/NAME`.")]
     InvalidRepository,
-    #[error("the address of GitHub's API is not valid. Correct GITHUB_API_URL.")]
+    #[error("the GitHub API URL is not valid. Check GITHUB_API_URL.")]
     InvalidApi,
     #[error("GITHUB_API_URL would send the token without encryption. Use `https://`.")]
     Unencrypted,
-    #[error("there is no token for {host}. Set {variable}, or run `gh auth login`.{hint}")]
+    #[error("no token was found for {host}. Set {variable}, or run `gh auth login`.{hint}")]
     NoToken {
         host: String,
         variable: &'static str,
@@ -282,16 +284,16 @@ mod tests {
     #[test]
     fn a_remote_with_a_malformed_host_is_ignored() {
         for origin in ["git@-V:a/b", "https://x.test:1.ghe.com/a/b"] {
-            assert!(connect(origin, "GH_TOKEN=1").contains("names no repository"));
+            assert!(connect(origin, "GH_TOKEN=1").contains("couldn't determine the repository"));
         }
     }
 
     #[test]
     fn unsafe_addresses_and_names_are_refused() {
         for (variables, error) in [
-            ("", "names no repository"),
-            ("--repo=a/..", "repository is not valid"),
-            ("--repo=a/b/c", "repository is not valid"),
+            ("", "couldn't determine the repository"),
+            ("--repo=a/..", "repository name is not valid"),
+            ("--repo=a/b/c", "repository name is not valid"),
             (
                 "--repo=a/b GITHUB_API_URL=http://x.test",
                 "without encryption",
@@ -302,7 +304,7 @@ mod tests {
             ),
             (
                 "--repo=a/b GITHUB_API_URL=http://127.0.0.1@x.test",
-                "API is not valid",
+                "API URL is not valid",
             ),
         ] {
             assert!(

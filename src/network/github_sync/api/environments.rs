@@ -174,7 +174,7 @@ impl GithubClient {
         let after = before.updated_by(declared);
         if after.prevent_self_review == Some(true) && !has_reviewers(&after) {
             let error = ApiError::new("`prevent_self_review` needs a reviewer, but there is none");
-            return Err(error.with_help("add `reviewers`, or set it to false"));
+            return Err(error.with_help("add `reviewers`, or set `prevent_self_review` to false"));
         }
         if before.diff(&after).iter().any(|it| it.name == "reviewers") {
             self.identify_reviewers(after.reviewers.as_deref().unwrap_or_default())?;

@@ -109,7 +109,7 @@ impl HttpClient {
             };
             page = self.read(&self.check_target(next)?, freshness)?;
         }
-        Err(ApiError::new("the list has no last page"))
+        Err(ApiError::new("the list has too many pages"))
     }
 
     fn read_with_redirects(&self, url: &str) -> SharedResponse {
@@ -123,7 +123,9 @@ impl HttpClient {
                 _ => return Ok(response.into()),
             }
         }
-        Err(ApiError::new("GitHub redirects the request too often"))
+        Err(ApiError::new(
+            "GitHub redirected the request too many times",
+        ))
     }
 
     fn read_with_retries(&self, url: &str) -> ApiResult<ApiResponse> {
@@ -153,7 +155,7 @@ impl HttpClient {
                 Ok(url.to_string())
             }
             _ => Err(ApiError::new(
-                "the response leads to another host, which must not get the token",
+                "the response points to a different host, which must not receive your token",
             )
             .with_help("if you trust that host, set GITHUB_API_URL to it")),
         }
@@ -184,9 +186,9 @@ impl HttpClient {
         match is_applied() {
             Ok(true) => Ok(()),
             Ok(false) => Err(error),
-            Err(_) => {
-                Err(error.with_help("GitHub may have applied this change; the next plan shows it"))
-            }
+            Err(_) => Err(error.with_help(
+                "GitHub may have applied this change; run `gantrycd-ls github plan` to find out",
+            )),
         }
     }
 
@@ -228,7 +230,7 @@ impl HttpClient {
             };
             if retries == MAX_RATE_LIMIT_RETRIES || wait > MAX_RATE_LIMIT_WAIT {
                 let minutes = wait.as_secs().div_ceil(60).max(1);
-                let help = format!("GitHub allows requests again in {minutes} min");
+                let help = format!("GitHub's rate limit resets in {minutes} min");
                 return Err(SendError::Final(response.error().with_help(help)));
             }
             (self.on_rate_limit)(wait);

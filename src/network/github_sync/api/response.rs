@@ -79,7 +79,7 @@ impl ApiResponse {
         let help = match (self.status.as_u16(), grant) {
             (403, grant) => grant,
             (404, Some(grant)) => Some(format!("check the name. If it is right, {grant}")),
-            (404, None) => Some("check the name, and the permissions of the token".to_owned()),
+            (404, None) => Some("check the name and the token's permissions".to_owned()),
             _ => None,
         };
         let message = format!("GitHub: {}", self.message());
@@ -99,7 +99,7 @@ impl ApiResponse {
 pub(super) fn parse<'a, T: Deserialize<'a>>(json: &'a Value) -> ApiResult<T> {
     T::deserialize(json).map_err(|_| {
         ApiError::new("the response has an unexpected format")
-            .with_help("check that the address is that of GitHub's API")
+            .with_help("check that the URL points to the GitHub API")
     })
 }
 

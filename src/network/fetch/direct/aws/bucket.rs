@@ -308,7 +308,8 @@ fn check_names(bucket: &str, path: &str) -> DirectResult<()> {
             .any(|part| matches!(part, "" | "." | ".."))
     {
         return Err(DirectError::unsupported(
-            "only the tool supports the form of its `bucket` or `key`",
+            "its `bucket` or `key` has a format that is only supported through Terraform or \
+             OpenTofu",
         ));
     }
     Ok(())
@@ -321,7 +322,7 @@ fn read_customer_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8
     }
     let key = arguments.text("sse_customer_key", &["AWS_SSE_CUSTOMER_KEY"])?;
     let key = key.map(|key| BASE64_STANDARD.decode(key)).transpose();
-    key.map_err(|_| DirectError::unsupported("`sse_customer_key` is not Base64"))
+    key.map_err(|_| DirectError::unsupported("`sse_customer_key` is not valid Base64"))
 }
 
 #[cfg(test)]

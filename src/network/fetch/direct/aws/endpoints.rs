@@ -65,7 +65,7 @@ impl AwsService {
                 ))
             }
             _ => Err(DirectError::unsupported(
-                "its region is not a usual one of AWS",
+                "its region isn't a standard AWS region",
             )),
         }
     }
@@ -126,7 +126,7 @@ impl<'a> AwsEndpoints<'a> {
         Err(DirectError::untrusted(
             FailureKind::Failed,
             &format!("the host {}", url.host().unwrap_or_default()),
-            "uses your login there",
+            "uses your credentials with that host",
             service.variables[0],
         ))
     }
@@ -140,7 +140,7 @@ impl<'a> AwsEndpoints<'a> {
             && self.written_url(service)?.is_none()
         {
             let reason = format!(
-                "the server for its login is uncertain: set {}",
+                "it's unclear which endpoint to authenticate with: set {}",
                 service.variables[0]
             );
             return Err(DirectError::unsupported(reason));

@@ -59,9 +59,7 @@ impl AwsKeys {
                 session_token,
             })),
             (None, None, None) => Ok(None),
-            _ => Err(DirectError::unsupported(
-                "its access key for AWS is incomplete",
-            )),
+            _ => Err(DirectError::unsupported("its AWS access key is incomplete")),
         }
     }
 }
@@ -118,9 +116,9 @@ impl LoginSearch<'_> {
         }
         match self.find_in_environment()? {
             // Older tools prefer the environment, newer ones the profile.
-            Some(_) if text("profile")?.is_some() => {
-                Err(ambiguous("`profile` and a login in the environment"))
-            }
+            Some(_) if text("profile")?.is_some() => Err(ambiguous(
+                "`profile` and the credentials in your environment",
+            )),
             Some(login) => Ok(login),
             None => self.find_in_profile(&AwsProfiles::select(self.arguments)?, 0),
         }
@@ -159,7 +157,7 @@ impl LoginSearch<'_> {
     fn find_in_profile(&self, name: &str, depth: usize) -> DirectResult<AwsLogin> {
         if depth > MAX_SOURCE_PROFILES {
             return Err(DirectError::unsupported(
-                "its chain of `source_profile` is too long",
+                "its `source_profile` chain is too long",
             ));
         }
         let profile = self.profiles.find(name)?;
@@ -182,9 +180,9 @@ impl LoginSearch<'_> {
             sources.push(self.find_in_profile(&source, depth + 1)?);
         }
         match (sources.pop(), role) {
-            _ if !sources.is_empty() => Err(ambiguous("several logins in one profile")),
+            _ if !sources.is_empty() => Err(ambiguous("several credential sources in one profile")),
             (None, _) => Err(DirectError::unsupported(
-                "no key, profile or web identity for AWS is set",
+                "no AWS access key, profile or web identity is configured",
             )),
             (_, Some(_)) if depth > 0 && profile.get("aws_access_key_id").is_some() => {
                 Err(ambiguous("the keys and the role of a source profile"))
@@ -227,7 +225,7 @@ impl LoginSearch<'_> {
             (None, Some(path)) => self.arguments.read_file("web_identity_token_file", path)?,
             _ => {
                 return Err(DirectError::unsupported(
-                    "its web identity has no single token",
+                    "its web identity needs either a token or a token file, but not both",
                 ));
             }
         };
@@ -260,7 +258,9 @@ impl LoginSearch<'_> {
         fields.retain(|key, value| !value.is_null() && key != "duration");
         let role = serde_json::from_value(fields.into());
         role.map(Some).map_err(|_| {
-            DirectError::unsupported(format!("only the tool supports an option of its `{name}`"))
+            DirectError::unsupported(format!(
+                "its `{name}` uses an option that is only supported through Terraform or OpenTofu"
+            ))
         })
     }
 }
@@ -280,5 +280,7 @@ fn with_variables(mut role: AwsRole) -> AwsRole {
 }
 
 fn ambiguous(choices: &str) -> DirectError {
-    DirectError::unsupported(format!("only the tool can choose between {choices}"))
+    DirectError::unsupported(format!(
+        "only Terraform or OpenTofu can choose between {choices}"
+    ))
 }

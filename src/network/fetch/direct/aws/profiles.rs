@@ -70,8 +70,8 @@ impl AwsProfiles {
             {
                 return Err(DirectError::untrusted(
                     FailureKind::Failed,
-                    &format!("the file of `{name}`"),
-                    "runs a `credential_process` in that file",
+                    &format!("the path in `{name}`"),
+                    "runs any `credential_process` in that file",
                     variable,
                 ));
             }
@@ -97,7 +97,7 @@ impl AwsProfiles {
     pub(super) fn find(&self, name: &str) -> DirectResult<AwsProfile> {
         let refuse = |problem| {
             Err(DirectError::unsupported(format!(
-                "the AWS profile {name} {problem}"
+                "AWS profile `{name}` {problem}"
             )))
         };
         let plain = self.config.section_all(Some(name));
@@ -117,7 +117,7 @@ impl AwsProfiles {
         for (key, value) in sections.iter().flat_map(|section| section.iter()) {
             // `s3` has nested settings, which only the AWS CLI reads.
             if key != "s3" && !is_plain(value) {
-                return refuse("has quotes, indented lines or a comment after a value");
+                return refuse("contains quotes, indented lines or a comment after a value");
             }
             profile.0.insert(key.to_lowercase(), value.to_owned());
         }
@@ -139,7 +139,7 @@ fn find_file(name: &str, default: &str) -> DirectResult<PathBuf> {
     let path = path.or_else(|| Some(std::env::home_dir()?.join(".aws").join(default)));
     // A relative path would start in the repository.
     path.filter(|path| path.is_absolute())
-        .ok_or_else(|| DirectError::unsupported(format!("{name} is no absolute path")))
+        .ok_or_else(|| DirectError::unsupported(format!("{name} isn't an absolute path")))
 }
 
 fn read_file(path: &Path) -> DirectResult<Ini> {

@@ -97,7 +97,10 @@ async fn exchange_token(
     if let Some(policy) = &role.policy {
         provider = provider.with_policy(policy.clone());
     }
-    let problem = format!("the web identity did not get the role {}", role.role_arn);
+    let problem = format!(
+        "the role {} could not be assumed with the web identity",
+        role.role_arn
+    );
     LoginTransport::new(client, &server.url)
         .run(provider, None, &problem)
         .await
@@ -122,7 +125,7 @@ async fn ask_sso(
     if let Some(url) = url {
         provider = provider.with_endpoint(format!("{url}/federation/credentials"));
     }
-    let problem = format!("the AWS profile {profile} needs `aws sso login`");
+    let problem = format!("AWS profile `{profile}` needs `aws sso login`");
     let transport = LoginTransport::new(client, url.unwrap_or("https://portal.sso."));
     transport.run(provider, Some(config_path), &problem).await
 }
@@ -133,13 +136,13 @@ async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<Logi
     if client.is_unattended {
         // The program can open a login page.
         return Err(DirectError::unsupported(
-            "its login has ended, and a new one runs a program",
+            "its credentials have expired, and renewing them would run `credential_process`",
         ));
     }
     let failed = || {
         DirectError::failed(
             FailureKind::NoCredentials,
-            "`credential_process` gave no keys",
+            "`credential_process` didn't return credentials",
         )
     };
     let shell = find_program(if cfg!(windows) { "cmd" } else { "sh" }).ok_or_else(failed)?;
@@ -200,7 +203,7 @@ pub(super) async fn check_account(
         .log_in(Digest::new(("account", keys, &server)).to_hex(), ask)
         .await?;
     if forbidden.contains(&account) || !allowed.is_empty() && !allowed.contains(&account) {
-        let message = "its backend does not allow the AWS account of your login";
+        let message = "your credentials are for an AWS account that its backend doesn't allow";
         return Err(DirectError::failed(FailureKind::NoCredentials, message));
     }
     Ok(())
