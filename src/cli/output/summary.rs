@@ -1,6 +1,7 @@
 //! The last lines of `check`: the numbers of problems, and what was not compared.
 
 use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_views::setup::is_lone_directory;
 
 use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
@@ -26,6 +27,7 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
         .map(|line| format!("{}\n", escape_control_characters(line)))
         .chain([summary_line(report, problems)])
         .chain(describe_empty_comparison(report).map(|line| format!("{line}\n")))
+        .chain(describe_lone_directory(report).map(|line| format!("{line}\n")))
         .chain(rest)
         .collect()
 }
@@ -37,6 +39,13 @@ fn describe_empty_comparison(report: &CheckReport) -> Option<&'static str> {
     let has_conflicts = report.findings.iter().any(|it| it.conflict.is_some());
     (coverage.compared == 0 && coverage.total > 0 && !has_conflicts)
         .then_some("No resource could be compared, so duplicates between stacks may go unnoticed.")
+}
+
+fn describe_lone_directory(report: &CheckReport) -> Option<&'static str> {
+    is_lone_directory(report.snapshot).then_some(
+        "Only this directory was checked. To compare it with other stacks, run `gantrycd-ls check` \
+         in their parent directory.",
+    )
 }
 
 pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> String {

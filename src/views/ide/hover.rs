@@ -34,7 +34,7 @@ use super::{elsewhere, settings};
 use crate::report::markdown::{self, code, prose, stack_with_noun};
 use crate::report::uses::{end_name, locate_end};
 use crate::report::{RelatedRow, block_relations_elsewhere, related_to_block, used_by_block};
-use crate::setup::environment_advice;
+use crate::setup::{environment_advice, is_lone_directory};
 
 /// A hover text.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -156,7 +156,10 @@ fn find_hover(
             .chain(printer.describe_pending_tags(file, block))
             .chain(printer.elsewhere(file, block))
             .collect();
-        let markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
+        let mut markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
+        if is_lone_directory(snapshot) {
+            markdown += &format!("\n\n{LONE_DIRECTORY}");
+        }
         return Some(Hover { markdown, span });
     }
     let is_at_cursor_block = |provider: &&ProviderConfig| {
@@ -218,6 +221,9 @@ const ORDINARY_COMMENT: &str = "gantrycd treats this as an ordinary comment, so 
 
 const OUTSIDE_STACKS: &str = "No identity: this directory looks like a module or an example, and \
     no stack calls it. If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.";
+
+const LONE_DIRECTORY: &str = "Only this directory is being checked. To compare it with other stacks, \
+    open their parent folder in your editor.";
 
 const COMMENT_AT_CALL: &str = "gantrycd-ls doesn't report duplicates in this module, unless an \
     apply destroys or renames the object. The module's resources keep their identities and \

@@ -16,6 +16,7 @@ mod gap_remedies;
 mod generators;
 mod home_files;
 mod labels;
+mod lone_directory;
 mod next_step;
 mod outside_files;
 mod pipelines;
@@ -46,6 +47,7 @@ use repository::{Repository, StackDirectory};
 
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
+pub use lone_directory::is_lone_directory;
 pub use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
