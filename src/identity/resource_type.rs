@@ -14,7 +14,7 @@ use super::id_form::{FormMiss, IdForm};
 use super::import::ImportRule;
 use super::mention::{BindingAttributes, FurtherId, IdHash, ObjectPart, find_ids, hash_whole_id};
 use super::naming::is_name_argument;
-use super::overlap::{OverlapRule, OverlapType};
+use super::overlap::{CLOUD_SCOPE, OverlapRole, OverlapRule, OverlapType};
 use super::replacement::{ArgumentList, StableResults};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::tables::find_row;
@@ -443,6 +443,14 @@ impl ResourceType {
     /// Whether all regions have the same objects of this type.
     pub fn is_global(&self) -> bool {
         self.id_lacks.contains(&PlacementPart::Region)
+    }
+
+    /// Whether only one object in the whole cloud can have a given name, although the ID contains an
+    /// account, as with an Azure storage account.
+    pub fn has_globally_unique_name(&self) -> bool {
+        self.overlaps
+            .iter()
+            .any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))
     }
 
     /// Whether its id shows that each region has its own objects of this type, or may have.

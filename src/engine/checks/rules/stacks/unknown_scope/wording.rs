@@ -10,7 +10,7 @@ use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
 use gantrycd_identity::stand_in::stand_in;
-use gantrycd_identity::{Address, ProviderBehavior, ProviderRules};
+use gantrycd_identity::{Address, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{StackId, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
@@ -86,14 +86,19 @@ impl<'a> ScopeWording<'a> {
             format!("The {noun} {}", quote(address))
         };
         let scope = self.behavior.scope_noun();
+        let label = if ResourceType::find(&address.resource_type).has_globally_unique_name() {
+            format!("the name must be globally unique, so they conflict in any {scope}")
+        } else {
+            format!(
+                "they conflict if both stacks use the same {scope}, which is unknown for {stack}"
+            )
+        };
         let mut finding = CHECK
             .finding(
                 location,
                 format!("{subject} has the same name as one in {other}"),
             )
-            .with_label(format!(
-                "they conflict if both stacks use the same {scope}, which is unknown for {stack}"
-            ));
+            .with_label(label);
         if addresses.len() > 1 {
             let rest = addresses.iter().filter(|it| **it != address);
             let rest = quote_briefly(addresses.len() - 1, rest);
