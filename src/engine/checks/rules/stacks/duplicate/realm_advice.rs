@@ -69,7 +69,8 @@ impl RealmAdvice {
             format!("the {declaration} in {stack}")
         };
         Self {
-            reason: format!("{subject} can't be set on {}", quote(resource_type)),
+            // Released editor plugins recognize this duplicate by the words "does not reach".
+            reason: format!("{subject} does not reach {}", quote(resource_type)),
             step: Add::IgnoreComment {
                 is_emulated,
                 is_at_call: is_downloaded(snapshot, row),
