@@ -25,8 +25,8 @@ pub use lists::{
     MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, with_article,
 };
 pub use names::{
-    describe_resource, describe_root_stack, describe_stack, describe_stacks, qualify_stack, quote,
-    quote_briefly, stack_label,
+    HIDDEN_STACK, describe_counted_stacks, describe_resource, describe_root_stack, describe_stack,
+    describe_stacks, describe_stacks_up_to, qualify_stack, quote, quote_briefly, stack_label,
 };
 pub use shell::shell_word;
 pub use split::split_words;

@@ -337,7 +337,7 @@ fn print_gaps<'a>(coverage: &CoverageReport, messages: impl Iterator<Item = &'a 
 /// Warns of the stacks whose links a limit may hide, for commands that print links but no findings.
 fn warn_of_missing_links(snapshot: &Snapshot) {
     for (limit, stacks) in find_cut_links(snapshot) {
-        let stacks = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
+        let stacks = describe_stacks(stacks.iter());
         print_message(format!(
             "warning: some dependencies of {stacks} may be missing, because the analysis hit the \
              limit of {limit}"

@@ -57,7 +57,12 @@ pub fn join_first(shown: usize, count: usize, names: impl IntoIterator<Item: Dis
 
 /// At most three parts, for the title of a finding: `a, b and c`, or `a, b and 7 more`.
 pub fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
-    join_first(if count > 3 { 2 } else { 3 }, count, names)
+    join_first(brief_length(count), count, names)
+}
+
+/// How many of `count` names a brief list shows, so that it never ends in "and 1 more".
+pub(super) fn brief_length(count: usize) -> usize {
+    if count > 3 { 2 } else { 3 }
 }
 
 #[cfg(test)]

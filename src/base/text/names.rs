@@ -2,7 +2,10 @@
 
 use std::fmt::Display;
 
-use super::join_briefly;
+use super::lists::{brief_length, join_briefly, join_first};
+
+/// Takes the place of the name of a stack that the organization index hides from this user.
+pub const HIDDEN_STACK: &str = "a stack that you may not see";
 
 /// Puts a name in backticks, which keeps a stack called `account` from reading as an ordinary word.
 pub fn quote(name: impl Display) -> String {
@@ -16,17 +19,45 @@ pub fn quote_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> S
 
 /// Names a stack in a sentence: ``stack `live/web` ``, or `the root stack`.
 pub fn describe_stack(name: &str) -> String {
+    if name == HIDDEN_STACK {
+        return name.to_owned();
+    }
     describe_root_stack(name).unwrap_or_else(|| format!("stack {}", quote(name)))
 }
 
 /// Names up to three stacks in a sentence and counts the rest: ``stacks `a`, `b` and 7 more``.
-pub fn describe_stacks(count: usize, names: impl IntoIterator<Item: AsRef<str>>) -> String {
+pub fn describe_stacks(
+    names: impl IntoIterator<Item: AsRef<str>, IntoIter: ExactSizeIterator>,
+) -> String {
+    let names = names.into_iter();
+    describe_counted_stacks(names.len(), names)
+}
+
+/// Like [`describe_stacks`], but takes only as many of the `count` names as it shows.
+pub fn describe_counted_stacks(count: usize, names: impl IntoIterator<Item: AsRef<str>>) -> String {
+    describe_first_stacks(brief_length(count), count, names)
+}
+
+/// Like [`describe_stacks`], for lists that have room for `limit` names.
+pub fn describe_stacks_up_to(limit: usize, names: impl IntoIterator<Item: AsRef<str>>) -> String {
+    let names: Vec<_> = names.into_iter().collect();
+    describe_first_stacks(limit, names.len(), names)
+}
+
+fn describe_first_stacks(
+    shown: usize,
+    count: usize,
+    names: impl IntoIterator<Item: AsRef<str>>,
+) -> String {
     let mut names = names.into_iter().peekable();
     if let (1, Some(only)) = (count, names.peek()) {
         return describe_stack(only.as_ref());
     }
-    let names = names.map(|name| quote(name.as_ref()));
-    format!("stacks {}", join_briefly(count, names))
+    let names = names.map(|name| match name.as_ref() {
+        HIDDEN_STACK => HIDDEN_STACK.to_owned(),
+        name => quote(name),
+    });
+    format!("stacks {}", join_first(shown, count, names))
 }
 
 /// Names a resource in a sentence: `` `aws_s3_bucket.logs` in stack `live/web` ``.
@@ -89,10 +120,12 @@ mod tests {
     #[test]
     fn a_list_of_stacks_has_one_noun() {
         let names = ["a", "b", "c", "d"];
-        assert_eq!(describe_stacks(1, names), "stack `a`");
-        assert_eq!(describe_stacks(1, ["."]), "the root stack");
-        assert_eq!(describe_stacks(2, names), "stacks `a` and `b`");
-        assert_eq!(describe_stacks(4, names), "stacks `a`, `b` and 2 more");
+        assert_eq!(describe_stacks(["a"]), "stack `a`");
+        assert_eq!(describe_stacks(["."]), "the root stack");
+        assert_eq!(describe_stacks([HIDDEN_STACK]), HIDDEN_STACK);
+        assert_eq!(describe_stacks(&names[..2]), "stacks `a` and `b`");
+        assert_eq!(describe_stacks(names), "stacks `a`, `b` and 2 more");
+        assert_eq!(describe_stacks_up_to(1, names), "stacks `a` and 3 more");
     }
 
     #[test]

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::shell_word;
-use gantrycd_base::text::{describe_stack, describe_stacks, escape_control_characters};
+use gantrycd_base::text::{describe_stack, escape_control_characters};
+use gantrycd_base::text::{describe_stacks, shell_word};
 use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
 use gantrycd_network::organization_index::{IndexConnection, IndexError};
 
@@ -84,7 +84,7 @@ pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<()
     Err(format!(
         "--require-states needs current state for every stack, but the index has newer state for \
          {}. Fetch it with `gantrycd-ls refresh`",
-        describe_stacks(outdated.len(), outdated.iter().map(|it| &it.stack))
+        describe_stacks(outdated.iter().map(|it| &it.stack))
     ))
 }
 

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
-use gantrycd_base::text::{Encoding, MAX_NAMES, count_noun, escape_control_characters};
+use gantrycd_base::text::{
+    Encoding, MAX_NAMES, count_noun, describe_stacks_up_to, escape_control_characters,
+};
 use gantrycd_checks::{FindingGroup, Problem, Severity, locate_claim};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_views::report::describe_stacks_up_to;
 use rayon::prelude::*;
 
 use super::excerpt::{Excerpt, find_variable_name, may_quote};

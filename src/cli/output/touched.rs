@@ -3,11 +3,10 @@
 use std::collections::{BTreeSet, HashMap};
 
 use gantrycd_analysis::{Snapshot, TouchedObject};
-use gantrycd_base::text::{quote, quote_briefly};
+use gantrycd_base::text::{describe_stacks_up_to, quote, quote_briefly};
 use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
-use gantrycd_views::report::describe_stacks_up_to;
 use gantrycd_views::report::json::JsonLocation;
 use serde_json::{Value, json};
 

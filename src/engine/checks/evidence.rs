@@ -12,5 +12,4 @@ pub(crate) mod new_edits;
 pub(crate) mod outdated_copies;
 pub(crate) mod sides;
 pub(crate) mod sites;
-pub(crate) mod stack_names;
 pub(crate) mod state_age;

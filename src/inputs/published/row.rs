@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use arcstr::ArcStr;
-use gantrycd_base::text::{describe_stack, is_control_character, quote};
+use gantrycd_base::text::{HIDDEN_STACK, describe_stack, is_control_character, quote};
 use gantrycd_identity::mention::OwnName;
 use gantrycd_identity::{Mention, MentionKind};
 use serde::{Deserialize, Serialize};
@@ -94,18 +94,13 @@ impl IndexStack {
 
     /// The stack within a sentence.
     pub fn describe(&self) -> String {
-        let name = self.full_name();
-        if self.is_hidden() {
-            name
-        } else {
-            describe_stack(&name)
-        }
+        describe_stack(&self.full_name())
     }
 
     /// `live/orders in github.com/acme/payments`.
     pub fn full_name(&self) -> String {
         let (Some(name), Some(repository)) = (&self.name, &self.repository) else {
-            return "a stack that you may not see".to_owned();
+            return HIDDEN_STACK.to_owned();
         };
         match self.instance.as_deref() {
             None | Some("") => format!("{name} in {repository}"),

@@ -261,6 +261,6 @@ fn describe_age(snapshot: &Snapshot, stacks: &[StackId]) -> Option<String> {
             .duration_since(dates.min()?)
             .unwrap_or_default(),
     );
-    let names = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
+    let names = describe_stacks(stacks.iter());
     Some(format!("The cached state of {names} is {age} old"))
 }

@@ -107,7 +107,7 @@ impl ApplyOrder {
     /// One sentence for each cycle, with the advice.
     pub fn describe_cycles(&self) -> impl Iterator<Item = String> {
         self.cycles.iter().map(|cycle| {
-            let stacks = describe_stacks(cycle.len(), cycle.iter().map(|stack| stack.name()));
+            let stacks = describe_stacks(cycle.iter());
             format!(
                 "{stacks} must wait for each other, so no apply order is safe; {SPLIT_THE_CHANGE}"
             )

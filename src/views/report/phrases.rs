@@ -5,7 +5,7 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{
-    count_noun, describe_resource, describe_root_stack, join_first, join_names, join_with, quote,
+    count_noun, describe_resource, describe_root_stack, join_names, join_with, quote,
 };
 use gantrycd_checks::format_age;
 use gantrycd_claims::{RowOrStack, StackDependency, Timing};
@@ -131,20 +131,6 @@ pub(super) fn name_resource(address: Option<String>, stack: StackId) -> String {
         Some(address) => describe_resource(address, stack.name()),
         None => format!("a resource in {stack}"),
     }
-}
-
-/// Like [`describe_stacks`](gantrycd_base::text::describe_stacks), for lists that must name up to
-/// `limit` stacks instead of three.
-pub fn describe_stacks_up_to<'a>(
-    limit: usize,
-    stacks: impl IntoIterator<Item = &'a StackId>,
-) -> String {
-    let stacks: Vec<_> = stacks.into_iter().collect();
-    if let [only] = stacks[..] {
-        return only.to_string();
-    }
-    let names = stacks.iter().map(|stack| quote(stack.name()));
-    format!("stacks {}", join_first(limit, stacks.len(), names))
 }
 
 /// `` `READER` in stack `a` reads `OWNER` in stack `b` ``.

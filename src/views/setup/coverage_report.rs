@@ -258,7 +258,7 @@ pub(super) fn describe_extent(gap: &Gap) -> String {
         let stacks = if counts_stacks(gap.reason) {
             join_briefly(names.len(), names.map(|name| Markup::Plain.stack(name)))
         } else {
-            describe_stacks(names.len(), names)
+            describe_stacks(names)
         };
         text += &format!(" ({stacks})");
     }
@@ -280,7 +280,7 @@ fn counts_stacks(reason: GapReason) -> bool {
 /// `117 resources are in 14 modules that are not installed`.
 fn describe_size(gap: &Gap) -> String {
     let stacks = count_noun(gap.stacks.len(), "stack");
-    let named_stacks = || describe_stacks(gap.stacks.len(), gap.stacks.iter().map(|it| it.name()));
+    let named_stacks = || describe_stacks(&gap.stacks);
     let causes = |noun| count_noun(gap.extent.causes.len().max(1), noun);
     let modules = |state: &str| match gap.extent.modules {
         0 | 1 => format!("1 module that is {state}"),

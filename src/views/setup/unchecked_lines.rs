@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ChangeReach, EditObstacle, Gap, Snapshot};
-use gantrycd_base::text::{capitalize, join_first, quote, shell_word};
+use gantrycd_base::text::{capitalize, describe_stacks_up_to, join_first, quote, shell_word};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
 use super::remedy::{Advice, GapRemedy};
 use super::{Advisor, OutsideFile};
-use crate::report::describe_stacks_up_to;
 
 /// A line names at most this many edits or stacks, unless details are requested.
 const MAX_NAMES: usize = 3;

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, unstable_output_owners};
-use gantrycd_base::text::quote;
+use gantrycd_base::text::{describe_stacks, quote};
 use gantrycd_claims::{
     Conflict, Harm, HarmDoubt, RowOrStack, RowRef, Timing, Uncertainty, Victim, WeakUse,
 };
@@ -28,7 +28,6 @@ use gantrycd_plan::Doubt;
 
 use super::calls::add_call_sites;
 use super::sites::add_changing_parties;
-use super::stack_names::describe_stack_ids;
 use super::state_age::{format_age, published_age};
 use crate::model::{
     Audience, Finding, FindingNote, MAX_NOTES, Phrase, RelatedLocation, Severity, advise_on_doubt,
@@ -161,7 +160,7 @@ impl Finding {
             let owners = unstable_output_owners(snapshot, party.row()?);
             (!owners.is_empty()).then(|| {
                 let reader = party.stack;
-                let owners = describe_stack_ids(&owners);
+                let owners = describe_stacks(&owners);
                 format!("{reader} uses an output that the next apply of {owners} may change")
             })
         };

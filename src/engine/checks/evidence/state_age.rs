@@ -54,7 +54,7 @@ pub(crate) fn append_state_age(
         return;
     };
     let age = format_age(age);
-    let names = describe_stacks(old.len(), old.iter().map(|it| it.id.name()));
+    let names = describe_stacks(old.iter().map(|it| it.id.name()));
     finding.text.add_caveat(if old.len() == 1 {
         format!("the cached state of {names} is {age} old")
     } else {

@@ -110,7 +110,7 @@ impl<'a> DirectoryMove<'a> {
     pub fn describe(&self) -> String {
         let list = |end: fn(&StackMove) -> StackId| {
             let stacks: BTreeSet<_> = self.moves.iter().map(|it| end(it)).collect();
-            describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()))
+            describe_stacks(stacks.iter())
         };
         let count = self.moves.iter().map(|it| it.objects.len()).sum();
         format!(

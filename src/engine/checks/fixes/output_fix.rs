@@ -12,8 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::describe_stacks;
-use gantrycd_base::text::nearest::nearest;
+use gantrycd_base::text::{describe_stacks, nearest::nearest};
 use gantrycd_claims::{MissingOutput, output_readers};
 use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
 use gantrycd_language::eval::Location;
@@ -191,7 +190,7 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
         })
         .collect();
     let old = &output.name;
-    let owners = describe_stacks(owners.len(), owners.iter().map(|it| it.name()));
+    let owners = describe_stacks(owners.iter());
     let title = format!("Update references from `{old}` to `{name}` (apply {owners} first)");
     let edits: Vec<_> = edited
         .into_iter()

@@ -56,7 +56,7 @@ steps!(Learn, Add, Revise, TakeFix, Apply, Backend);
 /// Advice must leave no stack out, so a long list is referred to rather than shortened.
 pub(crate) fn name_stacks(stacks: &[StackId]) -> String {
     match stacks.len() {
-        count @ ..=3 => describe_stacks(count, stacks.iter().map(|it| it.name())),
+        ..=3 => describe_stacks(stacks),
         count => format!("these {count} stacks"),
     }
 }

@@ -170,7 +170,7 @@ impl EditorProblems {
             .bases
             .find(&snapshot.stacks.lazy(*old.first()?).directory)?
             .name;
-        let names = describe_stacks(old.len(), old.iter().map(|it| it.name()));
+        let names = describe_stacks(old.iter());
         Some(format!("the cached state of {names} is older than {base}"))
     }
 }

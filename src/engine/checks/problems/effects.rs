@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_base::text::{count_noun, join_first, join_with, quote, with_article};
+use gantrycd_base::text::{count_noun, describe_stacks_up_to, join_with, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
@@ -272,7 +272,7 @@ impl<'a> StackEffects<'a> {
                     .trim_end()
                     .to_owned()
             });
-            let names = list_stacks(MAX_STACKS, stacks);
+            let names = describe_stacks_up_to(MAX_STACKS, stacks);
             let has_own = matches!(words[0].0, Effect::Loses | Effect::BlocksDeletion);
             let each = if has_own && stacks.len() > 1 {
                 " each"
@@ -288,20 +288,11 @@ impl<'a> StackEffects<'a> {
             .copied()
             .collect();
         if !omitted.is_empty() {
-            let names = list_stacks(MAX_STACKS, &omitted);
+            let names = describe_stacks_up_to(MAX_STACKS, &omitted);
             sentences.push(format!("this also affects {names}"));
         }
         sentences
     }
-}
-
-/// Names up to `shown` stacks, for a note that has more room than a title.
-pub(super) fn list_stacks(shown: usize, stacks: &[StackId]) -> String {
-    if let [only] = stacks {
-        return only.to_string();
-    }
-    let names = stacks.iter().map(|it| quote(it.name()));
-    format!("stacks {}", join_first(shown, stacks.len(), names))
 }
 
 /// Joins the clauses of a sentence. The clauses have lists with "and", so the last one also gets a

@@ -5,9 +5,8 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use gantrycd_base::text::{MAX_NAMES, count_noun};
+use gantrycd_base::text::{MAX_NAMES, count_noun, describe_stacks_up_to};
 
-use super::effects::list_stacks;
 use crate::evidence::anchors::Anchor;
 use crate::model::{Audience, MAX_NOTES, RelatedLocation, Text, limit_related};
 
@@ -37,7 +36,7 @@ pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
     }
     if !stacks.is_empty() {
         text.title += &format!(" (also in {})", count_noun(stacks.len(), "more stack"));
-        let names = list_stacks(MAX_NAMES, &Vec::from_iter(stacks));
+        let names = describe_stacks_up_to(MAX_NAMES, stacks);
         text.add_notes(Audience::Reports, [format!("the same applies to {names}")]);
     }
 

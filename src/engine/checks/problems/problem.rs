@@ -153,7 +153,7 @@ impl<'a> Problem<'a> {
         if !stacks.is_empty() {
             self.text.add_essential(format!(
                 "this also affects {}",
-                describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()))
+                describe_stacks(stacks.iter())
             ));
         }
     }

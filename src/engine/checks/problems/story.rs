@@ -170,7 +170,7 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
     let mut objects = join_briefly(names.len(), names);
     if stacks.iter().any(|stack| *stack != harm.stack) {
         let names = stacks.iter().map(|it| it.name());
-        objects += &format!(" in {}", describe_stacks(stacks.len(), names));
+        objects += &format!(" in {}", describe_stacks(names));
     }
     Some(format!("the contents of {objects} are lost"))
 }
@@ -252,7 +252,7 @@ impl<'a> Story<'a> {
         let verb = self.verb();
         let victims = self.effects.stacks();
         let who = match victims.len() {
-            0..=2 => describe_stacks(victims.len(), victims.iter().map(|it| it.name())),
+            0..=2 => describe_stacks(victims.iter()),
             count => count_noun(count, "stack"),
         };
         let relation = match self.effects.worst() {
@@ -291,7 +291,7 @@ impl<'a> Story<'a> {
             .collect();
         let change = format!(
             "{} {} {}",
-            describe_stacks(stacks.len(), stacks.iter().map(|it| it.name())),
+            describe_stacks(stacks.iter()),
             self.verb(),
             join_briefly(names.len(), &names)
         );

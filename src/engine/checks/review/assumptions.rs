@@ -156,7 +156,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         return true;
     }
     limit_severity(finding);
-    let stacks = describe_stacks(assumed.len(), assumed.keys().map(|it| it.name()));
+    let stacks = describe_stacks(assumed.keys());
     let reason = if assumed.values().any(|state| state.copy.is_some()) {
         format!("the cached state of {stacks} predates it")
     } else {

@@ -71,7 +71,7 @@ impl ComparisonGap {
             let gap = format!(
                 "the cached state of {} is older than the base and doesn't match it, so your edits \
                  there may be unsafe even without a finding: ",
-                describe_stacks(stale.len(), stale)
+                describe_stacks(stale)
             );
             add(Phrase::from(gap).then(Command::fetch(["--all"])), true);
         }

@@ -94,6 +94,13 @@ impl PartialOrd for StackId {
     }
 }
 
+/// The stack's [name](StackId::name), so that IDs can be passed to `describe_stacks`.
+impl AsRef<str> for StackId {
+    fn as_ref(&self) -> &str {
+        self.name()
+    }
+}
+
 /// Names the stack in a sentence: ``stack `live/web` ``, or `the root stack`.
 impl fmt::Display for StackId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -34,7 +34,7 @@ pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
     format!(
         "Cached state for {} is outdated. The state in the backend is older, unrelated or \
          missing. Only replace the cached state if the backend is right.",
-        describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()))
+        describe_stacks(stacks.iter())
     )
 }
 

@@ -59,7 +59,7 @@ impl<'a> Renamer<'a> {
         }
         self.rename_in_dependent_units()?;
         if self.edits.len() > edit_count {
-            let owners = describe_stacks(owners.len(), owners.iter().map(|it| it.name()));
+            let owners = describe_stacks(owners.iter());
             self.notes.push(format!(
                 "Apply {owners} first. Downstream stacks can't plan until then."
             ));

@@ -117,7 +117,7 @@ fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn search_finding(location: Location, stacks: &BTreeSet<StackId>, limit: Limit) -> Finding {
-    let names = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
+    let names = describe_stacks(stacks.iter());
     CHECK
         .finding(
             location,
@@ -134,7 +134,7 @@ fn move_finding(
     stacks: &BTreeSet<StackId>,
     limit: Limit,
 ) -> Finding {
-    let names = describe_stacks(stacks.len(), stacks.iter().map(|it| it.name()));
+    let names = describe_stacks(stacks.iter());
     let finding = CHECK
         .finding(location, "The check for moved resources is incomplete")
         .with_label(format!("it exceeds the limit of {limit}"))

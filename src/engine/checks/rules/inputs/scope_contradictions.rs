@@ -67,7 +67,7 @@ fn finding(location: &Location, contradictions: &[ScopeContradiction]) -> Findin
                 .with_label("the provider block or the state contradicts this value")
                 .with_note(format!(
                     "the value is ignored for {}",
-                    describe_stacks(stacks.len(), stacks.map(|it| it.name()))
+                    describe_stacks(stacks.map(|it| it.name()))
                 ))
                 .with_help("correct the value, or set `scopes` in a `stack` block")
         }

@@ -52,7 +52,6 @@
 //! resource "aws_sqs_queue" "jobs" {}
 //! ```
 
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::codes;
 use crate::model::steps::Backend;
 use crate::remedies::state_copy::StateCopy;
@@ -62,7 +61,9 @@ use gantrycd_analysis::{
     AbandonedState, Snapshot, StateContent, find_abandoned_states, find_conflicts,
     locate_new_address,
 };
-use gantrycd_base::text::{capitalize, count_noun, join_briefly, quote, quote_briefly};
+use gantrycd_base::text::{
+    capitalize, count_noun, describe_stacks, join_briefly, quote, quote_briefly,
+};
 use gantrycd_claims::{ConflictSubject, SharedKey};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -184,7 +185,7 @@ fn describe(
     let addresses = join_briefly(heirs.len(), addresses);
     let mut contents = stacks.map(|stack| StateContent::new(stack));
     let is_empty = !state.is_for_workspaces && contents.all(|it| it == StateContent::Empty);
-    let names = describe_stack_ids(heirs);
+    let names = describe_stacks(heirs);
     let change = AddressChange::new(snapshot, state, &addresses);
     let title = match (is_empty, change) {
         (true, _) => format!("The next apply of {names} creates its resources again"),

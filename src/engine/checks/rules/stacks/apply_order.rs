@@ -44,10 +44,10 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, find_order_conflicts, stack_moves};
+use gantrycd_base::text::describe_stacks;
 use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use gantrycd_inputs::project::StackId;
 
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, Apply, ApplyTime};
 use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 use crate::rules::find_cycles;
@@ -136,7 +136,7 @@ impl StackCycles {
     /// follows the names of the stacks that come first, as in `uses this zone`.
     fn title(&self, conflict: &Conflict, reason: &str) -> String {
         let stacks = conflict.victim_stacks();
-        let first = describe_stack_ids(&stacks);
+        let first = describe_stacks(&stacks);
         match (self.find(conflict), stacks.len()) {
             (Some(_), _) => format!("No apply order is safe: {first} {reason}"),
             (None, 1) => format!("Apply {first} first: it {reason}"),
@@ -152,7 +152,7 @@ impl StackCycles {
                 time: ApplyTime::Before,
             });
         };
-        let stacks = describe_stack_ids(cycle);
+        let stacks = describe_stacks(cycle);
         finding
             .with_severity(Severity::Warning)
             .with_note(format!(

@@ -304,7 +304,7 @@ fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding
             .moved_stacks
             .extend(group.iter().flat_map(|it| &it.moved_stacks));
         let others = first.parties[1..].iter().map(|party| party.stack.name());
-        let others = (!group.is_empty()).then(|| describe_stacks(group.len(), others));
+        let others = (!group.is_empty()).then(|| describe_stacks(others));
         first.with_notes(others.map(|names| format!("this also affects {names}")))
     });
     merged.collect()

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, quote};
+use gantrycd_base::text::{describe_stacks, join_briefly, quote};
 use gantrycd_claims::{Conflict, RowOrStack, RowRef};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_identity::{ProviderBehavior as _, ProviderRules};
@@ -19,7 +19,6 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, OverlapUse, object_noun};
 
 use super::harm_wording::describe_change;
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::Step;
 use crate::model::{Audience, Check, Finding};
 use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
@@ -139,7 +138,7 @@ impl<'a> OverlapWording<'a> {
     /// A note that names the stacks, if the block of a module does not show them.
     fn describe_shared_block(&self) -> Option<String> {
         let stacks: BTreeSet<_> = self.causes.iter().map(|cause| cause.stack).collect();
-        let names = describe_stack_ids(&stacks);
+        let names = describe_stacks(&stacks);
         (stacks.len() > 1).then(|| format!("{names} share this block"))
     }
 
@@ -210,7 +209,7 @@ impl<'a> OverlapWording<'a> {
     /// The number and the list of the names of the other stacks.
     pub(super) fn stack_names(&self) -> (usize, String) {
         let stacks = self.conflict.victim_stacks();
-        (stacks.len(), describe_stack_ids(&stacks))
+        (stacks.len(), describe_stacks(&stacks))
     }
 
     /// The other rows with their stacks.

@@ -119,7 +119,7 @@ fn finding(
     (stack, realm): (StackId, &str),
     (similar, others): (&str, &RealmUsage),
 ) -> Finding {
-    let names = describe_stacks(others.len(), others.iter().map(|it| it.name()));
+    let names = describe_stacks(others.iter());
     let mut finding = CHECK
         .finding(
             location.clone(),

@@ -66,7 +66,7 @@ fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycl
         .iter()
         .map(|reads| reads[0].conflict.causes[0])
         .collect();
-    let names = describe_stacks(readers.len(), readers.iter().map(|it| it.stack.name()));
+    let names = describe_stacks(readers.iter().map(|it| it.stack.name()));
     let title = cycles.title(first.conflict, &format!("adds {}", first.subject));
     let mut finding = CHECK
         .finding(first.location.clone(), title)

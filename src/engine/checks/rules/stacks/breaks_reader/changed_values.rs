@@ -16,12 +16,11 @@ use std::mem::discriminant;
 use std::sync::Arc;
 
 use gantrycd_analysis::{OutputRef, Snapshot, ValueEffect, ValueHarm, ValueSource, value_harms};
-use gantrycd_base::text::{join_briefly, quote, with_article};
+use gantrycd_base::text::{describe_stacks, join_briefly, quote, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef, Victim};
 use gantrycd_inputs::project::StackId;
 
 use super::CHECK;
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::fixes::output_fix::edit_location;
 use crate::model::steps::{Revision, Target};
 use crate::model::{Finding, Severity};
@@ -61,7 +60,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
     };
     let conflict = Conflict::breaking(subject, owner, victims.collect())?;
     let stacks = conflict.victim_stacks();
-    let names = describe_stack_ids(&stacks);
+    let names = describe_stacks(&stacks);
     let (impact, consequence) = match effect {
         ValueEffect::Fails(stack, _) => (
             format!("breaks {names}"),

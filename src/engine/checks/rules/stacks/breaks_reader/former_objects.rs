@@ -12,7 +12,7 @@
 //! `events` had the topic.
 
 use gantrycd_analysis::{Fate, FormerObject, Snapshot, former_objects, locate_deletion};
-use gantrycd_base::text::{capitalize, quote, with_article};
+use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Uncertainty, Victim, WeakUse};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
 use gantrycd_inputs::config::MergedBlock;
@@ -23,7 +23,6 @@ use gantrycd_plan::causes::Likelihood;
 use super::CHECK;
 use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_known_site;
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Learn, name_stacks};
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
@@ -53,7 +52,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let mut stacks: Vec<_> = worst.map(|victim| victim.party.stack).collect();
     stacks.sort_unstable();
     stacks.dedup();
-    let names = describe_stack_ids(&stacks);
+    let names = describe_stacks(&stacks);
     let quoted = quote(address);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let object = match (address.strip_prefix("output."), Address::parse(address)) {

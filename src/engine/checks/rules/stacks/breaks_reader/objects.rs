@@ -14,7 +14,7 @@
 //! topic and certainly fails, the finding is an error.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{quote, with_article};
+use gantrycd_base::text::{describe_stacks, quote, with_article};
 use gantrycd_claims::{
     Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse, empties_object, find_new_read,
     has_successor, is_bound_to, is_held_by,
@@ -24,7 +24,6 @@ use gantrycd_plan::Action;
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::fixes::keep_fix::{is_kept_by_move, move_step};
 use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate};
 use crate::model::{Audience, Finding, Severity};
@@ -66,7 +65,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let failing = if readers.is_empty() {
         user.to_string()
     } else {
-        describe_stack_ids(&readers)
+        describe_stacks(&readers)
     };
     let consequence = match argument {
         _ if is_emptied => Some(format!(
@@ -108,7 +107,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             _ => "destroys",
         },
         with_article(noun),
-        describe_stack_ids(&stacks),
+        describe_stacks(&stacks),
         match stacks.len() {
             _ if first.grade.is_possible() => format!("may {verb}"),
             1 => format!("{verb}s"),

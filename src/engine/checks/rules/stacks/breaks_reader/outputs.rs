@@ -14,7 +14,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{KeyHash, join_briefly, quote};
+use gantrycd_base::text::{KeyHash, describe_stacks, join_briefly, quote};
 use gantrycd_claims::{Conflict, MissingOutput};
 use gantrycd_identity::InstanceKey;
 use gantrycd_language::eval::Location;
@@ -22,7 +22,6 @@ use gantrycd_plan::ShapeChange;
 use gantrycd_plan::causes::find_lost_keys;
 
 use super::CHECK;
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::fixes::output_fix::{edit_location, find_new_name};
 use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Check, Finding};
@@ -84,7 +83,7 @@ pub(crate) fn owner_finding(
     } else {
         ("breaks", "fails")
     };
-    let names = describe_stack_ids(&readers);
+    let names = describe_stacks(&readers);
     let quoted = quote(name);
     let (verb, label, help) = match output.shape_change {
         Some(change) => (

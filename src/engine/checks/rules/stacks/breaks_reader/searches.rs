@@ -12,14 +12,13 @@
 //! list, such as `aws_subnets`, gets an empty one instead.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{join_briefly, quote, with_article};
+use gantrycd_base::text::{describe_stacks, join_briefly, quote, with_article};
 use gantrycd_claims::{Conflict, Victim};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
 use gantrycd_plan::object_noun;
 
 use super::CHECK;
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_deletion, offer_to_keep};
@@ -36,7 +35,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_removed = snapshot.row(owner).change.action.removes_object();
     let noun = object_noun(search_type.finds);
     let stacks = conflict.victim_stacks();
-    let names = describe_stack_ids(&stacks);
+    let names = describe_stacks(&stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let title = match (search_type.is_list, is_removed) {
         (true, _) => format!("The next apply empties a list that {names} read{ending}"),

@@ -12,12 +12,11 @@
 //! The apply removes nothing, but the plan of `app` then fails, because two VPCs match.
 
 use gantrycd_analysis::{Snapshot, second_matches};
-use gantrycd_base::text::quote;
+use gantrycd_base::text::{describe_stacks, quote};
 use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
 
 use super::CHECK;
 use super::searches::describe_search;
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, ConsumerUpdate};
 use crate::model::{Finding, Severity};
 
@@ -41,7 +40,7 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
     let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, victims.collect())?;
     let stacks = conflict.victim_stacks();
     let noun = snapshot.noun(reader);
-    let names = describe_stack_ids(&stacks);
+    let names = describe_stacks(&stacks);
     let location = block
         .location
         .clone()

@@ -12,11 +12,10 @@
 //! The comment hides the duplicate, but `legacy` still loses its bucket.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{quote_briefly, with_article};
+use gantrycd_base::text::{describe_stacks, quote_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
 use gantrycd_plan::object_noun;
 
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::Finding;
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
@@ -66,7 +65,7 @@ fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
         )
     } else {
         let stacks = conflict.victim_stacks();
-        (duplicate_identity::CHECK, describe_stack_ids(&stacks))
+        (duplicate_identity::CHECK, describe_stacks(&stacks))
     };
     let object = with_article(object_noun(&snapshot.address(cause).resource_type));
     let title = format!(

@@ -6,7 +6,8 @@
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
 use gantrycd_base::text::{
-    capitalize, describe_stacks, join_briefly, quote, quote_briefly, with_article,
+    capitalize, describe_counted_stacks, describe_stacks, join_briefly, quote, quote_briefly,
+    with_article,
 };
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::stand_in::readable_id;
@@ -17,7 +18,6 @@ use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow,
 
 use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, describe_object, have_one_identity, is_tentative};
-use crate::evidence::stack_names::describe_stack_ids;
 use crate::model::steps::{Add, Alternative, Learn, Recipe, Step};
 use crate::model::{Audience, Check, Finding, Severity};
 use crate::remedies::kept_object::advise_on_loss;
@@ -120,7 +120,7 @@ impl DuplicateWording<'_> {
                 .stacks
                 .iter()
                 .filter(|it| **it != self.row.stack);
-            format!("in {}", describe_stacks(count, stacks.map(|it| it.name())))
+            format!("in {}", describe_counted_stacks(count, stacks))
         } else {
             format!("as {addresses}")
         };
@@ -337,7 +337,7 @@ impl DuplicateWording<'_> {
             return "the next apply".to_owned();
         }
         let verb = if stacks.len() == 1 { "is" } else { "are" };
-        format!("{} {verb} applied", describe_stack_ids(&stacks))
+        format!("{} {verb} applied", describe_stacks(&stacks))
     }
 
     /// The finding for objects on different servers, which only have the same id.
@@ -415,7 +415,7 @@ impl DuplicateWording<'_> {
         let count = named.stacks.len() - usize::from(named.stacks.binary_search(&own).is_ok());
         if count > 0 {
             let others = named.stacks.iter().filter(|stack| **stack != own);
-            return (count, describe_stacks(count, others.map(|it| it.name())));
+            return (count, describe_counted_stacks(count, others));
         }
         let others = named.rows.iter().filter(|row| **row != self.row);
         let count = others.clone().count();
