@@ -175,11 +175,7 @@ fn a_pulled_rename_is_not_reverted() {
         "help: run \"Fetch state\" first",
         "revert",
     );
-    assert_says(
-        &repository.actions("a/main.tf"),
-        "Fetch state",
-        "shop-logs",
-    );
+    assert_says(&repository.actions("a/main.tf"), "Fetch state", "shop-logs");
 }
 
 #[test]
