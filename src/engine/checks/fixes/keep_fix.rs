@@ -201,10 +201,12 @@ impl<'a> KeptObjects<'a> {
                 from: from.to_string(),
                 to: to.to_string(),
                 related: self.block_count() - 1,
+                other_stacks: Vec::new(),
             },
             _ => TakeFix::Keep {
                 stack,
                 addresses: self.removals.addresses.clone(),
+                other_stacks: Vec::new(),
             },
         }
     }

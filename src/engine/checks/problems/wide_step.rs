@@ -28,10 +28,22 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
             *consumers = affected;
             *has_data |= findings.iter().any(|it| it.is_data_loss());
         }
-        Step::TakeFix(TakeFix::Move { from, related, .. }) => {
+        Step::TakeFix(TakeFix::Move {
+            stack,
+            from,
+            related,
+            other_stacks,
+            ..
+        }) => {
+            *other_stacks = list_other_stacks(steps.clone(), *stack);
             let mut others = BTreeSet::new();
             for step in steps {
-                if let Step::TakeFix(TakeFix::Move { from: other, .. }) = step
+                if let Step::TakeFix(TakeFix::Move {
+                    stack: other_stack,
+                    from: other,
+                    ..
+                }) = step
+                    && other_stack == stack
                     && other != from
                 {
                     others.insert(other);
@@ -39,12 +51,18 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
             }
             *related = others.len().max(*related);
         }
-        Step::TakeFix(TakeFix::Keep { stack, addresses }) => {
+        Step::TakeFix(TakeFix::Keep {
+            stack,
+            addresses,
+            other_stacks,
+        }) => {
+            *other_stacks = list_other_stacks(steps.clone(), *stack);
             let mut seen: HashSet<_> = addresses.iter().cloned().collect();
             for step in steps {
                 if let Step::TakeFix(TakeFix::Keep {
                     stack: other,
                     addresses: more,
+                    ..
                 }) = step
                     && other == stack
                 {
@@ -54,4 +72,17 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
         }
         _ => {}
     }
+}
+
+/// The stacks besides `own` that need blocks of their own to keep an object. "Keep the object"
+/// writes to the root module, so it doesn't protect the other callers of a shared module.
+fn list_other_stacks<'a>(steps: impl Iterator<Item = &'a Step>, own: StackId) -> Vec<StackId> {
+    let mut stacks = BTreeSet::new();
+    for step in steps {
+        if let Step::TakeFix(TakeFix::Move { stack, .. } | TakeFix::Keep { stack, .. }) = step {
+            stacks.insert(*stack);
+        }
+    }
+    stacks.remove(&own);
+    stacks.into_iter().collect()
 }

@@ -166,6 +166,25 @@ fn the_help_of_a_problem_covers_each_missing_move() {
 }
 
 #[test]
+fn the_help_for_a_shared_module_covers_each_caller() {
+    let repository = with_bucket_module(&["dev", "prod"]);
+    repository.edit("m/main.tf", "\"logs\"", "\"audit\"");
+    for text in repository.advice() {
+        assert_says(&text, "Repeat this in stack `prod`", "related resource");
+    }
+    repository.write("m/main.tf", "variable \"name\" {}\n");
+    for text in repository.advice() {
+        assert_says(&text, "Repeat this in stack `prod`", "`moved`");
+    }
+
+    let repository = with_bucket_module(&["dev"]);
+    repository.edit("m/main.tf", "\"logs\"", "\"audit\"");
+    for text in repository.advice() {
+        assert_says(&text, "`moved` block", "Repeat this");
+    }
+}
+
+#[test]
 fn a_pulled_rename_is_not_reverted() {
     let repository = Repository::new(&[("a", &BUCKET.replace("shop-logs", "shop-new")), ("b", "")]);
     apply_bucket(&repository);

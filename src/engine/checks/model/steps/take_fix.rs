@@ -1,6 +1,6 @@
 //! Advice to use a fix, or to write the blocks that it would write.
 
-use gantrycd_base::text::{count_noun, quote, quote_briefly};
+use gantrycd_base::text::{count_noun, describe_stacks, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
@@ -19,11 +19,15 @@ pub enum TakeFix {
         from: String,
         to: String,
         related: usize,
+        /// The other stacks that need the same fix, because they share the edited code.
+        other_stacks: Vec<StackId>,
     },
     /// "Keep the object" for resources that the change deletes.
     Keep {
         stack: StackId,
         addresses: Vec<String>,
+        /// The other stacks that need the same fix, because they share the edited code.
+        other_stacks: Vec<StackId>,
     },
     /// Forget an object that the stack `keeper` goes on managing.
     Release { target: Target, keeper: StackId },
@@ -44,6 +48,7 @@ impl TakeFix {
                 from,
                 to,
                 related,
+                other_stacks,
             } => {
                 let mut help = format!(
                     "keep the object with a `moved` block from {} to {} in {stack}",
@@ -56,12 +61,20 @@ impl TakeFix {
                         count_noun(*related, "related resource")
                     );
                 }
-                Phrase::from(help).then(", and confirm it with a plan")
+                Phrase::from(help)
+                    .then(", and confirm it with a plan")
+                    .then(repeat_in(other_stacks))
             }
-            Self::Keep { stack, addresses } => format!(
-                "to keep the object but stop managing it in {stack}, use {REMOVED_BLOCK} for {}{}",
+            Self::Keep {
+                stack,
+                addresses,
+                other_stacks,
+            } => format!(
+                "to keep the object but stop managing it in {stack}, use {REMOVED_BLOCK} for \
+                 {}{}{}",
                 if addresses.len() > 1 { "each of " } else { "" },
-                quote_briefly(addresses.len(), addresses)
+                quote_briefly(addresses.len(), addresses),
+                repeat_in(other_stacks)
             )
             .into(),
             Self::Release { target, keeper } => {
@@ -100,5 +113,13 @@ impl TakeFix {
                 }
             }
         }
+    }
+}
+
+fn repeat_in(other_stacks: &[StackId]) -> String {
+    match other_stacks.len() {
+        0 => String::new(),
+        1..=3 => format!(". Repeat this in {}", describe_stacks(other_stacks)),
+        count => format!(". Repeat this in the other {count} stacks"),
     }
 }
