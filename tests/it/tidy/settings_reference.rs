@@ -145,23 +145,23 @@ fn configuration() -> Value {
             "additionalProperties": { "type": "string" },
             "default": {},
             "scope": "machine",
-            "markdownDescription": "Environment variables for the server and its fetches, such as \
-                `{ \"AWS_PROFILE\": \"dev\" }`. Only your user settings count.",
+            "markdownDescription": "Extra environment variables for the server and the tools it \
+                runs, such as `{ \"AWS_PROFILE\": \"dev\" }`. Can only be set in user settings.",
         },
         "gantrycd.server.path": {
             "type": "string",
             "default": "",
             "scope": "machine-overridable",
-            "markdownDescription": "Path of the `gantrycd-ls` to use. Without it, the extension uses \
-                its own server, or else the first on the `PATH`. A workspace can set it only if it \
-                is trusted.",
+            "markdownDescription": "Path to the `gantrycd-ls` binary. By default, the extension uses \
+                its bundled server, or looks for one on the `PATH`. Untrusted workspaces can't \
+                override this setting.",
         },
         "gantrycd.trace.server": {
             "type": "string",
             "enum": ["off", "messages", "verbose"],
             "default": "off",
             "scope": "window",
-            "description": "Whether messages between the editor and the server are logged.",
+            "description": "Log the messages exchanged between VS Code and the language server.",
         },
     });
     let keys = editor_keys();
