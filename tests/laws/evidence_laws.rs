@@ -79,7 +79,7 @@ pub fn write_scope(stack: &Stack) -> Option<String> {
     let (provider, id) = scopes.first().filter(|_| scopes.len() == 1)?;
     Some(format!(
         "\nstack \"{}\" {{ scopes = {{ {provider} = \"{id}\" }} }}\n",
-        stack.id
+        stack.id.name()
     ))
 }
 

@@ -99,7 +99,7 @@ pub fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
         let reason = gap.reason.name();
         let causes = Vec::from_iter(gap.extent.causes.iter().map(|cause| &**cause)).join(", ");
         for stack in &gap.stacks {
-            gaps.push((format!("{reason} {stack}"), causes.clone()));
+            gaps.push((format!("{reason} {}", stack.label()), causes.clone()));
         }
         if gap.stacks.is_empty() {
             gaps.push((reason.to_owned(), causes));

@@ -111,7 +111,10 @@ fn a_hidden_repository_shows_only_its_contact() {
     let report = index.check(&events, &[]);
     assert_eq!(
         titles(&report),
-        ["information duplicate-elsewhere: a stack that you may not see also manages this topic"]
+        [
+            "information duplicate-elsewhere: This topic is also managed by a stack that \
+             you may not see"
+        ]
     );
     let mut row = report["findings"][0]["elsewhere"][0].clone();
     row.as_object_mut()
@@ -148,7 +151,7 @@ fn a_hidden_repository_shows_only_its_contact() {
         index
             .check(&events, &[])
             .to_string()
-            .contains("ask the administrator of the index")
+            .contains("ask the index administrator")
     );
     vault.run(
         &index.url("publisher"),

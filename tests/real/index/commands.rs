@@ -71,9 +71,10 @@ fn an_auditor_lists_stacks_and_duplicates() {
     );
     let expected = format!(
         "{} (aws_sns_topic, no realm)\n  \
-         aws_sns_topic.sales of live/sales in github.com/acme/events (published 3 days ago) {}\n  \
-         aws_sns_topic.sales of live/web (blue) in github.com/acme/web (published 3 days ago) \
-         https://git.example/live/web/main.tf?at={}#7\n\n1 duplicate\n",
+         `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` \
+         (published 3 days ago) {}\n  \
+         `aws_sns_topic.sales` in stack `live/web (blue) in github.com/acme/web` \
+         (published 3 days ago) https://git.example/live/web/main.tf?at={}#7\n\n1 duplicate\n",
         topic_arn("sales"),
         events.link("events", "live/sales/main.tf", 7),
         web.git(&["rev-parse", "HEAD"])
@@ -145,7 +146,7 @@ fn the_duplicates_of_generated_repositories_are_those_of_export() {
 fn explain_finds_the_owner_also_outside_of_a_checkout() {
     let (index, events, orders) = Index::with_two_repositories();
     let owner = format!(
-        "  owned by aws_sns_topic.sales of live/sales in github.com/acme/events \
+        "  owned by `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` \
          (published less than a minute ago) {}\n",
         events.link("events", "live/sales/main.tf", 7)
     );

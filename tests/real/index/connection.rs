@@ -210,7 +210,8 @@ fn check_says_that_it_could_not_ask() {
         (outcome.code, &*outcome.stderr),
         (
             0,
-            "warning: 127.0.0.1 did not answer (waited 3 s), so other repositories were not compared. Run the command again.\n"
+            "warning: 127.0.0.1 did not respond (waited 3 s), so other repositories were not \
+             compared. Run the command again.\n"
         )
     );
     assert_eq!(
@@ -224,7 +225,7 @@ fn check_says_that_it_could_not_ask() {
     assert!(
         summary
             .stdout
-            .contains("the organization index did not answer"),
+            .contains("the organization index didn't respond"),
         "{summary:?}"
     );
     for (url, reason) in [

@@ -148,7 +148,8 @@ fn a_deleted_topic_names_its_reader_with_and_without_states() {
 
         editor.replace_lines(6, 9, "");
         let found = editor.expect_diagnostics();
-        let title = "The next apply destroys a topic that live/orders in github.com/acme/orders reads (aws_sns_topic.";
+        let title = "The next apply destroys a topic that stack \
+                     `live/orders in github.com/acme/orders` reads (`aws_sns_topic.";
         assert!(
             message(&found).starts_with(title) && message(&found).contains(&link(7)),
             "{found:?}"
@@ -189,7 +190,11 @@ fn a_reader_sees_its_owners_and_asks_for_what_is_typed() {
         editor.opened_link(&lenses[2]),
         events.link("events", SALES, 2)
     );
-    assert!(!editor.hover_line(12).contains("No owner"));
+    assert!(
+        !editor
+            .hover_line(12)
+            .contains("can't be linked to an upstream stack")
+    );
 
     editor.replace_lines(
         16,
@@ -213,7 +218,7 @@ fn a_lens_counts_the_readers_of_both_kinds() {
         &[("data.aws_sns_topic.sales", topic_attributes("sales"))],
     );
     let mut editor = IndexEditor::start(&events, &index.url("reader"), SALES);
-    let lenses = editor.expect_lenses(&["read by 2 stacks, 1 of them elsewhere", READ_BY]);
+    let lenses = editor.expect_lenses(&["read by 2 stacks, 1 outside this workspace", READ_BY]);
     assert_eq!(lenses[0]["command"], "gantrycd.showReferences");
 }
 
@@ -240,10 +245,14 @@ fn the_rename_of_an_output_asks_for_its_readers_although_its_file_is_closed() {
         (
             "reader",
             SALES,
-            "github.com/acme/orders reads it from another repository",
+            "github.com/acme/orders` reads it from another repository",
         ),
         ("reader", alerts, r#""newText":"topic""#),
-        ("stranger", alerts, "the organization index does not answer"),
+        (
+            "stranger",
+            alerts,
+            "the organization index isn't responding",
+        ),
     ] {
         let answer = rename(role, file);
         assert!(answer.contains(expected), "{answer}");

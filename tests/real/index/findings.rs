@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::index::{NO_FINDINGS, titles, with_topic};
 
-const ORDERS: &str = "live/orders in github.com/acme/orders";
+const ORDERS: &str = "stack `live/orders in github.com/acme/orders`";
 const OUTPUT: &str = "output \"arn\" { value = 1 }\n";
 
 /// Gives a stack other blocks, and returns the report. A fresh clone must have the same findings.
@@ -118,7 +118,7 @@ fn outputs_are_compared_in_both_directions() {
     assert_eq!(
         titles(&report),
         [format!(
-            "warning breaks-reader: The next apply breaks {ORDERS}: it removes the output arn"
+            "warning breaks-reader: The next apply breaks {ORDERS} by removing the output `arn`"
         )]
     );
     let link = orders.link("orders", "live/orders/main.tf", 17);
@@ -141,7 +141,10 @@ fn outputs_are_compared_in_both_directions() {
     assert_eq!(check(&format!("try({read}.name, 1)")), NO_FINDINGS);
     assert_eq!(
         check(&format!("{read}.name")),
-        ["warning missing-output: live/sales in github.com/acme/events declares no output name"]
+        [
+            "warning missing-output: Stack `live/sales in github.com/acme/events` has no output \
+             named `name`"
+        ]
     );
 }
 
@@ -159,7 +162,7 @@ fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
     assert_eq!(
         titles(&report),
         [format!(
-            "information duplicate-elsewhere: {ORDERS} also manages this topic"
+            "information duplicate-elsewhere: This topic is also managed by {ORDERS}"
         )]
     );
     let fix = &report["findings"][0]["fixes"][0]["title"];
@@ -174,7 +177,7 @@ fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
     assert_eq!(with_baseline(), NO_FINDINGS);
 
     let loss = [format!(
-        "warning duplicate-elsewhere: The next apply destroys a topic of {ORDERS}"
+        "warning duplicate-elsewhere: The next apply destroys a topic managed by {ORDERS}"
     )];
     assert_eq!(titles(&check("")), loss);
     assert_eq!(with_baseline(), loss);
@@ -216,7 +219,8 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
     assert_eq!(
         titles(&report),
         [
-            "error breaks-reader: The next apply destroys a topic that live/mail reads".to_owned(),
+            "error breaks-reader: The next apply destroys a topic that stack `live/mail` reads"
+                .to_owned(),
             format!("warning breaks-reader: The next apply destroys a topic that {ORDERS} reads")
         ]
     );
@@ -327,13 +331,13 @@ fn slots_and_parents_are_compared() {
     assert_eq!(
         check(&(notification("uploads") + zone)),
         [format!(
-            "information same-slot: {ORDERS} also manages this notification"
+            "information same-slot: This notification is also managed by {ORDERS}"
         )]
     );
     assert_eq!(
         check(zone),
         [format!(
-            "warning same-slot: The next apply destroys a notification of {ORDERS}"
+            "warning same-slot: The next apply destroys a notification managed by {ORDERS}"
         )]
     );
 }
@@ -371,8 +375,8 @@ fn a_list_and_its_child_both_get_a_finding() {
             &(topic("resource", "own") + &blocks),
         ))
     };
-    let removes =
-        "exclusive-list: Each apply of live/access in github.com/acme/access removes this grant";
+    let removes = "exclusive-list: Every apply of stack `live/access in github.com/acme/access` \
+                   removes this grant";
     assert_eq!(check(member(dba)), NO_FINDINGS);
     assert_eq!(check(member(team)), [format!("warning {removes}")]);
     let row = json!({ "project": "shop", "role": "roles/sql", "member": team.trim_matches('"') });
@@ -396,7 +400,7 @@ fn a_list_and_its_child_both_get_a_finding() {
     assert_eq!(
         check(dba),
         [format!(
-            "warning exclusive-list: The next apply removes a grant of {ORDERS}"
+            "warning exclusive-list: The next apply removes a grant managed by {ORDERS}"
         )]
     );
     assert_eq!(check(&format!("{dba}, {team}")), NO_FINDINGS);

@@ -99,7 +99,7 @@ fn the_readers_in_a_module_that_is_not_installed_stay() {
         |web: &Repository| std::fs::remove_dir_all(web.path("live/web/.terraform")).unwrap();
     install(&readers());
     write_state(web, 1, Some("module.shop"));
-    organization.assert_kept(uninstall, "module.shop is not installed");
+    organization.assert_kept(uninstall, "`module.shop` is not installed");
 
     rename(web, "renamed");
     write_state(web, 2, Some("module.shop"));

@@ -92,7 +92,7 @@ fn a_copied_state_with_another_address_stays_a_stack() {
     assert_eq!((check.code, &*check.stderr), (0, ""));
     let status = web.run(&index.url("auditor"), &["index", "status"]).stdout;
     assert!(
-        !status.contains("index forget") && status.contains("a copy or an old name"),
+        !status.contains("index forget") && status.contains("either copies or old names"),
         "{status}"
     );
 }
@@ -168,7 +168,7 @@ fn the_last_stack_is_pruned_unless_git_has_not_checked_it_out() {
 
     web.remove(".git/index");
     let outcome = web.run(&index.url("publisher"), &["publish", "--prune"]);
-    assert!(outcome.stderr.contains("not checked out"), "{outcome:?}");
+    assert!(outcome.stderr.contains("aren't checked out"), "{outcome:?}");
     let submodule = format!("160000,{},live", web.git(&["rev-parse", "HEAD"]));
     web.git(&["update-index", "--add", "--cacheinfo", &submodule]);
     fs::create_dir(web.path("live")).unwrap();

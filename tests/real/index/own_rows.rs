@@ -41,7 +41,7 @@ fn the_index_must_know_a_stack_of_a_checkout_without_states() {
     let clone = web.fresh_clone();
     let outcome = gate(&index, &clone, &[]);
     assert!(
-        outcome.code == 2 && outcome.stderr.contains("no stack with a state"),
+        outcome.code == 2 && outcome.stderr.contains("no stack with state"),
         "{outcome:?}"
     );
     assert_eq!(
@@ -75,7 +75,7 @@ fn rows_from_another_address_prove_nothing() {
     }
     let found = titles(&index.check(&clone, &[])).concat();
     assert!(
-        found.contains("destroys 1 resource of live/sales"),
+        found.contains("destroys 1 resource managed by stack `live/sales`"),
         "{found}"
     );
 
@@ -111,7 +111,7 @@ fn an_inventory_that_is_older_than_the_index_is_not_current() {
             gate(&index, &clone, arguments)
         };
         let outcome = check_with(2, &[]);
-        let warning = format!("{stack} has serial 2, but the index has serial 5");
+        let warning = format!("stack `{stack}` has serial 2, but the index has serial 5");
         assert!(
             outcome.code == 0 && outcome.stderr.contains(&warning),
             "{outcome:?}"

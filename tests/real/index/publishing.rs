@@ -83,17 +83,18 @@ fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
     publish("old", 41, 9);
     assert_eq!(
         publish("old", 40, 8),
-        "0 live/web  kept       The index has serial 41, this state has serial 40."
+        "0 live/web  kept       The index has newer state (serial 41; yours is 40)."
     );
     assert_eq!(
         publish("new", 1, 10),
-        "0 live/web  kept       The index has another state, which was read later."
+        "0 live/web  kept       The index has a different state that was fetched more recently."
     );
     assert_eq!(
         publish("new", 1, 7),
         "0 live/web  published  1 object: 1 new, 1 removed"
     );
-    assert!(publish("old", 42, 6).starts_with("1 live/web  refused    Two states take turns"));
+    let refused = "1 live/web  refused    Two different states are being published";
+    assert!(publish("old", 42, 6).starts_with(refused));
     let forget = ["index", "forget", "git@github.com:Acme/Web.git", "live/web"];
     assert_eq!(
         web.run(&index.url("publisher"), &forget).stdout,
@@ -142,7 +143,7 @@ fn arguments_select_stacks_and_decide_the_exit_code() {
     index.sql("update version set version = 3, oldest_writer = 3");
     assert!(error().contains("needs a newer gantrycd-ls"));
     events.git(&["update-ref", "-d", "HEAD"]);
-    assert!(error().contains("no commit"));
+    assert!(error().contains("no Git commit"));
     events.git(&["remote", "remove", "origin"]);
     assert!(error().contains("Set `index.repository`"));
     assert!(
@@ -250,7 +251,7 @@ fn pruning_removes_only_what_is_certainly_gone() {
     let sparse = old.run(&index.url("publisher"), &["publish", "-C", "a", "--prune"]);
     assert_eq!(
         sparse.stderr,
-        "note: nothing is pruned, because the checkout is sparse\n"
+        "note: nothing will be pruned, because the checkout is sparse\n"
     );
     assert_eq!(names(), before);
     old.git(&["config", "core.sparseCheckout", "false"]);

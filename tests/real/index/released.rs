@@ -139,7 +139,10 @@ fn each_command_works_before_the_migration_and_asks_for_it() {
     let run = |repository: &Repository, user, arguments: &[&str]| {
         let outcome = repository.run(&index.url(user), arguments);
         assert!(
-            outcome.code < 2 && outcome.stderr.contains("must run `gantrycd-ls index init`"),
+            outcome.code < 2
+                && outcome
+                    .stderr
+                    .contains("owner to run `gantrycd-ls index init`"),
             "{outcome:?}"
         );
         outcome

@@ -6,8 +6,8 @@ use gantrycd_support::organization::{Index, Repository, topic, topic_attributes}
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
-const DESTROYS: &str =
-    "warning shared-state: The next apply destroys 1 resource of live/web in github.com/acme/web";
+const DESTROYS: &str = "warning shared-state: The next apply destroys 1 resource managed by \
+                        stack `live/web in github.com/acme/web`";
 
 /// The published repository `web`, and a copy that has replaced its topic.
 fn original_and_copy(index: &Index) -> (Repository, Repository) {
@@ -72,7 +72,8 @@ fn a_copy_that_only_adds_resources_is_information() {
     assert_eq!(
         titles(&index.check(&copy, &[])),
         [
-            "information shared-state: Each apply overwrites the state of live/web in github.com/acme/web"
+            "information shared-state: Every apply overwrites the state of \
+             stack `live/web in github.com/acme/web`"
         ]
     );
 }

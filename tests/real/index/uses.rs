@@ -8,7 +8,7 @@ use crate::index::{NO_FINDINGS, store_state, titles};
 const SUBNET: &str = "subnet-0123456789abcdef0";
 const NETWORK: &str = "resource \"aws_subnet\" \"a\" {}\nresource \"aws_nat_gateway\" \"a\" {}\n";
 const EMPTY: &str = "output \"a\" { value = 1 }\n";
-const WEB: &str = "live/web in github.com/acme/web";
+const WEB: &str = "stack `live/web in github.com/acme/web`";
 
 /// The gateway has no identity.
 fn network_rows(subnet: &str) -> Vec<(&'static str, Value)> {
@@ -77,7 +77,7 @@ fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
             ["gateway", "subnet"].map(|it| destroys("warning", it, WEB))
         );
         let text = report.to_string();
-        let note = format!("aws_lambda_function.web of {WEB} has its id in `vpc_config`");
+        let note = format!("`aws_lambda_function.web` in {WEB} refers to it by ID in `vpc_config`");
         assert!(text.contains(&note), "{text}");
         assert!(
             text.contains(&web.link("web", "live/web/main.tf", 7)),
@@ -88,7 +88,7 @@ fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
         .run(&index.url("reader"), &["explain", SUBNET])
         .stdout;
     assert!(
-        explained.contains(&format!("aws_lambda_function.web of {WEB}")),
+        explained.contains(&format!("`aws_lambda_function.web` in {WEB}")),
         "{explained}"
     );
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
@@ -141,7 +141,10 @@ fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
     let clone = all.fresh_clone();
     clone.write_blocks("live/network", EMPTY);
     let report = index.check(&clone, &["live/network"]);
-    assert_eq!(titles(&report), [destroys("warning", "subnet", "live/web")]);
+    assert_eq!(
+        titles(&report),
+        [destroys("warning", "subnet", "stack `live/web`")]
+    );
     assert!(!report.to_string().contains("unknown-uses"));
 
     // An older release publishes no ids.
@@ -254,7 +257,10 @@ fn an_inventory_without_mentions_is_published_with_a_warning() {
     );
     let outcome = web.run(&index.url("publisher"), &["publish", "live/web"]);
     assert!(
-        outcome.code == 0 && outcome.stderr.contains("not all its uses are published"),
+        outcome.code == 0
+            && outcome
+                .stderr
+                .contains("some of its dependencies aren't published"),
         "{outcome:?}"
     );
 }

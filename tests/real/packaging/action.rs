@@ -48,7 +48,10 @@ fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
     let inputs = json!({ "baseline": "known.json", "plans": "\n live/b=plan.json\r\n\n", "sarif": "a.sarif" });
     let job = run(&workspace, inputs, 1);
     assert!(job.log.contains("\n::error file=live/b/"), "{}", job.log);
-    assert!(job.summary().contains("the next apply harms 1 stack"));
+    assert!(
+        job.summary()
+            .contains("the next apply breaks or conflicts with 1 stack")
+    );
     assert!(workspace.read("a.sarif").contains("\"harm\": \"destroys\""));
     assert_eq!(job.expand("${{ outputs.exit-code }}"), "1");
     let file = job.expand("${{ outputs.summary-file }}");
@@ -77,7 +80,7 @@ fn inputs_stay_text() {
     assert!(
         run(&workspace, inputs, 1)
             .summary()
-            .contains("the next apply harms 1 stack")
+            .contains("the next apply breaks or conflicts with 1 stack")
     );
     assert!(in_directory(&format!("{name}.sarif")).exists());
     assert!(!in_directory("ran").exists());
@@ -99,14 +102,21 @@ fn an_incomplete_check_fails_the_job_whatever_the_severity() {
     for (input, value, message) in [
         ("require-states", "true", "The check is incomplete"),
         ("baseline", "missing.json", "The check is incomplete"),
-        ("refresh", "true", "Some states could not be fetched"),
+        (
+            "refresh",
+            "true",
+            "State could not be fetched for some stacks",
+        ),
     ] {
         let job = run(&workspace, json!({ input: value, "fail-on": "never" }), 2);
         let start = format!("> [!CAUTION]\n> gantrycd-ls: {message}");
         assert!(job.summary().starts_with(&start), "{}", job.summary());
     }
     let job = run(&workspace, json!({ "require-states": "yes" }), 2);
-    assert!(job.log.contains("require-states must be true or false"));
+    assert!(
+        job.log
+            .contains("require-states input must be true or false")
+    );
 }
 
 #[test]
@@ -129,7 +139,7 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
     mirror.write(&archive_name(), "cut off");
     assert_refused(json!({ "release-url": url }), "Cannot download SHA256SUMS");
     mirror.write("SHA256SUMS", sums.replace("linux", "other"));
-    assert_refused(json!({ "release-url": url }), "has no line for");
+    assert_refused(json!({ "release-url": url }), "has no entry for");
     mirror.write("SHA256SUMS", &sums);
     assert_refused(json!({ "release-url": url }), "unexpected checksum");
 

@@ -185,12 +185,12 @@ fn a_failed_build_fails_the_job_and_saves_nothing() {
     let mut job = project.local_job();
     job.environment.insert("BUILD_FAILS".into(), "1".into());
     assert!(project.builds(&mut job, json!({}), 2));
-    assert!(job.log.contains("The build of gantrycd-ls failed"));
+    assert!(job.log.contains("Building gantrycd-ls failed"));
 
     project.outside.remove("action/Cargo.lock");
     let mut job = project.local_job();
     assert!(!project.builds(&mut job, json!({}), 2));
-    assert!(job.log.contains("lacks Cargo.lock"), "{}", job.log);
+    assert!(job.log.contains("is missing Cargo.lock"), "{}", job.log);
     assert!(project.cache_keys().is_empty());
 }
 

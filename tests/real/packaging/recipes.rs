@@ -14,7 +14,7 @@ use crate::packaging::runner::{ACTION, Job};
 use crate::packaging::yaml::{self, items, text};
 use crate::packaging::{in_repository, read};
 
-const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
+const FINDING: &str = "The next apply breaks stack `live/reader` by removing the output `queue`";
 pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
 pub const STATE_WORKFLOW: &str = "Add state";
 const TARGET_BRANCH: &str = "CI_MERGE_REQUEST_TARGET_BRANCH_NAME";
@@ -260,7 +260,7 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
             "{heading}"
         );
     }
-    for (modules, message) in [("", "1 failed"), ("false", "Remove the input modules")] {
+    for (modules, message) in [("", "1 failed"), ("false", "Remove the modules input")] {
         let mut job = Job::new(&files);
         job.skip_installation();
         let inputs = json!({ "require-modules": "true", "modules": modules });
@@ -298,7 +298,7 @@ fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
     assert_gate(&job, code, false);
     assert!(
         job.summary()
-            .contains("the plan of `live/web@prod` removes"),
+            .contains("the plan for stack `live/web@prod` removes"),
         "{}",
         job.summary()
     );

@@ -186,8 +186,11 @@ fn fits(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
                     .to_string()
                     .contains("the edit causes the problem");
             // without a block: at the backend, in the first line, or where the block was
-            let is_at_deletion = message.contains("is gone")
-                && (place["start"]["character"] == 0 || there.starts_with("backend"));
+            let is_deleted = ["is no longer in the configuration", "no longer exists"]
+                .iter()
+                .any(|words| message.contains(words));
+            let is_at_deletion =
+                is_deleted && (place["start"]["character"] == 0 || there.starts_with("backend"));
             is_at_edit || is_at_deletion || blocks.iter().any(|it| there.starts_with(it))
         }
         _ => true,

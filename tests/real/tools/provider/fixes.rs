@@ -116,7 +116,7 @@ fn each_type_is_forgotten_and_read_as_data() {
     let workspace = apply_twice(&aws, tool, &files);
 
     assert_eq!(
-        apply_fixes(&workspace, "Read it here, manage it in a"),
+        apply_fixes(&workspace, "Read it here, manage it in stack `a`"),
         table.len()
     );
 
@@ -206,7 +206,8 @@ module "emptied" {
     assert!(
         apply_fix(
             &workspace,
-            "Keep the object: remove aws_s3_bucket.with_setting from b with destroy = false, and keep 1"
+            "Keep the object: remove `aws_s3_bucket.with_setting` from stack `b` with \
+             `destroy = false`, and keep 1"
         )
         .is_some()
     );

@@ -118,8 +118,8 @@ fn reported_harm(finding: &Json) -> Vec<String> {
     let victims = elements(&finding["related"]).iter().filter_map(|related| {
         let (start, _) = related["message"]
             .as_str()?
-            .split_once(&format!(" of {b}"))?;
-        Some(format!("{b} {}", start.rsplit(' ').next()?))
+            .split_once(&format!("` in stack `{b}`"))?;
+        Some(format!("{b} {}", start.rsplit('`').next()?))
     });
     let victims = Vec::from_iter(victims);
     if victims.is_empty() || finding["harm"] == "fails" {

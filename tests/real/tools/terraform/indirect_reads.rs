@@ -118,7 +118,7 @@ fn find_answer(workspace: &Example) -> String {
             .trim_start_matches("output.");
         outputs.push(match finding["severity"].as_str().unwrap() {
             "error" => name.to_owned(),
-            "warning" if finding.to_string().contains("it is unknown whether") => {
+            "warning" if finding.to_string().contains("couldn't determine whether") => {
                 format!("{name}?")
             }
             _ => panic!("{finding}"),

@@ -68,8 +68,12 @@ fn exactly_the_proven_failures_are_reported() {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), STACKS);
     let findings = checks::run(&analyse(directory.path(), "app"), &Settings::default());
-    let reported = findings
-        .iter()
-        .map(|finding| finding.text.title.replace("net declares no output ", ""));
+    let reported = findings.iter().map(|finding| {
+        let name = finding
+            .text
+            .title
+            .replace("Stack `net` has no output named `", "");
+        name.trim_end_matches('`').to_owned()
+    });
     assert_eq!(BTreeSet::from_iter(reported), names(STACKS, &["fails_"]));
 }

@@ -127,7 +127,7 @@ fn the_old_stack_must_keep_its_provider_alias() {
         );
         let plan = Outcome::new(tool.command(&stacks.workspace.path("a")).arg("plan"));
         assert!(plan.stderr.contains("Provider configuration not present"));
-        let advice = "a needs the `provider` block of terraform.us";
+        let advice = "`a` needs the `provider` block for `terraform.us`";
         stacks.assert_refuses(advice);
         // A stored state knows the block too.
         let (state, aside) = (
@@ -158,7 +158,7 @@ fn a_call_with_its_own_provider_leaves_by_a_command() {
             stacks.workspace.root(),
             &format!("#- a/main.tf\n#- b/main.tf\n{call}"),
         );
-        stacks.assert_refuses("needs the `provider` block in module.m");
+        stacks.assert_refuses("needs the `provider` block in `module.m`");
         for arguments in [
             &["state", "rm", "module.m"][..],
             &["plan", "-detailed-exitcode"],

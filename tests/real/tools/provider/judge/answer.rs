@@ -18,11 +18,13 @@ const USE_GAPS: [&str; 2] = ["unknown-read", "unknown-id"];
 const OBJECT_GAPS: [&str; 2] = ["unknown-value", "may-replace"];
 
 /// The words with which a warning names its doubt.
-const DOUBTS: [&str; 4] = [
+const DOUBTS: [&str; 6] = [
     " is unknown",
     " are unknown",
     "an unknown ",
+    "from unknown values",
     "not fully known",
+    "couldn't determine whether",
 ];
 
 /// The answer of `affected --order`.

@@ -34,10 +34,10 @@ fn nearly_all_collisions_are_reported_before_the_apply() {
         let is_reported = |address: &&String| {
             let (resource_type, _) = address.split_once('.').unwrap();
             errors.clone().any(|error| {
-                let settings = text(&error["message"]).split_once("duplicates too:");
+                let settings = text(&error["message"]).split_once("duplicated too:");
                 let mut listed = settings
                     .into_iter()
-                    .flat_map(|(_, it)| it.split([' ', ',', '.']));
+                    .flat_map(|(_, it)| it.split([' ', ',', '.', '`']));
                 error["address"] == **address || listed.any(|name| name == resource_type)
             })
         };
