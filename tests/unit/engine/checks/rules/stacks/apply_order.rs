@@ -56,17 +56,20 @@ fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
 
 #[test]
 fn a_parent_waits_for_contents_that_leave() {
-    let title = "a: Apply b first: it still uses this zone";
+    let title = "a: Apply stack `b` first: it still uses this zone";
     for b in ["", "resource 'aws_route53_record' 'x' { zone_id = 'Z2' }"] {
         let stacks = [
             stack("a", "", ZONE),
             stack("b", &(read_output("x") + b), RECORD),
         ];
         let message = assert_order(&stacks, &[title], "b | a");
-        assert!(message.contains("aws_route53_record.x of b"), "{message}");
+        assert!(
+            message.contains("`aws_route53_record.x` in stack `b`"),
+            "{message}"
+        );
     }
     let stacks = ["b", "c"].map(|name| stack(name, "", RECORD)).concat();
-    let title = "a: Apply b and c first: they still use this zone";
+    let title = "a: Apply stacks `b` and `c` first: they still use this zone";
     assert_order(&[stack("a", "", ZONE), stacks], &[title], "b c | a");
 }
 
@@ -88,7 +91,7 @@ fn an_object_waits_for_users_that_drop_its_id() {
     let id = "subnet-0123456789abcdef0";
     let a = stack("a", "", &format!("aws_subnet.x .id={id}"));
     let row = format!("aws_instance.x .subnet_id={id}");
-    let title = "a: Apply b first: it still uses this subnet";
+    let title = "a: Apply stack `b` first: it still uses this subnet";
     for b in [
         "",
         "resource 'aws_instance' 'x' { subnet_id = 'subnet-0fedcba9876543210' }",
@@ -115,7 +118,7 @@ fn a_content_that_also_mentions_its_parent_gives_one_finding() {
     ];
     assert_order(
         &stacks,
-        &["a: Apply b first: it still uses this policy"],
+        &["a: Apply stack `b` first: it still uses this policy"],
         "b | a",
     );
 }
@@ -131,7 +134,7 @@ fn a_list_waits_for_an_entry_that_is_deleted() {
         );
         stack("a", &block, "")
     };
-    let title = "a: Apply b first: it deletes a grant here";
+    let title = "a: Apply stack `b` first: it deletes a grant from this list";
     for members in ["'group:a@x.example'", "'group:b@x.example'"] {
         assert_order(&[list(members), stack("b", "", member)], &[title], "b | a");
     }
@@ -161,7 +164,7 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
             ),
             stack("b", "", row),
         );
-        let title = format!("a: Apply b first: it destroys the old {noun}");
+        let title = format!("a: Apply stack `b` first: it destroys the old {noun}");
         assert_order(&[a.clone(), b.clone()], &[&title], "b | a");
         // Without its state, the resource of `a` may not be new.
         let a = a.replace(
@@ -175,7 +178,7 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
 #[test]
 fn a_reader_waits_for_a_new_output() {
     let a = stack("a", "output 'new' { value = 1 }", "");
-    let title = "b: Apply a first: it adds the output `new`";
+    let title = "b: Apply stack `a` first: it adds the output `new`";
     assert_order(
         &[a.clone(), stack("b", &read_output("new"), "")],
         &[title],
@@ -200,7 +203,7 @@ fn only_a_state_or_its_proven_absence_shows_that_an_output_is_new() {
     stacks.push(format!("#- .gantrycd/state/a.json\n{absent}\n"));
     assert_order(
         &stacks,
-        &["b: Apply a first: it adds the output `one`"],
+        &["b: Apply stack `a` first: it adds the output `one`"],
         "a | b",
     );
 }
@@ -210,7 +213,7 @@ fn readers_that_share_a_module_get_one_finding() {
     let text = format!(
         "{}{}{}#- m/main.tf\n{REMOTE}\
          output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}\n\
-         {:59}^^^ information apply-order: until then, b and c cannot read it\n",
+         {:59}^^^ information apply-order: until then, stacks `b` and `c` cannot read it\n",
         stack("a", "output 'new' { value = 1 }", ""),
         stack("b", "module 'm' { source = '../m' }", ""),
         stack("c", "module 'm' { source = '../m' }", ""),
@@ -231,7 +234,7 @@ fn a_reader_waits_for_a_renamed_object() {
             stack("z", &format!("resource {block}"), row),
             stack("b", &reader, &format!("data.{row}")),
         ];
-        let title = format!("b: Apply z first: it adds the {noun} `/new`");
+        let title = format!("b: Apply stack `z` first: it adds the {noun} `/new`");
         assert_order(&stacks, &[&title], "z | b");
     }
 }
@@ -241,7 +244,7 @@ fn a_new_reader_waits_only_for_a_new_object_in_its_own_account() {
     let block = "'aws_ssm_parameter' 'x' { name = '/old' }";
     let owner = |rows| stack("z", &format!("{AWS}resource {block}"), rows);
     let reader = |provider: &str| stack("b", &format!("{provider}data {block}"), "");
-    let title = "b: Apply z first: it adds the parameter `/old`";
+    let title = "b: Apply stack `z` first: it adds the parameter `/old`";
     assert_order(&[owner(""), reader(AWS)], &[title], "z | b");
     assert_order(&[owner(PARAMETER), reader(AWS)], &[], "b z");
     for provider in [&AWS.replace("1111", "9999"), &AWS.replace("west", "north")] {
@@ -264,7 +267,7 @@ fn a_data_source_that_is_given_up_goes_first_without_a_finding() {
     let a = stack("a", "output 'new' { value = 1 }", PARAMETER);
     assert_order(
         &[a, b],
-        &["b: Apply a first: it adds the output `new`"],
+        &["b: Apply stack `a` first: it adds the output `new`"],
         "a | b",
     );
 }
@@ -279,7 +282,7 @@ fn a_wait_reverses_only_the_dependencies_that_contradict_it() {
     ];
     assert_order(
         &stacks,
-        &["a: Apply c first: it still uses this zone"],
+        &["a: Apply stack `c` first: it still uses this zone"],
         "c | a | b",
     );
 }
@@ -291,11 +294,12 @@ fn stacks_that_wait_for_each_other_need_two_changes() {
         stack("b", &read_output("new"), RECORD),
     ];
     let titles = [
-        "a: No order is safe: b still uses this zone",
-        "b: No order is safe: a adds the output `new`",
+        "a: No apply order is safe: stack `b` still uses this zone",
+        "b: No apply order is safe: stack `a` adds the output `new`",
     ];
     let messages = assert_order(&stacks, &titles, "a b");
-    let advice = "a and b must wait for each other, so no order is safe. Help: make two changes";
+    let advice = "stacks `a` and `b` must wait for each other, so no apply order is safe. \
+                  Help: make two changes";
     assert_eq!(messages.matches(advice).count(), 2, "{messages}");
 }
 
@@ -316,7 +320,7 @@ fn a_new_content_waits_only_for_a_parent_that_is_certainly_new() {
         stack("z", &log_group("old"), ""),
         stack("b", &log_stream("old"), ""),
     );
-    let title = "b: Apply z first: it creates the log group that this needs";
+    let title = "b: Apply stack `z` first: it creates the log group that this resource needs";
     assert_order(&[new.clone(), b.clone()], &[title], "z | b");
 
     let applied = stack("z", &log_group("old"), OLD_GROUP);
@@ -338,8 +342,8 @@ fn a_content_cannot_follow_its_renamed_parent_in_one_change() {
         stack("b", &log_stream("new"), row),
     ];
     let titles = [
-        "a: No order is safe: b still uses this log group",
-        "b: No order is safe: a creates the log group that this needs",
+        "a: No apply order is safe: stack `b` still uses this log group",
+        "b: No apply order is safe: stack `a` creates the log group that this resource needs",
     ];
     assert_order(&stacks, &titles, "a b");
     let snapshot = Fixture::new(&stacks.concat()).snapshot();
@@ -362,10 +366,10 @@ fn a_user_cannot_switch_to_an_id_that_does_not_exist_yet() {
         &format!("aws_sns_topic.x .name=old arn={arn}:old"),
     );
     let cycle = [
-        "a: No order is safe: b still uses this topic",
-        "b: No order is safe: a creates the topic that this needs",
+        "a: No apply order is safe: stack `b` still uses this topic",
+        "b: No apply order is safe: stack `a` creates the topic that this resource needs",
     ];
-    let b_first = ["a: Apply b first: it still uses this topic"];
+    let b_first = ["a: Apply stack `b` first: it still uses this topic"];
     for (resource_type, argument) in [
         ("aws_sns_topic_subscription", "topic_arn"),
         ("aws_x", "target"),

@@ -58,11 +58,13 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
     for (b, expected) in [
         (
             REMOTE_CALL,
-            Warning("module.m is not installed. To be sure, run `gantrycd-ls refresh --modules b`"),
+            Warning(
+                "`module.m` is not installed. To be sure, run `gantrycd-ls refresh --modules b`",
+            ),
         ),
         (
             "module 'm' { source = './missing' }",
-            Warning("module.m was not read"),
+            Warning("`module.m` couldn't be read"),
         ),
         ("module 'm' {\nsource = 'org/m/aws'\ncount = 0\n}", Quiet),
         ("module 'other' { source = 'org/m/aws' }", Quiet),
@@ -81,10 +83,10 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
     for (b, expected) in [
         (
             BY_VARIABLE.to_owned(),
-            Warning("the value of var.env is unknown"),
+            Warning("the value of `var.env` is unknown"),
         ),
         (default("prod"), Error),
-        (default("dev"), Warning("the value of var.env is unknown")),
+        (default("dev"), Warning("the value of `var.env` is unknown")),
         (
             format!("{BY_VARIABLE}\n#- b/terraform.tfvars\nenv = 'dev'"),
             Quiet,
@@ -93,21 +95,21 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
         (data("name = 'new-${var.env}'"), Quiet),
         (
             data("name = lower(x.y.z)"),
-            Warning("data.aws_sns_topic.t.name is unknown"),
+            Warning("`data.aws_sns_topic.t.name` is unknown"),
         ),
         (data("name = var.env\nregion = 'us-east-1'"), Quiet),
         (data("name = var.env\nfilter {}"), Quiet),
         (
             data("name = 'prod-pages'\nx = ("),
-            Warning("b/main.tf has a syntax error"),
+            Warning("`b/main.tf` has a syntax error"),
         ),
         (
             "data 'aws_sns_topic' {".to_owned(),
-            Warning("b/main.tf has a syntax error"),
+            Warning("`b/main.tf` has a syntax error"),
         ),
         (
             "#- b/secret.tf\n\0GITCRYPT\0".to_owned(),
-            Warning("unknown whether b still needs it"),
+            Warning("couldn't determine whether stack `b` still needs it"),
         ),
     ] {
         assert_harm(&topic_stacks("", "data.aws_sns_topic.t", &b), expected);
@@ -117,7 +119,7 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
 #[test]
 fn a_reader_with_an_unknown_count_may_be_gone() {
     let data = "data 'aws_sns_topic' 't' {\ncount = var.n\nname = 'prod-pages'\n}";
-    let unknown = Warning("the instances of data.aws_sns_topic.t[0] are unknown");
+    let unknown = Warning("the instances of `data.aws_sns_topic.t[0]` are unknown");
     for (variable, expected) in [
         ("", unknown),
         ("default = 0", unknown),
@@ -147,14 +149,15 @@ fn a_successor_is_certain_possible_or_excluded() {
         |body: &str| format!("variable 'env' {{}}\nresource 'aws_sns_topic' 'new' {{\n{body}\n}}");
     let by_variable = new("name = '${var.env}-pages'");
     let default = |value: &str| by_variable.replace("{}", &format!("{{ default = '{value}' }}"));
-    let unknown = Warning("a may create an object with the same name: the value of var.env");
+    let unknown =
+        Warning("stack `a` may create an object with the same name: the value of `var.env`");
     for (a, expected) in [
         (by_variable.clone(), unknown),
         (default("prod"), Quiet),
         (default("dev"), unknown),
         (
             new("name = x.y.z"),
-            Warning("the value of aws_sns_topic.new.name is unknown"),
+            Warning("the value of `aws_sns_topic.new.name` is unknown"),
         ),
         (new("name = 'new-${var.env}'"), Error),
         (new("name = '${var.env}-alerts'"), Error),
@@ -164,7 +167,7 @@ fn a_successor_is_certain_possible_or_excluded() {
         ),
         (
             new("count = var.env\nname = 'prod-pages'"),
-            Warning("instances of aws_sns_topic.new"),
+            Warning("instances of `aws_sns_topic.new`"),
         ),
         (new("count = var.env\nname = 'other'"), Error),
         (new("count = 0\nname = 'prod-pages'"), Error),
@@ -182,7 +185,7 @@ fn an_equal_expression_is_a_successor() {
     for (name, expected) in [
         ("'${var.env}-pages'", Quiet),
         ("'${local.prefix}pages'", Quiet),
-        ("'${var.team}-pages'", Warning("var.env is unknown")),
+        ("'${var.team}-pages'", Warning("`var.env` is unknown")),
     ] {
         let a = format!(
             "variable 'env' {{}}\nvariable 'team' {{}}\nlocals {{ prefix = '${{var.env}}-' }}\n\
@@ -208,7 +211,7 @@ fn an_applied_module_may_create_the_types_that_it_has() {
     for (row, expected) in [
         (
             "aws_sns_topic.other untaggable",
-            Warning("module.m is not installed"),
+            Warning("`module.m` is not installed"),
         ),
         ("aws_sqs_queue.other untaggable", Error),
     ] {
@@ -236,7 +239,7 @@ fn output_stacks(b: &str) -> String {
 fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
     let (syntax, unknown) = (
         Warning("has a syntax error"),
-        Warning("an unknown value decides"),
+        Warning("evaluated depends on an unknown value"),
     );
     for (b, expected) in [
         ("resource 'x' 'y' { a = OUT.old }", Error),
@@ -268,12 +271,16 @@ fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
 #[test]
 fn a_data_source_for_a_state_may_be_broken_or_counted() {
     for (argument, read, expected) in [
-        ("x = (", "OUT.old", Warning("b/main.tf has a syntax error")),
+        (
+            "x = (",
+            "OUT.old",
+            Warning("`b/main.tf` has a syntax error"),
+        ),
         ("x = (", "OUT.kept", Quiet),
         (
             "count = var.on",
             "data.terraform_remote_state.a[0].outputs.old",
-            Warning("the instances of data.terraform_remote_state.a are unknown"),
+            Warning("the instances of `data.terraform_remote_state.a` are unknown"),
         ),
         (
             "count = 0",
@@ -291,7 +298,7 @@ const APPLIED: &str = "#- b/terraform.tfstate\ndata.terraform_remote_state.a unt
 
 #[test]
 fn a_state_whose_address_is_partly_known_may_be_that_of_the_owner() {
-    let unknown = Warning("the address of the state that data.terraform_remote_state.a reads");
+    let unknown = Warning("the location of the state that `data.terraform_remote_state.a` reads");
     for (path, read, state, expected) in [
         (
             "../${var.on}/terraform.tfstate",
@@ -329,10 +336,10 @@ fn a_state_whose_address_is_partly_known_may_be_that_of_the_owner() {
 #[test]
 fn an_unread_module_may_need_each_output_that_it_gets() {
     for (arguments, expected) in [
-        ("net = OUT", Warning("module.m is not installed")),
+        ("net = OUT", Warning("`module.m` is not installed")),
         (
             "net = data.terraform_remote_state.a",
-            Warning("module.m is not installed"),
+            Warning("`module.m` is not installed"),
         ),
         ("net = OUT.old", Error),
         ("net = OUT.kept", Quiet),
@@ -374,7 +381,7 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
     let output = |name: &str| output_stacks(&format!("{SOURCE}locals {{ a = OUT.{name} }}"));
     for (text, if_never_applied) in [
         (output("old"), Error),
-        (output("never"), Warning("declares no output")),
+        (output("never"), Warning("has no output named")),
         (
             object(&format!("data 'aws_sns_topic' 't' {{ arn = '{arn}' }}")),
             Error,
@@ -383,7 +390,7 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
         assert_harm(&text, if_never_applied);
         assert_harm(
             &format!("{text}\n{empty}"),
-            Information("the state of b is empty"),
+            Information("the state of stack `b` is empty"),
         );
     }
 }
@@ -394,7 +401,8 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
     let attachment = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={policy}");
     let slot = "aws_s3_bucket_policy.x .bucket=logs";
     let list = "resource 'aws_route53_zone' 'z' {\nvpc { vpc_id = 'vpc-1' }\n}";
-    let unread = Warning("unknown whether b still needs it: module.m is not installed");
+    let unread =
+        Warning("couldn't determine whether stack `b` still needs it: `module.m` is not installed");
     for (a, a_row, b_row, expected) in [
         (
             "",
@@ -428,7 +436,7 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
         assert_harm(
             &text("module 'm' {\nsource = 'org/m/aws'\ncount = 0\n}"),
             if is_parent {
-                Information("Apply b first")
+                Information("Apply stack `b` first")
             } else {
                 Quiet
             },

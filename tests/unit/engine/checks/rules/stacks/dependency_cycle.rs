@@ -33,7 +33,10 @@ fn two_stacks_that_read_from_each_other() {
         stack(
             "a",
             &["b"],
-            "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks from scratch, because each needs another one first. Help: update stack `a` to stop depending on stack `b`.",
+            "dependency-cycle: `data.aws_sqs_queue.b` reads an object in stack `b`, which \
+             depends on stack `a`: a → b → a. Note: you cannot create these stacks from scratch, \
+             because each needs another one first. \
+             Help: update stack `a` to stop depending on stack `b`.",
         ),
         stack("b", &["a"], "dependency-cycle: b → a → b"),
     ]
@@ -43,7 +46,7 @@ fn two_stacks_that_read_from_each_other() {
     assert_eq!(findings[0].text.related.len(), 1);
     assert_eq!(
         findings[0].text.related[0].message,
-        "data.aws_sqs_queue.a of b reads an object of a"
+        "`data.aws_sqs_queue.a` in stack `b` reads an object in stack `a`"
     );
 }
 
@@ -76,7 +79,7 @@ module.m.data.aws_sqs_queue.é[0] {b}
 module.m.data.aws_sqs_queue.é[1] {b}
 #- m/main.tf
 data "aws_sqs_queue" "é" {{
-^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: module.m.data.aws_sqs_queue.é[0] reads an object of b
+^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: `module.m.data.aws_sqs_queue.é[0]` reads an object in stack `b`
   count = 2
 }}
 #- b/main.tf.json
@@ -144,17 +147,23 @@ fn edits_close_and_open_a_cycle() {
     let cycle = |title: &str, ending: &str| {
         [("a", "b", "b"), ("b", "x", "a")].map(|(reader, name, owner)| {
             format!(
-                "{}: data.aws_sqs_queue.{name} reads an object of {owner}, which depends on \
-                 {reader}: {reader} → {owner} → {reader}.{ending}",
+                "{}: `data.aws_sqs_queue.{name}` reads an object in stack `{owner}`, \
+                 which depends on stack `{reader}`: {reader} → {owner} → {reader}.{ending}",
                 title.replace("OWNER", owner),
                 ending = ending.replace("OWNER", owner).replace("READER", reader)
             )
         })
     };
     let advice = " Note: you cannot create these stacks from scratch, because each needs another one first. Help: update stack `READER` to stop depending on stack `OWNER`.";
-    let stays = cycle("This stack and OWNER depend on each other", advice);
-    let closes = cycle("The next apply causes a cycle with OWNER", advice);
-    let opens = cycle("The next apply resolves the cycle with OWNER", "");
+    let stays = cycle("This stack and stack `OWNER` depend on each other", advice);
+    let closes = cycle(
+        "The next apply creates a dependency cycle with stack `OWNER`",
+        advice,
+    );
+    let opens = cycle(
+        "The next apply resolves the dependency cycle with stack `OWNER`",
+        "",
+    );
     let warning = |message: [String; 2]| message.map(|it| format!("warning: {it}"));
     assert_eq!(
         finding_lines(&with_edited_b(&reads_from("a"), "")),
@@ -194,7 +203,7 @@ fn edits_close_and_open_a_cycle() {
             (
                 *severity,
                 message
-                    .split(' ')
+                    .split('`')
                     .find(|it| it.starts_with("data."))
                     .unwrap(),
             )
@@ -227,7 +236,8 @@ fn path_prefers_recorded_dependencies() {
     assert_eq!(found.len(), 4);
     assert!(found[0].contains("a → b → c → a. Note"), "{found:#?}");
     assert!(
-        found[2].contains("causes a cycle with a") && found[2].contains("b → a → b"),
+        found[2].contains("creates a dependency cycle with stack `a`")
+            && found[2].contains("b → a → b"),
         "{found:#?}"
     );
 }

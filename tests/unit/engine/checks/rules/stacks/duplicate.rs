@@ -28,8 +28,8 @@ const BACKEND: &str = "terraform {\n  backend 's3' {}\n}\n";
 const REMOVED: &str =
     "removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
 
-const DESTROYS: &str = "error: The next apply destroys a bucket of owner";
-const RESOLVES: &str = "information: owner also manages this bucket until the next apply";
+const DESTROYS: &str = "error: The next apply destroys a bucket managed by stack `owner`";
+const RESOLVES: &str = "information: This bucket is also managed by stack `owner` until";
 
 /// The stack `a` beside [`OWNER`]. `'` stands for `"`.
 fn workspace(main: &str, rows: &str) -> String {
@@ -66,13 +66,13 @@ fn a_deleted_block_is_reported_in_all_stacks() {
 #- a/main.tf
 terraform {
   backend "s3" {}
-  ^^^^^^^^^^^^ error duplicate-identity: The next apply destroys a bucket of b and c: a destroys aws_s3_bucket.b, because its block is gone.
+  ^^^^^^^^^^^^ error duplicate-identity: The next apply destroys a bucket managed by stacks `b` and `c`: stack `a` destroys `aws_s3_bucket.b`, because it is no longer in the configuration.
 }
 #- a/terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::shop
 #- b/main.tf
 resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: The next apply of a destroys
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: The next apply of stack `a` destroys
 #- b/terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::shop
 #- c/terraform.tfstate
@@ -96,19 +96,20 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     let found = findings(&Fixture::new(&handed_over_bucket("", import)));
     assert_eq!(
         found[0].message(),
-        "The next apply destroys a bucket of b: a destroys aws_s3_bucket.b, because its block is gone. \
-         Note: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
-         arn:aws:s3:::logs (aws_s3_bucket, no realm). \
+        "The next apply destroys a bucket managed by stack `b`: stack `a` destroys \
+         `aws_s3_bucket.b`, because it is no longer in the configuration. \
+         Note: `aws_s3_bucket.b` in stack `a` manages the same object as `aws_s3_bucket.b` in \
+         stack `b`: arn:aws:s3:::logs (aws_s3_bucket, no realm). \
          Help: to keep the object but stop managing it in stack `a`, use a `removed` block with \
          `lifecycle { destroy = false }` for `aws_s3_bucket.b`."
     );
     assert_eq!(
         found[0].text.related[0].message,
-        "aws_s3_bucket.b of b imports the same object"
+        "`aws_s3_bucket.b` in stack `b` imports the same object"
     );
     assert_eq!(
         found[1].text.title,
-        "The next apply of a destroys this bucket"
+        "The next apply of stack `a` destroys this bucket"
     );
 
     check_action(
@@ -118,13 +119,13 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     );
     let found = findings(&Fixture::new(&handed_over_bucket(REMOVED, import)));
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
-    assert_eq!(titles, ["Apply b first: it imports this bucket"]);
+    assert_eq!(titles, ["Apply stack `b` first: it imports this bucket"]);
     // Without the import, b creates a new object after a has destroyed its own.
     let found = findings(&Fixture::new(&handed_over_bucket("", "")));
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
     assert_eq!(
         titles,
-        ["a destroys a bucket, and b creates an empty one"; 2]
+        ["Stack `a` destroys a bucket, and stack `b` creates an empty one"; 2]
     );
 }
 
@@ -185,16 +186,17 @@ fn destruction_without_a_fix_has_no_advice() {
 
 #[test]
 fn objects_that_survive_are_information() {
-    for (main, row) in [
-        (REMOVED.to_owned(), BUCKET),
+    for (main, pending) in [
+        (REMOVED.to_owned(), "stack `a` is"),
         (
             bucket("tags = { 'gantrycd:resource-identity' = 'own' }"),
-            BUCKET,
+            "stack `a` is",
         ),
         // Both stacks agree.
-        ("#- owner/main.tf\n".into(), BUCKET),
+        ("#- owner/main.tf\n".into(), "stacks `a` and `owner` are"),
     ] {
-        assert_eq!(consequences(&main, row), RESOLVES, "{main}");
+        let expected = format!("{RESOLVES} {pending} applied");
+        assert_eq!(consequences(&main, BUCKET), expected, "{main}");
     }
 }
 
@@ -205,7 +207,7 @@ fn without_proof_the_next_apply_resolves_nothing() {
         (
             "removed {\n  from = aws_s3_bucket.b\n}\n".into(),
             "error",
-            "their applies overwrite",
+            "applying either stack overwrites",
         ),
         (
             bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
@@ -215,7 +217,10 @@ fn without_proof_the_next_apply_resolves_nothing() {
     ] {
         let found = &findings(&Fixture::new(&workspace(&main, BUCKET)))[0];
         assert_eq!(found.severity.as_str(), severity);
-        assert_eq!(found.text.title, "owner also manages this bucket");
+        assert_eq!(
+            found.text.title,
+            "This bucket is also managed by stack `owner`"
+        );
         assert!(found.message().contains(note), "{found:?}");
     }
 }
@@ -227,7 +232,7 @@ fn a_new_name_of_a_shared_user_is_an_error() {
         resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
     assert_eq!(
         consequences(&main, row),
-        "error: The next apply renames a user of b"
+        "error: The next apply renames a user managed by stack `b`"
     );
 }
 
@@ -256,7 +261,7 @@ fn uncertain_changes_destroy_nothing() {
         ),
         (counted, format!("module.m.{BUCKET}")),
     ] {
-        let expected = "error: owner also manages this bucket";
+        let expected = "error: This bucket is also managed by stack `owner`";
         assert_eq!(consequences(&main, &row), expected, "{main}");
     }
 }
@@ -302,8 +307,11 @@ fn a_fix_keeps_the_object() {
 
 #[test]
 fn a_new_resource_is_compared_before_its_first_apply() {
-    let fails = |noun: &str| format!("error: The next apply fails, because owner has this {noun}");
-    let adopts = |noun: &str| format!("error: The next apply takes over this {noun} from owner");
+    let fails = |noun: &str| {
+        format!("error: The next apply fails because stack `owner` already manages this {noun}")
+    };
+    let adopts =
+        |noun: &str| format!("error: The next apply takes over this {noun} from stack `owner`");
     let named = |address: &str, more: &str| resource(address, &format!("name = 'shop'\n  {more}"));
     let role = "provider 'aws' {\n  assume_role {\n    role_arn = 'arn:aws:iam::111122223333:role/x'\n  }\n}\n";
     for (main, rows, expected) in [
@@ -509,15 +517,16 @@ fn a_default_vpc_is_not_destroyed() {
     let row = VPC.replace("aws_vpc", "aws_default_vpc");
     assert_eq!(
         consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
-        "error: b also manages this VPC"
+        "error: This VPC is also managed by stack `b`"
     );
 }
 
 #[test]
 fn an_object_can_be_new_in_two_stacks() {
     let stack = bucket("bucket = 'new'") + BACKEND;
-    let title =
-        |other| format!("This bucket is also created by {other}, so the second apply fails");
+    let title = |other| {
+        format!("This bucket is also created by stack `{other}`, so the second apply fails")
+    };
     assert_eq!(
         consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
         format!("error: {}\nerror: {}", title("b"), title("a"))
@@ -530,7 +539,7 @@ fn a_duplicate_that_changes_its_realm_is_reported_once() {
         format!(
             r#"#- {name}/main.tf
 resource "aws_s3_bucket" "b" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (aws_s3_bucket, realm green). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (aws_s3_bucket, realm `green`). Note: applying either stack overwrites
   tags = {{ "gantrycd:resource-identity-realm" = "green" }}
 }}
 #- {name}/terraform.tfstate

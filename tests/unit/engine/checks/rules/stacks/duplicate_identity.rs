@@ -39,12 +39,12 @@ fn the_same_bucket_in_two_stacks() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: their applies overwrite each other. Help: copy missing settings to stack `b`, then swap the resource in stack `a` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: applying either stack overwrites the other's changes. Help: copy missing settings to stack `b`, then swap the resource in stack `a` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.y of b manages the same object as aws_s3_bucket.x of a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.y` in stack `b` manages the same object as `aws_s3_bucket.x` in stack `a`
 }
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
@@ -88,14 +88,14 @@ fn resolved_by_an_edit_is_information_until_applied() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate.
   tags = { "gantrycd:resource-identity-realm" = "mine" }
 }
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#,
@@ -108,7 +108,7 @@ fn caused_by_an_edit_is_reported_before_the_apply() {
         r#"
 #- a/main.tf
 resource "aws_vpc" "x" {
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply.
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate.
   tags = { "gantrycd:resource-identity" = local.id }
 }
 locals {
@@ -124,7 +124,7 @@ provider "aws" {
   region = "eu-west-1"
 }
 resource "aws_vpc" "new" {
-^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply
+^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate
   tags = { "gantrycd:resource-identity" = "net/main" }
 }
 "#,
@@ -202,14 +202,14 @@ variable "tags" {{
 variable "realm" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: applying either stack overwrites
   tags = {tags}
 }}
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: applying either stack overwrites
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -249,7 +249,7 @@ aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
     let text = [&*developer("alice"), &*developer("bob"), given].concat();
     let text = text.replace(
         "resource \"aws_sqs_queue\" \"q\" {",
-        "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply",
+        "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate",
     );
     check(&text);
 }
@@ -273,7 +273,7 @@ fn ignored_changes_resolve_nothing() {
 #- a/main.tf
 {provider}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: applying either stack overwrites
   tags = {{ "gantrycd:resource-identity-realm" = "mine" }}
            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
   {lifecycle}
@@ -282,7 +282,7 @@ resource "aws_s3_bucket" "x" {{
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: applying either stack overwrites
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -296,7 +296,7 @@ fn change_of_a_key_that_is_not_ignored_resolves_it() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
   tags = { "gantrycd:resource-identity-realm" = "mine" }
   lifecycle {
     ignore_changes = [tags["Name"], bucket, tags.Owner]
@@ -306,7 +306,7 @@ resource "aws_s3_bucket" "x" {
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#,
@@ -336,7 +336,7 @@ module "m" {{
 }}
 #- a/m/main.tf
 resource "aws_s3_bucket" "new" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: applying either stack overwrites
 #- a/terraform.tfstate
 aws_s3_bucket.old arn=arn:aws:s3:::logs
 {LOGS}"#
@@ -346,8 +346,8 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
 #[test]
 fn removed_row_has_only_a_recorded_claim() {
     for removed in [
-        "removed {\n^^^^^^^ duplicate-identity: the next apply resolves this\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
-        "removed {\n^^^^^^^ duplicate-identity: their applies overwrite\n  from = aws_s3_bucket.x\n}",
+        "removed {\n^^^^^^^ duplicate-identity: the next apply resolves the duplicate\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
+        "removed {\n^^^^^^^ duplicate-identity: applying either stack overwrites\n  from = aws_s3_bucket.x\n}",
     ] {
         check(&format!(
             "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{LOGS}"
@@ -365,17 +365,17 @@ fn import_has_a_planned_claim() {
     ] {
         let import = import(what);
         check(&format!(
-            "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from b\n{import}{LOGS}"
+            "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`\n{import}{LOGS}"
         ));
     }
     // Without a resource block, the finding is at the import.
     check(&format!(
-        "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from b\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
+        "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from stack `b`\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
     ));
     // The name of a bucket is enough.
     let by_name = import("id = \"logs\"");
     check(&format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from b\n{by_name}{LOGS}"
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`\n{by_name}{LOGS}"
     ));
     let other = import("id = \"old-logs\"");
     check(&format!(
@@ -400,8 +400,7 @@ import {{
 "#
         )
     };
-    let found =
-        "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x[\"logs\"] of a manages";
+    let found = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x[\"logs\"]` in stack `a` manages";
     check(&format!("{}{LOGS}", import("toset([\"logs\"])", found)));
     let alone = LOGS.lines().filter(|it| !it.starts_with('^'));
     let alone: String = alone.map(|it| format!("{it}\n")).collect();
@@ -420,10 +419,13 @@ import {{
 fn disabled_resource_has_only_a_recorded_claim() {
     let found = |what| format!("^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}");
     for (enabled, what) in [
-        ("false", "a destroys"),
-        ("!local.on", "a destroys"),
-        ("true", "no realm). Note: their applies overwrite"),
-        ("var.on", "no realm). Note: their applies overwrite"),
+        ("false", "stack `a` destroys"),
+        ("!local.on", "stack `a` destroys"),
+        ("true", "no realm). Note: applying either stack overwrites"),
+        (
+            "var.on",
+            "no realm). Note: applying either stack overwrites",
+        ),
     ] {
         let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
         let other = format!(
@@ -449,7 +451,7 @@ fn disabled_resource_has_no_planned_claim() {
     for (enabled, found) in [
         (
             "true",
-            "^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply",
+            "^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate",
         ),
         ("false", ""),
         ("var.unknown", ""),
@@ -485,7 +487,7 @@ fn instance_without_a_key_has_only_a_recorded_claim() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: a destroys
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: stack `a` destroys
   for_each = toset(["other"])
 }}
 #- a/terraform.tfstate
@@ -500,15 +502,15 @@ fn three_addresses_in_two_stacks_are_one_duplicate() {
         r#"
 #- a/main.tf
 resource "aws_vpc" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_vpc.y of a and aws_vpc.x of b
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.y` in stack `a` and `aws_vpc.x` in stack `b`
 resource "aws_vpc" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_vpc.x of a and aws_vpc.x of b
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.x` in stack `a` and `aws_vpc.x` in stack `b`
 #- a/terraform.tfstate
 aws_vpc.x id=net/main
 aws_vpc.y id=net/main
 #- b/main.tf
 resource "aws_vpc" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_vpc.x of a and aws_vpc.y of a
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.x` in stack `a` and `aws_vpc.y` in stack `a`
 #- b/terraform.tfstate
 aws_vpc.x id=net/main
 "#,
@@ -533,7 +535,7 @@ module "m" {
 module.m.aws_s3_bucket.x[0] arn=arn:aws:s3:::logs
 #- modules/m/main.tf
 resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: module.m.aws_s3_bucket.x[0] of a manages the same object as module.m.aws_s3_bucket.x[0] of b
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `module.m.aws_s3_bucket.x[0]` in stack `a` manages the same object as `module.m.aws_s3_bucket.x[0]` in stack `b`
   count = 1
 }
 "#,
@@ -575,14 +577,14 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
     let tags = r#"tags = { "gantrycd:resource-identity-realm" = "r" }"#;
     let realm = format!("resource \"aws_s3_bucket\" \"x\" {{\n  {tags}\n}}");
     for (module, found) in [
-        ("locals {}", "a destroys"),
-        (&realm, "the next apply resolves this"),
+        ("locals {}", "stack `a` destroys"),
+        (&realm, "the next apply resolves the duplicate"),
     ] {
         check_without_data_loss(&installed("~> 1.0", module, found));
         check(&installed(
             "~> 2.0",
             module,
-            "no realm). Note: their applies overwrite",
+            "no realm). Note: applying either stack overwrites",
         ));
     }
 }
@@ -643,7 +645,7 @@ fn a_resource_of_an_installed_module_is_shown_at_the_call() {
     let text = r#"
 #- a/main.tf
 module "logs" {
-^^^^^^^^^^^^^ duplicate-identity: module.logs.module.inner["k"].aws_s3_bucket.x of a manages
+^^^^^^^^^^^^^ duplicate-identity: `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a` manages
   source = "example/logs/aws"
 }
 #- a/.terraform/modules/modules.json
@@ -664,7 +666,7 @@ resource "aws_s3_bucket" "x" {}
 module.logs.module.inner["k"].aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as module.logs.module.inner["k"].aws_s3_bucket.x of a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a`
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#;
@@ -682,7 +684,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
     let titles = Vec::from_iter(at_call.fixes(&snapshot).into_iter().map(|it| it.title));
     assert_eq!(
         titles,
-        ["Ignore the duplicates of all resources in module.logs"]
+        ["Ignore duplicates for all resources in module.logs"]
     );
 }
 
@@ -692,13 +694,13 @@ fn a_deposed_object_of_one_stack_and_a_current_one_of_another() {
         r#"
 #- a/main.tf
 resource "aws_lb" "l" {}
-^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_lb.l (deposed) of a manages
+^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_lb.l` (deposed) in stack `a` manages
 #- a/terraform.tfstate
 aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
 aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/2 deposed=745ba0c6
 #- b/main.tf
 resource "aws_lb" "l" {}
-^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_lb.l (deposed) of a
+^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_lb.l` (deposed) in stack `a`
 #- b/terraform.tfstate
 aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/2
 "#,
@@ -710,7 +712,7 @@ fn a_claim_without_a_block_is_related_at_its_state() {
     let text = r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.gone of b
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.gone` in stack `b`
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/terraform.tfstate
@@ -951,7 +953,7 @@ fn in_json() {
         r#"
 #- a/main.tf.json
 {"resource": {"aws_s3_bucket": {"é": {}}}}
-                                ^^^ duplicate-identity: aws_s3_bucket.é of a manages
+                                ^^^ duplicate-identity: `aws_s3_bucket.é` in stack `a` manages
 #- a/terraform.tfstate
 aws_s3_bucket.é arn=arn:aws:s3:::logs
 #- b/terraform.tfstate
@@ -973,14 +975,14 @@ fn opt_out_counts_beside_unknown_tags() {
 variable "tags" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
   tags = {tags}
 }}
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#

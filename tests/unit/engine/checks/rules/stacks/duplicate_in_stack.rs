@@ -6,9 +6,9 @@ fn one_object_at_two_addresses() {
         r#"
 #- a/main.tf
 resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd treats them as one object. Help: copy missing settings to the other resource
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: destroying either resource destroys the object for both. Help: copy missing settings to the other resource
 resource "aws_iam_policy" "two" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.two[0] of a is the same object as aws_iam_policy.one of a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.two[0]` in stack `a` is the same object as `aws_iam_policy.one` in stack `a`
   count = 2
 }
 #- a/terraform.tfstate
@@ -25,7 +25,7 @@ fn count_over_one_declared_id_is_one_finding() {
         r#"
 #- a/main.tf
 resource "aws_subnet" "s" {
-^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_subnet.s[0] of a is the same object as aws_subnet.s[1] of a and aws_subnet.s[2] of a
+^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_subnet.s[0]` in stack `a` is the same object as `aws_subnet.s[1]` in stack `a` and `aws_subnet.s[2]` in stack `a`
   count = 3
   tags  = { "gantrycd:resource-identity" = "net/a" }
 }
@@ -62,7 +62,7 @@ locals {
   id = join("/", ["net", "é"])
 }
 resource "aws_subnet" "s" {
-^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: net/é (aws_subnet, no realm). Note: the duplicate begins with the next apply.
+^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: net/é (aws_subnet, no realm). Note: the next apply introduces this duplicate.
   for_each = toset(["a", "b"])
   tags     = { "gantrycd:resource-identity" = local.id }
 }
@@ -114,7 +114,7 @@ resource "aws_subnet" "private" {
 
 #[test]
 fn a_copy_of_an_applied_resource_is_reported_if_that_keeps_its_name() {
-    let marks = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_subnet.old already manages this subnet\n";
+    let marks = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: This subnet is already managed by `aws_subnet.old`\n";
     let ignored = "\"10.0.1.0/24\"\n  lifecycle { ignore_changes = [cidr_block] }";
     for (old_range, marks) in [
         (r#""10.0.1.0/24""#, marks),

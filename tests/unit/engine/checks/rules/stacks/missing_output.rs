@@ -21,7 +21,7 @@ locals { net = data.terraform_remote_state.net.outputs }
 
 const READ: &str = "output \"o\" { value = local.net.old }\n";
 const STATE: &str = "#- net/terraform.tfstate\noutput.old\noutput.unread\n";
-const MISSING: &str = "net declares no output old";
+const MISSING: &str = "Stack `net` has no output named `old`";
 
 fn workspace(reader: &str, more: &str) -> String {
     format!(
@@ -65,8 +65,8 @@ fn a_recorded_output_is_reported_in_both_stacks() {
     assert_eq!(
         titles(&workspace(READ, STATE)),
         [
-            "The next apply of net removes the output old",
-            "The next apply breaks app: it removes the output old"
+            "The next apply of stack `net` removes the output `old`",
+            "The next apply breaks stack `app` by removing the output `old`"
         ]
     );
     assert_eq!(
@@ -202,7 +202,7 @@ fn no_fix_guesses_an_output_from_its_spelling() {
         let before = workspace(&line.replace("NAME", "vp$0cid"), "");
         assert_eq!(
             fixture::actions(&before),
-            ["Allow missing-output here with a comment"]
+            ["Suppress missing-output here with a comment"]
         );
     }
 }

@@ -14,9 +14,9 @@ fn findings(text: &str) -> Vec<Finding> {
 fn both_forms_of_a_dependency_need_a_unit() {
     check(&format!(
         r#"{WEB}dependency "ecr" {{ config_path = "../ecr" }}
-                                  ^^^^^^ warning missing-stack: so each plan fails
+                                  ^^^^^^ warning missing-stack: so every plan fails
 dependencies {{ paths = ["../docs"] }}
-                         ^^^^^^^ warning missing-stack: web depends on docs, which is not a unit
+                         ^^^^^^^ warning missing-stack: Stack `web` depends on `docs`, which isn't a Terragrunt unit
 inputs = {{ url = dependency.ecr.outputs.url }}
 #- docs/README.md
 "#
@@ -68,10 +68,13 @@ fn units_that_include_one_dependency_share_a_finding() {
     let [finding] = &found[..] else {
         panic!("{found:?}")
     };
-    assert_eq!(finding.text.title, "a depends on ecr, which is not a unit");
+    assert_eq!(
+        finding.text.title,
+        "Stack `a` depends on `ecr`, which isn't a Terragrunt unit"
+    );
     assert_eq!(
         Vec::from_iter(finding.text.notes()),
-        ["this also affects b"]
+        ["this also affects stack `b`"]
     );
 }
 
@@ -104,7 +107,7 @@ fn findings_after_refresh(owner: &str, key: &str, arguments: &str) -> Vec<Findin
 #[test]
 fn a_stored_state_shows_that_an_address_lost_its_stack() {
     for (owner, reason) in [
-        (String::new(), "its configuration is gone"),
+        (String::new(), "its configuration has been deleted"),
         (backend("a", "new"), "its backend has changed"),
     ] {
         let found = findings_after_refresh(&owner, "a", "");
@@ -114,7 +117,7 @@ fn a_stored_state_shows_that_an_address_lost_its_stack() {
         assert_eq!(finding.severity, Severity::Warning);
         assert_eq!(
             finding.text.title,
-            "b reads a state that a no longer writes"
+            "Stack `b` reads a state that stack `a` no longer writes"
         );
         assert!(finding.message().contains(reason), "{finding:?}");
     }

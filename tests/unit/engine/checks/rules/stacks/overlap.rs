@@ -44,7 +44,7 @@ fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
     let harms = findings.iter().filter_map(|finding| {
         Some(format!(
             "{} {} {}",
-            finding.stack()?,
+            finding.stack_name()?,
             finding.code,
             finding.harm()?.as_str()
         ))
@@ -468,7 +468,7 @@ fn a_duplicate_lists_the_slots_of_its_object() {
         assert!(
             finding
                 .message()
-                .contains("duplicates too: aws_s3_bucket_public_access_block")
+                .contains("duplicated too: `aws_s3_bucket_public_access_block`")
         );
     }
 }
@@ -490,7 +490,8 @@ fn keeping_an_object_keeps_its_shared_settings() {
         [&shared, BUCKET],
         [&format!("$0{}", provider.trim_end()), BUCKET],
     );
-    let title = "Keep the object: remove aws_s3_bucket.x from b with destroy = false, and keep 1 related resource";
+    let title = "Keep the object: remove `aws_s3_bucket.x` from stack `b` with \
+                  `destroy = false`, and keep 1 related resource";
     assert!(actions(&deleted).contains(&title.to_owned()));
     check_action(&deleted, title, &format!("{provider}\n{bucket}\n{setting}"));
 }
@@ -550,11 +551,14 @@ fn stacks_that_share_a_module_get_one_finding() {
     assert_eq!(
         notes,
         [
-            ("exclusive-list", "a, b and 2 more share this block"),
-            ("same-slot", "a, b and c share this block"),
+            (
+                "exclusive-list",
+                "stacks `a`, `b` and 2 more share this block"
+            ),
+            ("same-slot", "stacks `a`, `b` and `c` share this block"),
             (
                 "same-slot",
-                "the resource is module.m.aws_s3_bucket_notification.x of d"
+                "the resource is `module.m.aws_s3_bucket_notification.x` in stack `d`"
             ),
         ]
     );

@@ -49,7 +49,7 @@ fn findings(text: &str) -> Vec<Finding> {
 fn check(parts: &[&str], expected: &str) {
     let text = parts.concat();
     let found = findings(&text).into_iter().map(|it| {
-        let (stack, harm) = (it.stack().unwrap(), it.harm().unwrap().as_str());
+        let (stack, harm) = (it.stack_name().unwrap(), it.harm().unwrap().as_str());
         let cause = if it.is_cause() { " (cause)" } else { "" };
         format!("{stack} {} {harm}{cause}", it.severity.as_str())
     });
@@ -80,11 +80,11 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     let found = findings(&[&stack("a", S3, &blocks), &stack("b", S3, LOGS), STATE, rows].concat());
     assert_eq!(
         found[1].text.title,
-        "The next apply destroys 3 resources of a"
+        "The next apply destroys 3 resources managed by stack `a`"
     );
     assert_eq!(
         Vec::from_iter(found[1].text.notes()),
-        ["`b` does not declare aws_s3_bucket.audit and 2 more, so it destroys them"]
+        ["stack `b` doesn't declare `aws_s3_bucket.audit` and 2 more, so it destroys them"]
     );
 }
 
@@ -459,7 +459,7 @@ fn a_copied_workspace_key_prefix_is_a_shared_state() {
     check(&[&pair(&backend("teams/a"))], WARNINGS);
     let help = findings(&[&*copied, &other].concat())[0].message();
     assert!(
-        help.contains("both have one `workspace_key_prefix`"),
+        help.contains("both stacks have the same `workspace_key_prefix`"),
         "{help}"
     );
 

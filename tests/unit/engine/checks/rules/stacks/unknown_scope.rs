@@ -174,7 +174,7 @@ fn the_state_wins_over_a_setting() {
     check(&format!(
         r#"{one}{}#- gantrycd.hcl
 scopes = {{ aws = "444455556666" }}
-                 ^^^^^^^^^^^^^^ warning workspace-file: a has another account: 111122223333
+                 ^^^^^^^^^^^^^^ warning workspace-file: Stack `a` uses a different account: `111122223333`
 "#,
         stack("b", &[POLICY])
     ));
@@ -182,7 +182,7 @@ scopes = {{ aws = "444455556666" }}
         r#"{one}{other}{}#- gantrycd.hcl
 stack "*" {{
   scopes = {{ aws = "prod" }}
-                   ^^^^^^ warning workspace-file: a has 111122223333, but b has 999922223333
+                   ^^^^^^ warning workspace-file: stack `a` uses `111122223333`, but stack `b` uses `999922223333`
 }}
 "#,
         stack("c", &[POLICY])

@@ -11,9 +11,9 @@ use gantrycd_support::fixture::Fixture;
 
 const ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
 const BY_NAME: &str = "data 'aws_sns_topic' 't' {\n  name = 'sales'\n}\n";
-const BREAKS: &str = "error: The next apply destroys a topic that b reads";
-const MAY_BREAK: &str = "warning: The next apply destroys a topic that b reads";
-const DANGLES: &str = "warning: The next apply destroys a topic that b uses";
+const BREAKS: &str = "error: The next apply destroys a topic that stack `b` reads";
+const MAY_BREAK: &str = "warning: The next apply destroys a topic that stack `b` reads";
+const DANGLES: &str = "warning: The next apply destroys a topic that stack `b` uses";
 
 /// `a` has the object of `row` in its state, and `b` has read it. `'` stands for `"`.
 fn stacks(row: &str, a: &str, b: &str) -> Fixture {
@@ -84,11 +84,11 @@ fn an_unread_module_is_named_unless_it_has_rows() {
     let remote = "module 'dns' { source = 'org/dns/aws' }";
     let nested = format!("module 'net' {{ source = './net' }}\n#- a/net/main.tf\n{remote}");
     for (a, expected) in [
-        (remote, "module.dns is not installed"),
-        (&nested, "module.net.module.dns is not installed"),
+        (remote, "`module.dns` is not installed"),
+        (&nested, "`module.net.module.dns` is not installed"),
         (
             "module 'dns' { source = './missing' }",
-            "module.dns was not read",
+            "`module.dns` couldn't be read",
         ),
     ] {
         let findings = checks::run(&stacks(row, a, BY_NAME).snapshot(), &Default::default());
@@ -143,7 +143,10 @@ fn a_new_name_breaks_the_reader() {
         "resource 'aws_iam_user' 'u' { name = 'deploy' }",
         "data 'aws_iam_user' 'u' { user_name = 'ci' }",
     );
-    assert_eq!(found, "error: The next apply renames a user that b reads");
+    assert_eq!(
+        found,
+        "error: The next apply renames a user that stack `b` reads"
+    );
 }
 
 #[test]

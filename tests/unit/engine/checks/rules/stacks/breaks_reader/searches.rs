@@ -28,8 +28,8 @@ fn vpc(name: &str, body: &str) -> String {
 const MAIN: &str = "tags = { Name = \"main\" }";
 const CORE: &str = "tags = { Name = \"core\" }";
 const FILTER: &str = "filter {\nname = \"tag:Name\"\nvalues = [\"main\"]\n}";
-const HIDES: &str = "After the next apply, b cannot find this VPC";
-const DESTROYS: &str = "The next apply destroys a VPC that b reads";
+const HIDES: &str = "After the next apply, stack `b` can't find this VPC";
+const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
 
 /// `a` has applied a VPC with the tag `Name = "main"`, and `b` has found it. More rows of `a` can
 /// follow.
@@ -49,7 +49,7 @@ fn single(owner: &str, search: &str, recorded_search: &str) -> String {
 #[test]
 fn a_changed_tag_is_reported_at_the_owner() {
     let owner = "resource \"aws_vpc\" \"x\" {\n\
-        ^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: a changes the tag `Name` of aws_vpc.x\n\
+        ^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: stack `a` changes the tag `Name` of `aws_vpc.x`\n\
         tags = { Name = \"core\" }\n}";
     check(&single(owner, MAIN, ""));
 }
@@ -185,7 +185,7 @@ fn a_search_and_a_use_of_one_object_share_a_finding() {
     assert_eq!(finding.severity, Severity::Warning);
     let message = finding.message();
     assert!(
-        message.contains("searches for it") && message.contains("`vpc_id`"),
+        message.contains("looks it up") && message.contains("`vpc_id`"),
         "{message}"
     );
 }
@@ -231,7 +231,7 @@ data "aws_subnets" "x" {{
     )
 }
 
-const EMPTIES: &str = "The next apply empties a list that b reads";
+const EMPTIES: &str = "The next apply empties a list that stack `b` reads";
 
 #[test]
 fn a_list_is_reported_once_and_only_if_it_becomes_empty() {
@@ -266,7 +266,7 @@ fn the_state_has_the_search_of_a_module_that_is_not_installed() {
         "{text}module \"m\" {{ source = \"acme/web/aws\" }}\n"
     ));
     assert!(
-        found[0].message().contains("module.m is not installed"),
+        found[0].message().contains("`module.m` is not installed"),
         "{found:?}"
     );
     assert_eq!(titles(&format!("{text}locals {{}}\n")), [""; 0]);

@@ -32,8 +32,8 @@ fn each_finding_of_a_cycle_names_the_unused_block() {
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         assert!(findings.len() >= 2, "{rest}");
         for finding in findings {
-            let help =
-                "delete `data.terraform_remote_state.a` in stack `b`, which nothing refers to";
+            let help = "delete `data.terraform_remote_state.a` from stack `b`, \
+                        because nothing refers to it";
             assert_eq!(finding.message().contains(help), is_unused, "{rest}");
         }
     }

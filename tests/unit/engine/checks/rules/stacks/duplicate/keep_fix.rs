@@ -92,7 +92,7 @@ fn a_new_address_of_the_object_gets_a_moved_block() {
         );
         assert_eq!(
             consequences(&fixed, BUCKET),
-            "error: owner also manages this bucket"
+            "error: This bucket is also managed by stack `owner`"
         );
     }
     let other = resource("aws_s3_bucket.new", "bucket = 'other'");

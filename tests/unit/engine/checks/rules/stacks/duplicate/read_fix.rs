@@ -22,7 +22,7 @@ fn an_import_does_not_fail_and_the_fix_deletes_it() {
         removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
     check_action(
         &workspace(&main, VPC),
-        "Read it here, manage it in owner",
+        "Read it here, manage it in stack `owner`",
         after,
     );
 }
@@ -44,7 +44,7 @@ output "all" {
     );
     check_action(
         &workspace(&before, BUCKET),
-        "Read it here, manage it in owner",
+        "Read it here, manage it in stack `owner`",
         &after,
     );
 }

@@ -165,7 +165,7 @@ fn an_edit_of_an_endpoint_changes_the_finding() {
     );
     assert_eq!(
         found[0].text.title,
-        "This id is also in b, but on another server"
+        "This ID is also used by stack `b`, but on a different server"
     );
     assert!(
         found[0]

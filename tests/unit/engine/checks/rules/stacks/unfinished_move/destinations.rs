@@ -35,7 +35,10 @@ fn the_nearest_of_two_destinations_is_named_but_gets_no_fix() {
             + &stack("prod/db", &[block], &[])
     };
     assert_findings(&text(KEY), &["warning in prod/app", "warning in prod/db"]);
-    assert_refused(&text(KEY), "dev/db fits one of the resources");
+    assert_refused(
+        &text(KEY),
+        "one of the resources could just as well have moved to or from stack `dev/db`",
+    );
     let allowed = text(&format!("# gantrycd-ls: allow unfinished-move\n{KEY}"));
     assert_findings(&allowed, &["warning in dev/db", "warning in prod/app"]);
 }

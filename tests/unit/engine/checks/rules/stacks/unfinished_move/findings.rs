@@ -32,12 +32,12 @@ fn a_whole_move_has_one_finding_in_each_stack() {
     let messages = assert_findings(
         &text,
         &[
-            "error in a: a destroys a table, and b creates an empty one",
-            "warning in b: a destroys a table",
+            "error in a: Stack `a` destroys a table, and stack `b` creates an empty one",
+            "warning in b: Stack `a` destroys a table",
         ],
     );
     assert!(
-        messages.contains("also has aws_kms_key.main") && !messages.contains("first"),
+        messages.contains("also includes `aws_kms_key.main`") && !messages.contains("first"),
         "{messages}"
     );
     assert!(!order(&text).1);
@@ -47,7 +47,10 @@ fn a_whole_move_has_one_finding_in_each_stack() {
 fn a_forgotten_object_needs_an_import_unless_the_creation_adopts_it() {
     assert_findings(
         &forgotten(&[TABLE]),
-        &["information in a", "error in b: The next apply of b fails"],
+        &[
+            "information in a",
+            "error in b: The next apply of stack `b` fails",
+        ],
     );
     let row = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:x";
     let text = stack("a", &[&forget("aws_sns_topic.x")], &[row])
@@ -58,7 +61,7 @@ fn a_forgotten_object_needs_an_import_unless_the_creation_adopts_it() {
         );
     assert_findings(
         &text,
-        &["information in a", "information in b: b takes over"],
+        &["information in a", "information in b: Stack `b` takes over"],
     );
 }
 
@@ -68,7 +71,7 @@ fn the_new_stack_imports_first_unless_it_needs_a_new_output() {
     let text = forgotten(&[TABLE, &import]);
     assert_findings(
         &text,
-        &["information in a: Apply b first: it imports this table"],
+        &["information in a: Apply stack `b` first: it imports this table"],
     );
     assert_eq!(order(&text), ("b | a".to_owned(), true));
 
@@ -99,13 +102,13 @@ fn an_import_with_another_name_is_destroyed() {
                 &text,
                 &[
                     "information in a",
-                    "error in b: b imports this table from a, and then destroys it",
+                    "error in b: Stack `b` imports this table from stack `a` and then destroys it",
                 ],
             );
         }
         assert_findings(
             &stack("b", &[&table, import], &[]),
-            &["error in b: b imports this table, and then destroys it"],
+            &["error in b: Stack `b` imports this table and then destroys it"],
         );
         let ignoring = table
             .replace('{', "{\n")
@@ -137,19 +140,22 @@ fn a_real_plan_shows_each_replaced_import() {
         .iter()
         .find(|it| it.severity == checks::Severity::Error)
         .unwrap();
-    assert!(error.message().contains("from a, and then destroys it: b replaces aws_dynamodb_table.orders, because `hash_key` changes"));
+    assert!(error.message().contains(
+        "from stack `a` and then destroys it: stack `b` replaces \
+         `aws_dynamodb_table.orders`, because `hash_key` changes"
+    ));
 }
 
 #[test]
 fn a_generated_id_makes_a_move_only_likely() {
     let messages = assert_findings(
         &pasted(&[KEY], &[KEY_ROW]),
-        &["warning in a: a destroys a key", "warning in b"],
+        &["warning in a: Stack `a` destroys a key", "warning in b"],
     );
-    assert!(messages.contains("only likely"));
+    assert!(messages.contains("looks like a move, but may not be one"));
     assert_findings(
         &pasted(&[VPC], &[VPC_ROWS]),
-        &["information in a: a destroys", "information in b"],
+        &["information in a: Stack `a` destroys", "information in b"],
     );
 }
 
@@ -195,7 +201,7 @@ fn an_unknown_account_or_state_is_a_doubt() {
         &unfetched(pasted(&[TABLE], &[TABLE_ROW])),
         &["warning in a", "warning in b"],
     );
-    assert!(messages.contains("no state of b is known"));
+    assert!(messages.contains("no state is available for stack `b`"));
     let split_off =
         unfetched(pasted(&[TABLE], &[TABLE_ROW])).replace("allowed_account_ids", "# ids");
     assert_findings(&split_off, &["warning in a", "warning in b"]);
@@ -219,14 +225,14 @@ fn an_unknown_account_or_state_is_a_doubt() {
 fn a_comment_accepts_the_loss_of_its_own_object() {
     let comment = "# gantrycd-ls: allow unfinished-move";
     let text = pasted(&[comment, TABLE], &[TABLE_ROW]);
-    let wait = "information in b: Apply a first: it destroys the old table";
+    let wait = "information in b: Apply stack `a` first: it destroys the old table";
     assert_findings(&text, &[wait]);
     assert_eq!(order(&text), ("a | b".to_owned(), true));
     let text = pasted(&[comment, TABLE, KEY], &[TABLE_ROW, KEY_ROW]);
     assert_findings(
         &text,
         &[
-            "warning in a: a destroys a key",
+            "warning in a: Stack `a` destroys a key",
             "information in b: This must wait for stack `a`",
             "warning in b",
         ],
@@ -240,7 +246,7 @@ fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
     assert_findings(
         &text,
         &[
-            "error in a: The next apply destroys a VPC of b",
+            "error in a: The next apply destroys a VPC managed by stack `b`",
             "error in b",
         ],
     );
@@ -254,7 +260,7 @@ fn a_typo_in_the_import_hides_no_destruction() {
         &Default::default(),
     ));
     assert!(
-        found[0].starts_with("warning in a: a destroys a table"),
+        found[0].starts_with("warning in a: Stack `a` destroys a table"),
         "{found:?}"
     );
 }
@@ -275,11 +281,11 @@ locals { name = "or${random_id.s.hex}" }"#;
         &text,
         &[
             "information in a",
-            "error in b: b imports this table from a, and then",
+            "error in b: Stack `b` imports this table from stack `a` and then",
         ],
     );
     assert!(
-        messages.contains("name gets a new value from random_id.s"),
+        messages.contains("`name` gets a new value from `random_id.s`"),
         "{messages}"
     );
     let imported = text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals"));
@@ -287,8 +293,8 @@ locals { name = "or${random_id.s.hex}" }"#;
         &imported.replace("{}", "{ keepers = { a = 1 } }"),
         &[
             "information in a",
-            "error in b: b imports this table",
-            "error in b: b imports this random value",
+            "error in b: Stack `b` imports this table",
+            "error in b: Stack `b` imports this random value",
         ],
     );
     for harmless in [
@@ -296,7 +302,7 @@ locals { name = "or${random_id.s.hex}" }"#;
         text.replace("random_id.s.hex", "data.x.y.hex"),
         format!("{text}random_id.s\n"),
     ] {
-        assert_findings(&harmless, &["information in a: Apply b first"]);
+        assert_findings(&harmless, &["information in a: Apply stack `b` first"]);
     }
 }
 
@@ -362,17 +368,17 @@ fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
     let row = format!("{CLAIM} .id=shop/files .metadata.name=files .metadata.namespace=shop");
     let versioned = CLAIM_BLOCK.replace("claim", "claim_v1");
     let text = stack("a", &[CLUSTER], &[&row]) + &stack("b", &[CLUSTER, &versioned], &[]);
-    assert_findings(&text, &["error in a: a destroys", "warning in b"]);
+    assert_findings(&text, &["error in a: Stack `a` destroys", "warning in b"]);
 
     let finished = stack(
         "b",
         &[CLUSTER, CLAIM_BLOCK, &import(CLAIM, "shop/files")],
         &[],
     ) + &stack("a", &[CLUSTER, &forget(CLAIM)], &[&row]);
-    assert_findings(&finished, &["information in a: Apply b first"]);
+    assert_findings(&finished, &["information in a: Apply stack `b` first"]);
     assert_findings(
         &finished.replace(r#""files""#, r#""other""#),
-        &["information in a", "error in b: b imports"],
+        &["information in a", "error in b: Stack `b` imports"],
     );
     let with_parent = finished + "kubernetes_namespace.n .id=shop .metadata.name=shop\n";
     let findings =
@@ -396,7 +402,7 @@ fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
         &text,
         &[
             "information in a",
-            "warning in b: The next apply of b fails",
+            "warning in b: The next apply of stack `b` fails",
         ],
     );
     assert_eq!(order(&text.replace(&forget(ORDERS), "")).0, "a | b");

@@ -111,12 +111,12 @@ fn a_call_moves_as_a_whole_also_under_a_new_name() {
     );
     assert_refused(
         &format!("{text}#- m/main.tf\n{TABLE}\n"),
-        "module.db.aws_kms_key.main: a would forget it too",
+        "`module.db.aws_kms_key.main`: stack `a` would forget it too",
     );
     let text = pasted(&[r#"module "db" { source = "acme/db/aws" }"#], &[&rows]);
     assert_refused(
         &text,
-        "module.db is not installed; run `gantrycd-ls refresh --modules b`",
+        "`module.db` is not installed; run `gantrycd-ls refresh --modules b`",
     );
     assert_findings(&text, &["warning in a", "warning in b"]);
 }
@@ -151,7 +151,7 @@ fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
     let blocks = [TABLE, moved, &forget("aws_dynamodb_table.gone")];
     assert_refused(
         &pasted(&blocks, &[TABLE_ROW]),
-        "a `moved` block of b leads away",
+        "a `moved` block in stack `b` has this address as its `from`",
     );
 }
 
@@ -187,7 +187,7 @@ fn each_workspace_imports_its_own_object() {
     assert!(written.contains(
         r#"{ "default" = "default", "prod" = "prod" } : name => id if name == terraform.workspace"#
     ));
-    assert_refused(&text, "a@prod would forget it too");
+    assert_refused(&text, "stack `a@prod` would forget it too");
 }
 
 #[test]
@@ -245,14 +245,14 @@ fn a_setting_follows_its_bucket_or_stops_the_fix() {
     );
     assert_refused(
         &pasted(&[bucket], &rows),
-        "aws_s3_bucket_versioning.x: a moved object may need it",
+        "`aws_s3_bucket_versioning.x`: a moved object may need it",
     );
     let intended = forget("aws_s3_bucket_versioning.x").replace("false", "true");
     finish(&(stack("a", &[&intended], &rows) + &stack("b", &[bucket], &[])));
     let elsewhere = stack("b", &[bucket], &[]).replace("111122223333", "444455556666");
     assert_refused(
         &(stack("a", &[], &rows[..1]) + &elsewhere),
-        "b uses another account",
+        "stack `b` uses a different account",
     );
 }
 
@@ -270,26 +270,26 @@ fn a_refusal_names_its_cause() {
                 &[TABLE, r#"resource "aws_new_type" "x" {}"#],
                 &[TABLE_ROW, "aws_new_type.x"],
             ),
-            "aws_new_type.x: no template",
+            "`aws_new_type.x`: the import ID format for this type is unknown",
         ),
         (
             pasted(
                 &[TABLE, r#"resource "aws_iam_access_key" "x" {}"#],
                 &[TABLE_ROW, "aws_iam_access_key.x"],
             ),
-            "aws_iam_access_key.x: ",
+            "`aws_iam_access_key.x`: ",
         ),
         (
             pasted(&[TABLE], &[&encrypted, KEY_ROW]),
-            "aws_kms_key.main: a moved object may need it",
+            "`aws_kms_key.main`: a moved object may need it",
         ),
         (
             pasted(&[&unknown_name], &[TABLE_ROW]),
-            "aws_dynamodb_table.orders: its name is unknown",
+            "`aws_dynamodb_table.orders`: its name is unknown",
         ),
         (
             pasted(&[KEY], &[KEY_ROW]) + &stack("c", &[KEY], &[]),
-            "c fits one of the resources equally well",
+            "one of the resources could just as well have moved to or from stack `c`",
         ),
         (
             format!("{table}#- a/.terraform-version\n1.6.0\n"),
@@ -323,7 +323,7 @@ fn a_new_directory_needs_the_workspace_of_the_old_stack() {
          #- b/.terraform.lock.hcl\n#- b/main.tf\n{AWS}{table}\n"
     );
     assert_findings(&text, &["warning in a@orders", "warning in b"]);
-    assert_refused(&text, "no workspace `orders` of b is known");
+    assert_refused(&text, "stack `b` has no known workspace `orders`");
     assert_findings(&text.replace("terraform.workspace", "\"sales\""), &[]);
 }
 
@@ -376,7 +376,7 @@ fn a_move_between_workspaces_and_directories_is_refused() {
     let workspace = |name: &str, rows: &str| {
         format!("#- all/terraform.tfstate.d/{name}/terraform.tfstate\noutput.x\n{rows}\n")
     };
-    let refusal = "don't all move to or from one other directory";
+    let refusal = "don't all move to or from the same directory";
 
     let mut merged = format!("#- all/main.tf\n{AWS}{}\n", table("terraform.workspace"));
     let mut split = format!("#- all/main.tf\n{AWS}");

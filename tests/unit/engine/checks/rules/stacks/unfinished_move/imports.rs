@@ -90,7 +90,7 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
     let (block, imported) = (database(SNAPSHOT), import(DATABASE, "shop"));
     let old = stack("a", &[&forget(DATABASE)], &[DATABASE_ROW]);
     let text = old + &stack("b", &[&block, &imported], &[]);
-    let error = "error in b: b imports this cluster from a, and then destroys it";
+    let error = "error in b: Stack `b` imports this cluster from stack `a` and then destroys it";
     let messages = assert_findings(&text, &["information in a", error]);
     assert!(
         messages.contains("ignore_changes = [snapshot_identifier]"),
@@ -101,7 +101,7 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
     let fixture = Fixture::new(&adopted(&block, DATABASE, "shop"));
     let snapshot = fixture.snapshot();
     let findings = run_without_data_loss(&snapshot, &Default::default());
-    assert_eq!(summarise(&findings), [error.replace(" from a", "")]);
+    assert_eq!(summarise(&findings), [error.replace(" from stack `a`", "")]);
     let edits = &findings[0].fixes(&snapshot)[0].edits;
     let path = &edits[0].location.path;
     std::fs::write(path, gantrycd_support::fixture::apply_edits(path, edits)).unwrap();
@@ -128,7 +128,7 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
         (access(""), true),
     ] {
         let block = format!("resource \"aws_eks_cluster\" \"k\" {{\nname = \"k\"\n{lines}\n}}");
-        let expected = ["error in b: b imports this cluster, and then destroys it"];
+        let expected = ["error in b: Stack `b` imports this cluster and then destroys it"];
         let text = adopted(&block, "aws_eks_cluster.k", "k");
         assert_findings(&text, &expected[..usize::from(is_harm)]);
     }
@@ -161,9 +161,13 @@ fn the_old_state_stands_in_for_an_unknown_value() {
             + &stack("b", &[&block, &variable, &import(DATABASE, "shop")], &[])
     };
     for variable in ["", "default = null"] {
-        let doubt = "warning in b: b imports this cluster from a, and may then destroy it";
+        let doubt =
+            "warning in b: Stack `b` imports this cluster from stack `a` and may then destroy it";
         assert_findings(&text(variable, "last"), &["information in a", doubt]);
-        assert_findings(&text(variable, ""), &["information in a: Apply b first"]);
+        assert_findings(
+            &text(variable, ""),
+            &["information in a: Apply stack `b` first"],
+        );
     }
 }
 
@@ -173,7 +177,7 @@ fn a_write_only_secret_is_not_written_again() {
     assert!(finish(&text).contains("ignore_changes = [value_wo_version]"));
     assert_findings(
         &adopted(PARAMETER, "aws_ssm_parameter.key", "key"),
-        &["error in b: b imports this parameter, and then overwrites its secret"],
+        &["error in b: Stack `b` imports this parameter and then overwrites its secret"],
     );
 }
 
@@ -190,9 +194,12 @@ fn a_block_that_the_fix_must_not_edit_is_refused() {
     finish(&secret);
     let other_row = format!("module.m.{PARAMETER_ROW}").replace("111122223333", "444455556666");
     let other = stack("c", &[call], &[&other_row]).replace("111122223333", "444455556666");
-    assert_refused(&(secret + &other), "would also freeze that value in c");
+    assert_refused(
+        &(secret + &other),
+        "would also freeze that value in stack `c`",
+    );
     let overridden = "#- m/override.tf\nresource \"aws_rds_cluster\" \"main\" {}\n";
-    assert_refused(&(restored + overridden), "the fix cannot edit this block");
+    assert_refused(&(restored + overridden), "the fix can't edit this block");
 }
 
 #[test]
@@ -202,7 +209,10 @@ fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
         adopted(&block, "random_password.p", "abcdefghi")
     };
     for line in ["special = false", "min_upper = 1", "keepers = { a = 1 }"] {
-        assert_findings(&password(line), &["error in b: b imports this password"]);
+        assert_findings(
+            &password(line),
+            &["error in b: Stack `b` imports this password"],
+        );
     }
     for line in [
         "special = true",
@@ -300,7 +310,7 @@ fn a_provider_that_cannot_import_the_type_is_refused() {
     assert!(finish(&lock("6.46.0")).contains(",10.0.0.1,,all\""));
     let required = "#- b/versions.tf\nterraform {\n  required_providers {\n    aws = { version = \"~> 5.0\" }\n  }\n}\n";
     for text in [lock("5.100.0"), format!("{text}{required}")] {
-        assert_refused(&text, "only from version 6.");
+        assert_refused(&text, "requires provider version 6.");
     }
 }
 
@@ -316,9 +326,9 @@ fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
             format!("resource \"aws_efs_file_system\" \"x\" {{ creation_token = \"{token}\" }}");
         stack("a", &[&forget(address)], &[&row]) + &adopted(&block, address, id)
     };
-    assert_findings(&text("shop"), &["information in a: Apply b first"]);
+    assert_findings(&text("shop"), &["information in a: Apply stack `b` first"]);
     let messages = assert_findings(&text("orders"), &["information in a", "warning in b"]);
-    assert!(messages.contains("creation_token changes"), "{messages}");
+    assert!(messages.contains("`creation_token` changes"), "{messages}");
 }
 
 #[test]

@@ -8,8 +8,8 @@ use super::{
     KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted, stack,
 };
 
-const LOSS: [&str; 2] = ["warning in a: a destroys", "warning in b"];
-const NOTE: [&str; 2] = ["information in a: a destroys", "information in b"];
+const LOSS: [&str; 2] = ["warning in a: Stack `a` destroys", "warning in b"];
+const NOTE: [&str; 2] = ["information in a: Stack `a` destroys", "information in b"];
 
 /// `b` has neither a state nor an account.
 fn in_new_directory(block: &str, row: &str) -> String {
@@ -89,7 +89,10 @@ fn a_forgotten_object_that_others_use_still_needs_its_import() {
     assert_findings(&text, &["information in a", "information in b"]);
     assert_findings(
         &(text + &stack("c", &[group], &[user])),
-        &["information in a", "warning in b: a forgets a VPC"],
+        &[
+            "information in a",
+            "warning in b: Stack `a` stops managing a VPC",
+        ],
     );
 }
 
@@ -117,14 +120,14 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
          .network_interface.subnetwork={id}"
     );
     let text = old + &stack("b", &[provider, subnet, machine], &[&row]);
-    assert!(assert_findings(&text, &LOSS).contains("the cloud refuses to delete"));
+    assert!(assert_findings(&text, &LOSS).contains("can't be deleted while"));
 }
 
 #[test]
 fn a_removed_block_without_destroy_may_lose_the_data() {
     let removed = "removed {\n  from = aws_kms_key.main\n}";
     let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
-    assert!(assert_findings(&text, &LOSS).contains("whether the object stays"));
+    assert!(assert_findings(&text, &LOSS).contains("whether the object is kept"));
     assert!(finish(&text).contains("destroy = false"));
 }
 
@@ -141,7 +144,7 @@ fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
     let ignoring = text("lifecycle { ignore_changes = [value] }");
     assert_findings(
         &ignoring,
-        &["information in a", "warning in b: b takes over"],
+        &["information in a", "warning in b: Stack `b` takes over"],
     );
 }
 
@@ -163,7 +166,7 @@ fn another_kind_of_repetition_hides_no_move() {
     );
     assert_refused(
         &text(&["0", "1"], r#"for_each = toset(["x", "y"])"#),
-        "may be mixed up",
+        "could get mixed up",
     );
     assert_findings(&text(&["\"x\""], r#"for_each = toset(["y"])"#), &[]);
 }

@@ -47,17 +47,17 @@ const CHANGES: [(&str, &str, Option<&str>); 4] = [
     (
         "resource \"TYPE\" \"new\" { name = \"orders\" }",
         "TYPE.old",
-        Some("move aws_dynamodb_table.old to"),
+        Some("move `aws_dynamodb_table.old` to"),
     ),
     (
         "module \"new\" { source = \"../m\" }",
         "module.old.TYPE.plain[0]",
-        Some("move module.old to module.new"),
+        Some("move `module.old` to `module.new`"),
     ),
     (
         "module \"m\" {\nsource = \"../m\"\nscales = true\n}",
         "module.m.TYPE.plain[0]",
-        Some("to module.m.aws_dynamodb_table.scaled[0]"),
+        Some("to `module.m.aws_dynamodb_table.scaled[0]`"),
     ),
     (
         "resource \"TYPE\" \"x\" { name = \"orders\" }",
@@ -77,7 +77,7 @@ fn readers_and_users_lose_the_data() {
             assert_eq!(*severity, Severity::Warning);
             assert_eq!(
                 *title,
-                format!("The next apply empties a table that b {verb}")
+                format!("The next apply empties a table that stack `b` {verb}")
             );
             assert_eq!(fixes.len(), moved.iter().len(), "{owner}: {fixes:?}");
             assert!(

@@ -258,8 +258,11 @@ fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
     let row = format!("google_project_iam_member.m .member=serviceAccount:{ADDRESS}");
     let owner = r#"resource "google_service_account" "old" { account_id = "next" }"#;
     for (member, expected) in [
-        ("${google_service_account.own.email}", "Apply b first"),
-        ("next@shop-4821.iam.gserviceaccount.com", "No order"),
+        (
+            "${google_service_account.own.email}",
+            "Apply stack `b` first",
+        ),
+        ("next@shop-4821.iam.gserviceaccount.com", "No apply order"),
     ] {
         let user = format!(
             "resource \"google_service_account\" \"own\" {{ account_id = \"own\" }}\n\

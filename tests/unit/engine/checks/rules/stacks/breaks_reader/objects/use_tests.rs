@@ -13,8 +13,8 @@ use gantrycd_support::fixture::Fixture;
 const SUBNET: &str = "aws_subnet.s arn=EC2:subnet/subnet-OLD .id=subnet-OLD";
 const SERVER: &str =
     "aws_spot_instance_request.web arn=EC2:instance/i-0123456789abcdef0 .subnet_id=subnet-OLD";
-const USES: &str = "warning: The next apply destroys a subnet that b uses";
-const NOTE: &str = "information: The next apply destroys a subnet that b uses";
+const USES: &str = "warning: The next apply destroys a subnet that stack `b` uses";
+const NOTE: &str = "information: The next apply destroys a subnet that stack `b` uses";
 const WAITS: &str = "b first";
 
 fn expand(text: &str) -> String {
@@ -103,7 +103,7 @@ fn a_recorded_use_lasts_until_the_configuration_ends_it() {
 fn a_deleted_argument_ends_the_use_unless_the_provider_keeps_it() {
     let key = "aws_kms_key.k arn=arn:aws:kms:eu-west-1:111122223333:key/1234";
     let logs = "aws_cloudwatch_log_group.l .kms_key_id=arn:aws:kms:eu-west-1:111122223333:key/1234";
-    let uses = "warning: The next apply destroys a key that b uses";
+    let uses = "warning: The next apply destroys a key that stack `b` uses";
     for (body, expected) in [
         ("", WAITS),
         ("kms_key_id = null", WAITS),
@@ -126,12 +126,12 @@ fn an_unknown_argument_is_named() {
         (
             SERVER.into(),
             server("subnet_id = var.x"),
-            "the value of aws_spot_instance_request.web.subnet_id is unknown",
+            "the value of `aws_spot_instance_request.web.subnet_id` is unknown",
         ),
         (
             format!("module.app.{SERVER}"),
             remote.into(),
-            "module.app is not installed",
+            "`module.app` is not installed",
         ),
     ] {
         let found = findings(&stacks((SUBNET, ""), (&row, &b)));
@@ -156,7 +156,7 @@ fn an_edited_data_source_ends_the_use_that_it_supplied() {
     for (name, expected) in [
         (
             "sales",
-            "error: The next apply destroys a topic that b reads",
+            "error: The next apply destroys a topic that stack `b` reads",
         ),
         ("orders", WAITS),
     ] {
@@ -174,7 +174,7 @@ fn only_a_lost_id_harms_its_user() {
     let role = format!("aws_iam_role.r arn={arn}");
     let task = format!("aws_ecs_task_definition.t .execution_role_arn={arn}");
     let b = "resource 'aws_ecs_task_definition' 't' { execution_role_arn = var.role }";
-    let uses = "warning: The next apply destroys a role that b uses";
+    let uses = "warning: The next apply destroys a role that stack `b` uses";
     for (a, expected) in [
         ("resource 'aws_iam_role' 'r' { name = 'run' }", ""),
         ("resource 'aws_iam_role' 'new' { name = 'run' }", ""),
@@ -213,7 +213,7 @@ fn a_user_that_prevents_the_deletion_is_harmed_by_an_equal_successor() {
     let policy = format!("aws_iam_policy.p arn={arn}");
     let kept = "resource 'aws_iam_policy' 'p' { name = 'limit' }";
     let again = "resource 'aws_iam_policy' 'new' { name = 'limit' }";
-    let uses = "warning: The next apply destroys a policy that b uses";
+    let uses = "warning: The next apply destroys a policy that stack `b` uses";
     for (a, user, attribute, expected) in [
         (kept, "aws_iam_role", "permissions_boundary", ""),
         (again, "aws_iam_role", "permissions_boundary", uses),
@@ -234,7 +234,7 @@ fn an_owner_needs_no_identity() {
     let found = outcome(&stacks(("aws_nat_gateway.n .id=nat-OLD", ""), (route, b)));
     assert_eq!(
         found,
-        "warning: The next apply destroys a gateway that b uses"
+        "warning: The next apply destroys a gateway that stack `b` uses"
     );
     let kept = (
         "aws_nat_gateway.n .id=nat-OLD",
@@ -247,7 +247,7 @@ fn an_owner_needs_no_identity() {
 fn a_permission_and_a_surviving_user_get_a_note() {
     let bucket = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
     let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }";
-    let note = "information: The next apply destroys a bucket that b uses";
+    let note = "information: The next apply destroys a bucket that stack `b` uses";
     for (effect, expected) in [("Allow", note), ("Deny", "")] {
         let policy = format!(
             "aws_iam_role_policy.p untaggable .policy={{'Statement':[{{'Effect':'{effect}','Resource':'arn:aws:s3:::logs/*'}}]}}"
@@ -288,7 +288,7 @@ fn an_echo_counts_only_if_the_configuration_sets_it() {
     let arn = "arn:aws:iam::111122223333:policy/read";
     let policy = format!("aws_iam_policy.p arn={arn}");
     let role = format!("aws_iam_role.r .managed_policy_arns[]={arn}");
-    let uses = "warning: The next apply destroys a policy that b uses";
+    let uses = "warning: The next apply destroys a policy that stack `b` uses";
     for (body, expected) in [
         ("", ""),
         ("managed_policy_arns = null", ""),
@@ -432,9 +432,9 @@ fn one_finding_names_readers_and_users() {
     let found = findings(&stacks((&topic, ""), (&alarm, &c)));
     assert_eq!(
         titles(&found),
-        "error: The next apply destroys a topic that c and b need"
+        "error: The next apply destroys a topic that stacks `c` and `b` need"
     );
-    let note = "aws_cloudwatch_metric_alarm.a of b has its id in `alarm_actions`";
+    let note = "`aws_cloudwatch_metric_alarm.a` in stack `b` refers to it by ID in `alarm_actions`";
     assert_eq!(found[0].text.related[1].message, note);
 }
 
