@@ -49,7 +49,7 @@ await runScenario(async () => {
   }, async page => {
     await lens(page, 'read by live/web').waitFor();
     await deleteLines(page, 6, 10);
-    await expectReadable(page, 'The next apply breaks live/web: it removes the output deploy_role_arn');
+    await expectReadable(page, 'The next apply breaks stack `live/web` by removing the output `deploy_role_arn`');
     await screenshot(page, 'deleted-output');
 
     await openSubnets(page);
@@ -57,7 +57,7 @@ await runScenario(async () => {
     await findTheUser(page);
     await openSubnets(page);
     await deleteLines(page, 1, 3);
-    await expectReadable(page, 'The next apply destroys a subnet that live/web uses');
+    await expectReadable(page, 'The next apply destroys a subnet that stack `live/web` uses');
     await screenshot(page, 'deleted-subnet');
     await findTheUser(page);
 
@@ -65,7 +65,7 @@ await runScenario(async () => {
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
     await lens(page, 'also managed by live/account').waitFor();
     await deleteLines(page, 4, 19);
-    const destroys = 'The next apply destroys a bucket of live/account';
+    const destroys = 'The next apply destroys a bucket managed by stack `live/account`';
     await expectReadable(page, destroys);
     await screenshot(page, 'deleted-bucket');
 

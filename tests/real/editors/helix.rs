@@ -32,12 +32,12 @@ fn diagnostics_hover_fixes_and_definitions_work() {
 
     editor.wait_for("● 1 ");
     editor.press(&["4", "G"]);
-    editor.wait_for("live/account also manages this bucket");
+    editor.wait_for("This bucket is also managed by stack `live/account`");
     editor.press(&["Space", "k"]);
-    editor.wait_for("discovered from its arn, no realm");
+    editor.wait_for("ID taken from its arn in the state, no realm");
     editor.press(&["Escape"]);
     editor.wait_until("the hover disappears", |screen| {
-        !screen.contains("discovered from")
+        !screen.contains("ID taken from")
     });
 
     let before = workspace.read(file);
@@ -48,7 +48,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     editor.press(&["Down", "Enter"]);
     editor.wait_for(&format!("4  {comment}"));
     editor.wait_until("the diagnostic disappears", |screen| {
-        !screen.contains("manages the same")
+        !screen.contains("is also managed by")
     });
     editor.press(&[":w", "Enter"]);
     editor.wait_for("written");

@@ -51,7 +51,7 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.wait_for("columns: 100");
 
     // The line after the deleted bucket is long.
-    let destroys = "The next apply destroys a bucket of live/account";
+    let destroys = "The next apply destroys a bucket managed by stack `live/account`";
     editor.press(&[":4,19delete", "Enter"]);
     editor.wait_for(destroys);
     editor.press(&["u"]);
@@ -60,13 +60,15 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.press(&[":edit live/account/outputs.tf", "Enter"]);
     editor.wait_for("read by live/web");
     editor.press(&[":6,10delete", "Enter"]);
-    editor.wait_for("The next apply breaks live/web: it removes the output deploy_role_arn");
+    editor.wait_for(
+        "The next apply breaks stack `live/web` by removing the output `deploy_role_arn`",
+    );
 
     editor.press(&[":edit live/account/subnets.tf", "Enter"]);
     editor.wait_for("used by live/web");
     find_the_user(&editor);
     editor.press(&[":1,3delete", "Enter"]);
-    editor.wait_for("The next apply destroys a subnet that live/web uses");
+    editor.wait_for("The next apply destroys a subnet that stack `live/web` uses");
     find_the_user(&editor);
 
     editor.press(&[
@@ -75,11 +77,12 @@ fn check_harm_on_screen(neovim: &Path) {
         ":3s/uploads/files/",
         "Enter",
     ]);
-    editor.wait_for("The next apply destroys a bucket of live/legacy");
+    let harm = "destroys a bucket managed by stack `live/legacy`";
+    editor.wait_for(&format!("The next apply {harm}"));
     editor.press(&["2GK"]);
     editor.wait_for("Also managed by");
     editor.wait_until("the hover does not repeat the harm", |screen| {
-        screen.matches("destroys a bucket of live/legacy").count() == 1
+        screen.matches(harm).count() == 1
     });
 
     editor.press(&[
@@ -92,7 +95,7 @@ fn check_harm_on_screen(neovim: &Path) {
     });
     editor.press(&[":3s/uploads/files/", "Enter"]);
     editor.wait_until("virtual lines do not repeat the harm", |screen| {
-        screen.contains("help: ") && screen.matches("destroys a bucket of live/legacy").count() == 1
+        screen.contains("help: ") && screen.matches(harm).count() == 1
     });
 }
 
@@ -117,7 +120,7 @@ fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     let log = "autocmd BufWritePost * call writefile([expand('%:.')], 'writes', 'a')";
     let editor = start(neovim, [workspace, home], log, NEW);
     editor.set_columns(80);
-    editor.wait_for("split/old destroys a table");
+    editor.wait_for("Stack `split/old` destroys a table");
     editor.press(&["gra"]);
     editor.wait_for("1: Finish the move");
     editor.press(&["1", "Enter"]);

@@ -80,8 +80,8 @@ fn edit_and_undo_a_range(model: &Example) -> Vec<Value> {
     let edited = list_fresh_diagnostics(model);
     model.write(file, &saved);
     let warning = format!(
-        "{file}:0 The next apply fails to replace a subnet that c uses\n\
-         a replaces aws_subnet.jobs, because `cidr_block` changes"
+        "{file}:0 The next apply fails to replace a subnet that stack `c` uses\n\
+         stack `a` replaces `aws_subnet.jobs`, because `cidr_block` changes"
     );
     assert!(
         edited.iter().any(|it| it.starts_with(&warning)),

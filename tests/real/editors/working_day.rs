@@ -45,10 +45,10 @@ pub(super) struct WorkingDay {
     gate: Gate,
 }
 
-const QUESTION: &str = "2 states are not fetched.";
+const QUESTION: &str = "2 stacks have no cached state.";
 const DUPLICATE: &str = "also managed by ";
 /// Beside a second repository, the name of the stack starts with that of its own.
-const HARM: &str = "live/billing reads";
+const HARM: &str = "live/billing` reads";
 
 /// The file that the editor shows at its start.
 pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
@@ -180,9 +180,9 @@ impl WorkingDay {
         assert_eq!(*self.gate.requests.lock(), [""; 0]);
 
         screen.open(self.downloads.path("other/a/stranger.tf").to_str().unwrap());
-        screen.wait_for("In other, 3 states are not fetched.");
+        screen.wait_for("In other, 3 stacks have no cached state.");
         screen.choose("Not for this repository", ":GantrycdFetch never");
-        screen.wait_for("other will not be fetched");
+        screen.wait_for("fetching is turned off for other");
 
         screen.open(FIRST_FILE);
         screen.choose("Fetch and keep current", ":GantrycdFetch keep");
@@ -202,7 +202,7 @@ impl WorkingDay {
         self.gate.has_expired.store(true, Ordering::SeqCst);
         screen.wait_for("fetch failed");
         screen.click_status(":GantrycdRetry");
-        screen.wait_for("Your AWS login has expired.");
+        screen.wait_for("Your AWS credentials have expired.");
         self.gate.has_expired.store(false, Ordering::SeqCst);
         screen.choose("Retry", ":GantrycdRetry");
         screen.wait_until_gone("fetch failed");

@@ -18,7 +18,7 @@ export const accidents: Test[] = [
       const { document } = editor;
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
-      assert.match(found.message, /^The next apply destroys a bucket of live\/account \(\S+ is deleted\)\n/);
+      assert.match(found.message, /^The next apply destroys a bucket managed by stack `live\/account` \(\S+ was deleted\)\n/);
       await applyAction(document.uri, found.range, 'quickfix', 'Keep the object');
       assert.match(document.getText(), /from = aws_s3_bucket.customer_uploads\s+lifecycle {\s+destroy = false/);
       await expectDiagnostics(LEGACY, ['Information duplicate-identity 4:1-4:8']);
@@ -33,7 +33,7 @@ export const accidents: Test[] = [
       assert.ok(await editor.edit(text => text.insert(new vscode.Position(0, 0), bucket)));
       await expectDiagnostics(file, ['Error duplicate-identity 1:1-1:31']);
       const [found] = vscode.languages.getDiagnostics(uri(file));
-      assert.match(found?.message ?? '', /The next apply fails, because live\/account has this bucket/);
+      assert.match(found?.message ?? '', /The next apply fails because stack `live\/account` already manages this bucket/);
     },
   ],
 ];

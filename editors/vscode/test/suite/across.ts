@@ -83,7 +83,7 @@ export const across: Test[] = [
         await waitUntil('the result', () => messages.length > 0);
       });
       // The states of the example are local files, so there is nothing to fetch.
-      assert.deepEqual(messages, ['gantrycd: no stack is to be refreshed']);
+      assert.deepEqual(messages, ['gantrycd: no stacks to refresh']);
     },
   ],
 ];

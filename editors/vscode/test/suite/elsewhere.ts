@@ -29,7 +29,10 @@ async function deleteTopic(stack: string): Promise<void> {
   await expectDiagnostics(file, ['Warning breaks-reader 7:1-7:1']);
   const [found] = vscode.languages.getDiagnostics(document.uri);
   assert.ok(found);
-  assert.match(found.message, /^The next apply destroys a topic that live\/orders in github.com\/acme\/orders reads \(/);
+  assert.match(
+    found.message,
+    /^The next apply destroys a topic that stack `live\/orders in github.com\/acme\/orders` reads \(/,
+  );
   assert.ok(found.relatedInformation?.some(it => it.message.includes(link)));
   const actions = await codeActions(document.uri, found.range, 'quickfix');
   const command = actions.find(it => it.title === 'Open the other stack in the browser')?.command;

@@ -50,7 +50,7 @@ export const findings: Test[] = [
       );
       const text = hovers.flatMap(it => it.contents.map(it => (it as vscode.MarkdownString).value)).join('\n');
       assert.match(text, /^Identity `arn:aws:s3:::example-shop-uploads-eu-west-1`/);
-      assert.match(text, /Also managed by \[`aws_s3_bucket.uploads` of `live\/account`\]\(file:.*storage.tf#L2\)/);
+      assert.match(text, /Also managed by \[`aws_s3_bucket.uploads` in stack `live\/account`\]\(file:.*storage.tf#L2\)/);
     },
   ],
   [

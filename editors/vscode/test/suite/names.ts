@@ -42,7 +42,7 @@ export const names: Test[] = [
       const refusals = await collectMessages('showErrorMessage', async () => {
         await vscode.commands.executeCommand('gantrycd.rename', 'dead');
       });
-      assert.match(String(refusals), /Cannot rename aws_sqs_queue.orders: the new name is already in use/);
+      assert.match(String(refusals), /Cannot rename `aws_sqs_queue.orders`: the new name is already in use/);
       await vscode.commands.executeCommand('gantrycd.rename', 'incoming');
       assert.match(document.getText(), /moved \{\s+from = aws_sqs_queue\.orders\s+to += aws_sqs_queue\.incoming\s+\}/);
       assert.match(await text('live/orders/outputs.tf'), /aws_sqs_queue\.incoming\./);

@@ -44,7 +44,7 @@ export const views: Test[] = [
       const { status } = extension();
       const editor = await open('live/legacy/main.tf');
       await editor.edit(edit => edit.insert(new vscode.Position(4, 12), 'new-'));
-      await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 destruction'));
+      await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 deletion'));
       await eventually(() => findNode('Next apply', 'live/legacy: bucket customer_uploads'));
       await vscode.commands.executeCommand('workbench.action.revertAndCloseActiveEditor');
       await waitUntil('the end of the harm', () => status.text.startsWith('$(layers)'));
@@ -110,7 +110,7 @@ export const views: Test[] = [
     'the tree shows duplicates and stacks',
     async () => {
       const [lists, coverage] = (await formatTree(2)).split('Compared ');
-      assert.match(coverage ?? '', /^45 of 5\d resources\n(.*\n)* {2}3 resources have an invalid gantrycd tag \(emulators\/bob\)/);
+      assert.match(coverage ?? '', /^45 of 5\d resources\n(.*\n)* {2}3 resources have an invalid gantrycd tag \(stack `emulators\/bob`\)/);
       assert.equal(
         lists,
         [
@@ -143,7 +143,7 @@ export const views: Test[] = [
           'Reads from 1 stack',
           '  live/web 1 data source',
           '    data.aws_security_group.web reads aws_security_group.web',
-          'Uses objects of 1 stack',
+          'Uses objects from 1 stack',
           '  live/web 1 use',
           '    aws_vpc_security_group_ingress_rule.postgres uses aws_security_group.web in referenced_security_group_id',
           '',
@@ -188,7 +188,7 @@ export const views: Test[] = [
       await vscode.commands.executeCommand('gantrycd.explainResource');
       await waitUntil('the explanation', () => explanationEditor() !== undefined);
       const document = explanationEditor()?.document;
-      assert.match(document?.getText() ?? '', /^data\.aws_acm_certificate\.wildcard of live\/web\n─+\n {2}reads /);
+      assert.match(document?.getText() ?? '', /^`data\.aws_acm_certificate\.wildcard` in stack `live\/web`\n─+\n {2}reads /);
       await eventually(async () => {
         const links = await vscode.commands.executeCommand<vscode.DocumentLink[]>(
           'vscode.executeLinkProvider',
@@ -203,7 +203,7 @@ export const views: Test[] = [
     'an address is explained, and a message says if there is no such resource',
     async () => {
       await vscode.commands.executeCommand('gantrycd.explainSubject', 'live/orders/aws_sqs_queue.orders');
-      await waitUntil('the explanation', () => explanationEditor()?.document.getText().startsWith('aws_sqs_queue.orders') ?? false);
+      await waitUntil('the explanation', () => explanationEditor()?.document.getText().startsWith('`aws_sqs_queue.orders`') ?? false);
       const messages = await collectMessages('showInformationMessage', async () => {
         await vscode.commands.executeCommand('gantrycd.explainSubject', 'aws_sqs_queue.missing');
         await open('live/web/data.tf', 7, 1);

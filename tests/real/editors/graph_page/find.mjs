@@ -18,15 +18,15 @@ await scenario(async (page) => {
   assert.deepEqual(await highlighted(page), ['shop/web']);
   assert.deepEqual(await searchFor('alone'), ['Alone\nstack']);
   assert.deepEqual(await searchFor('arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1'), [
-    'arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1\nowns: network',
-    'arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1\nreads: shop/web',
+    'arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1\nmanaged by: network',
+    'arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1\nread by: shop/web',
   ]);
   assert.deepEqual(await highlighted(page), ['network', 'shop/web']);
   assert.deepEqual(await searchFor('aws_lb.web'), [
     'aws_lb.web\nin shop/web',
     'data.aws_lb.web\nin shop/orders',
   ]);
-  assert.deepEqual(await searchFor('live'), ['live\nrealm of shared/a', 'live\nrealm of shared/b']);
+  assert.deepEqual(await searchFor('live'), ['live\nrealm in shared/a', 'live\nrealm in shared/b']);
   assert.deepEqual(await searchFor('missing'), []);
   assert.equal(await page.locator('#status').textContent(), '0 stacks found');
   assert.equal(await search.getAttribute('aria-expanded'), 'false');

@@ -85,9 +85,9 @@ await scenario(async (page) => {
   assert.equal(await label('shop/web'), 'shop/web, 1 known object, reads from 1 stack, read by 1 stack');
   assert.equal(
     await label('shared/a'),
-    'shared/a, 1 known object, reads from 0 stacks, read by 0 stacks, manages 1 object that others manage',
+    'shared/a, 1 known object, reads from 0 stacks, read by 0 stacks, manages 1 object also managed elsewhere',
   );
-  assert.match(await label('ring/a'), /, on a cycle$/);
+  assert.match(await label('ring/a'), /, part of a dependency cycle$/);
   const roles = await page.$$eval('.stack', (all) => new Set(all.map((it) => it.getAttribute('role'))).size);
   assert.equal(roles, 1);
   assert.equal(await page.locator('.stack[tabindex="0"]').count(), 1);

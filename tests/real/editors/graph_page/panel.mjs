@@ -23,7 +23,7 @@ await scenario(async (page) => {
     'data.aws_lb.web reads aws_lb.web',
   ]) assert.ok(text.includes(part), `${part}\n---\n${text}`);
   assert.match(text, /State written .+ ago/);
-  assert.ok(!text.includes('that others manage'), text);
+  assert.ok(!text.includes('also managed elsewhere'), text);
 
   // links lead to other stacks
   await page.locator('#panel .other', { hasText: 'network' }).click();
@@ -34,7 +34,7 @@ await scenario(async (page) => {
   await stack(page, 'shared/a').click();
   const shared = await panelText(page);
   for (const part of [
-    'Manages 1 object that others manage',
+    'Manages 1 object also managed elsewhere',
     'arn:aws:s3:::logs aws_s3_bucket in realm live',
     'shared/a aws_s3_bucket.x',
     'shared/b aws_s3_bucket.x',
@@ -43,14 +43,17 @@ await scenario(async (page) => {
   assert.equal(await page.locator('.duplicate.near').count(), 1);
 
   // harm comes first, and resolves nothing
-  assert.match(await page.locator('#summary').textContent(), /^Next apply: 1 destruction\./);
+  assert.match(await page.locator('#summary').textContent(), /^Next apply: 1 deletion\./);
   await stack(page, 'loss/b').click();
   const loss = await panelText(page);
-  assert.match(loss, /Harm\s+The next apply destroys a bucket of loss\/b\s+loss\/a aws_s3_bucket.x\s+Manages/i);
-  assert.ok(!loss.includes('resolved'), loss);
+  assert.match(
+    loss,
+    /Breaking changes and conflicts\s+The next apply destroys a bucket managed by stack `loss\/b`\s+loss\/a aws_s3_bucket.x\s+Manages/i,
+  );
+  assert.ok(!loss.includes('resolves'), loss);
 
   await stack(page, 'ring/a').click();
-  assert.match(await panelText(page), /On a cycle, which has no order: ring\/a, ring\/b/);
+  assert.match(await panelText(page), /Part of a dependency cycle, so these stacks have no apply order: ring\/a, ring\/b/);
 
   // names are escaped
   const odd = graph.stacks.find((it) => it.name.startsWith('odd')).name;

@@ -5,7 +5,7 @@ local FILE = 'a/prod.tfbackend'
 
 editor.run(function()
   editor.open('a/main.tf')
-  editor.becomes(require('gantrycd').status, '1 stack, 1 without a state', 'the status')
+  editor.becomes(require('gantrycd').status, '1 stack, 1 without state', 'the status')
   editor.replace(FILE, 'key = "prod\n')
   editor.becomes(editor.diagnostics, { FILE .. ' 0:6-0:11 hint syntax' }, 'the diagnostics of the file on disk')
 

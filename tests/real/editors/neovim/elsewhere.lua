@@ -16,8 +16,8 @@ editor.run(function()
   editor.becomes(has_link, true, 'the link in the hover')
 
   vim.cmd('7,9delete')
-  local title = 'WARN The next apply destroys a topic that live/orders in github.com/acme/orders reads'
-    .. ' (aws_sns_topic.sales is deleted)'
+  local title = 'WARN The next apply destroys a topic that stack `live/orders in github.com/acme/orders` reads'
+    .. ' (`aws_sns_topic.sales` was deleted)'
   editor.becomes(titles, { title }, 'the diagnostics after the deletion')
 
   local opened

@@ -15,7 +15,7 @@ editor.run(function()
   expect_parts(editor.hover(client), {
     'arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504',
     'no realm',
-    'Read by [`data.aws_acm_certificate.wildcard` of `live/web`]',
+    'Read by [`data.aws_acm_certificate.wildcard` in stack `live/web`]',
     'stack `live/account`',
   })
   editor.go(8, 24)
@@ -25,15 +25,18 @@ editor.run(function()
   editor.go(5, 12)
   expect_parts(editor.hover(client), {
     'arn:aws:kms:eu-west-1:000000000000:alias/app',
-    'Without the [realm localstack-alice of default_tags]',
-    'Also managed by [`aws_kms_alias.app` of `emulators/bob`]',
+    'The [realm localstack-alice from default_tags]',
+    ") doesn't apply to this resource type",
+    'Also managed by [`aws_kms_alias.app` in stack `emulators/bob`]',
   })
 
   client = editor.open('emulators/bob/providers.tf')
   editor.go(21, 50)
-  expect_parts(editor.hover(client), { 'Realm `localstack/bob` removes the identity of every resource' })
+  expect_parts(editor.hover(client), {
+    'Realm `localstack/bob` is malformed, which removes the identity of every resource',
+  })
 
   client = editor.open('live/legacy/main.tf')
   editor.go(20, 10)
-  expect_parts(editor.hover(client), { 'gantrycd gives `aws_cloudwatch_log_group.audit` no identity' })
+  expect_parts(editor.hover(client), { 'opts `aws_cloudwatch_log_group.audit` out of having an identity' })
 end)

@@ -43,7 +43,7 @@ editor.run(function()
   editor.open('live/legacy/main.tf')
   vim.api.nvim_buf_set_text(0, 4, 12, 4, 12, { 'new-' })
   local function harm() return gantrycd.status():match('^[^,]*') end
-  editor.becomes(harm, 'next apply: 1 destruction', 'the harm')
+  editor.becomes(harm, 'next apply: 1 deletion', 'the harm')
   vim.cmd.edit({ bang = true })
   editor.becomes(harm, '8 stacks', 'the status without harm')
 

@@ -24,6 +24,6 @@ editor.run(function()
   local refusal
   vim.notify = function(text) refusal = text:match('Cannot rename.-in use') or refusal end -- luacheck: ignore 122
   vim.cmd('GantrycdRename dead')
-  local expected = 'Cannot rename aws_sqs_queue.incoming: the new name is already in use'
+  local expected = 'Cannot rename `aws_sqs_queue.incoming`: the new name is already in use'
   editor.becomes(function() return refusal end, expected, 'the refusal')
 end)

@@ -11,7 +11,7 @@ editor.run(function()
     editor.open(stack .. '/main.tf')
   end
   vim.fn.setline(2, '  name = "sales"')
-  local harm = { vim.fn.bufnr(), 1, 'The next apply destroys a topic that shop/orders reads' }
+  local harm = { vim.fn.bufnr(), 1, 'The next apply destroys a topic that stack `shop/orders` reads' }
   editor.becomes(list_warnings, { harm }, 'the harm')
   vim.fn.setline(2, '  name = "events"')
   editor.becomes(list_warnings, {}, 'the warnings with the old name')

@@ -6,7 +6,8 @@ local UNIT = 'live/app/terragrunt.hcl'
 editor.run(function()
   local client = editor.open(UNIT, 'hcl')
   editor.go(3, 2)
-  editor.becomes(function() return editor.hover(client) end, 'The unit `live/app` has 0 known objects.', 'the hover')
+  local hover = 'The unit `live/app` manages 0 known objects.'
+  editor.becomes(function() return editor.hover(client) end, hover, 'the hover')
 
   editor.go(10, 40)
   editor.type('Ax<Esc>')

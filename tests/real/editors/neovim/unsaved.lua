@@ -10,7 +10,7 @@ local messages = {}
 local function has_text(file, text) return editor.read(file):find(text, 1, true) ~= nil end
 
 local function expect_warning(file)
-  local is_warning = function(it) return it:find(file .. ' is changed too, but not saved', 1, true) end
+  local is_warning = function(it) return it:find(file .. ' was also changed but not saved', 1, true) end
   editor.becomes(function() return vim.iter(messages):any(is_warning) end, true, 'the warning about ' .. file)
   messages = {}
 end

@@ -71,7 +71,7 @@ fn cut_and_paste(batch: &AppliedBatch) {
 
 /// Runs the fix until it accepts, and returns its refusals by address.
 fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
-    let refusal = Regex::new(r"(?m)^  (\w+\.\w+(?:\[.*?\])?): (.*)$").unwrap();
+    let refusal = Regex::new(r"(?m)^  `(\w+\.\w+(?:\[.*?\])?)`: (.*)$").unwrap();
     let mut refusals = BTreeMap::new();
     loop {
         let mut command = test_editor::server();
