@@ -19,24 +19,30 @@ const INTRODUCTION: &str = "\
 
 <!-- Generated from the tables in src/identity. CONTRIBUTING.md has the command. -->
 
-This page lists the types for which gantrycd-ls knows more than a recorded [identity](identity.md). \
-[Overlaps](../contributing/rules/harm.md#shared-settings-lists-and-parents) explains slots, lists and parents.
+This page lists the resource types that gantrycd-ls has extra rules for, beyond reading their \
+[identity](identity.md) from state. For an introduction to slots, lists and parents, see \
+[Overlaps](../contributing/rules/harm.md#shared-settings-lists-and-parents).
 
-- **New id**: the identity of a new resource is [known before its first apply](../guide/next-apply.md).
-- **Slot**: the attributes that name the slot, and the result of a second resource.
-- **List**: the argument that owns all children, or the types that can own this child.
-- **Parent**: whether other types are inside of it, and the types that it is inside of.
-- **Survives**: the objects that stay in the cloud when Terraform destroys their resource. These \
-facts were read in the sources of the providers, or follow from a slot that survives.
-- **Import id**: the `id` of an `import` block, with the recorded attributes in braces, or why the type \
-is refused. `{from arn}` is a text that follows from the attribute, such as the name in an ARN. \
-After \"not with\" stand the arguments that the fix refuses. An empty cell means that no template is known.
+- **New ID**: whether a new resource's identity can be \
+[predicted before its first apply](../guide/next-apply.md).
+- **Slot**: the attributes that identify the slot, and what happens when a second resource uses it.
+- **List**: the argument that is authoritative for all of the object's children or, for a child, \
+the types that can own it.
+- **Parent**: whether the object contains other objects, and which types can contain it.
+- **Survives**: which objects stay in the cloud when Terraform destroys the resource. This comes \
+from the providers' source code, or is inferred from a slot that survives.
+- **Import ID**: the format of the `id` in an `import` block, or the reason why gantrycd-ls won't \
+import the type. Braces stand for attributes in the state, and `{from arn}` for a value derived \
+from an attribute, such as the name in an ARN. If the resource sets an argument listed after \
+\"not with\", the fix won't import it. An empty cell means that the format is unknown.
 
-A ✓ after a rule means that two stacks were applied with the real provider and a real server, or \
-for AWS with the emulator moto. The other rules were only read: they follow from the schema and the known \
-behavior of the type. A ✓ after an import id means that the real provider imported the object from moto, \
-and planned no replacement. No import confirms the other ids: those of \
-Google and Azure were only read, and a model wrote the rest from its knowledge of the providers.
+A ✓ after a rule means that it was tested by applying two stacks with the real provider, against a \
+real server or, for AWS, the moto emulator. Rules without a ✓ are untested: they are based on the \
+provider's schema and the type's known behavior.
+
+A ✓ after an import ID means that the real provider imported the object from moto and didn't plan \
+to replace it. Import IDs without a ✓ are untested. The Google and Azure formats were looked up, \
+and the rest were written by a language model from its knowledge of the providers.
 ";
 
 #[test]
@@ -44,7 +50,7 @@ fn the_page_of_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
     for provider in ProviderRules::built_in() {
         _ = write!(page, "\n## {}\n\n", provider.name);
-        page += "| type | new id | slot | list | parent | survives | import id |\n|---|---|---|---|---|---|---|\n";
+        page += "| type | new ID | slot | list | parent | survives | import ID |\n|---|---|---|---|---|---|---|\n";
         let general = ResourceType::find(provider.name);
         if !general.keys.rules.is_empty() || general.import.is_some() {
             page += &describe_type("*", general);
@@ -63,7 +69,7 @@ fn the_page_of_types_is_up_to_date() {
         rows.dedup_by_key(|(name, _)| *name);
         page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
     }
-    page += "\n## Types without a cloud object\n\n| type | import id |\n|---|---|\n";
+    page += "\n## Types without a cloud object\n\n| type | import ID |\n|---|---|\n";
     let rows = load_all_rows().filter(|(name, _)| is_type_without_objects(name));
     for (name, row) in BTreeMap::from_iter(rows) {
         _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
@@ -202,13 +208,15 @@ fn describe_import(row: &ResourceType) -> String {
 const IMPORT_EFFECTS: &str = "
 ## Arguments that an import does not read
 
-After an import, these arguments replace the object or overwrite its secret, unless \
-[`ignore_changes` has them](../contributing/rules/moves.md#an-import-is-not-a-copy). A ? marks those that only may.
+After an import, these arguments force replacement or overwrite the object's secret, unless they \
+are [listed in `ignore_changes`](../contributing/rules/moves.md#an-import-is-not-a-copy). A \
+question mark means that the argument may have this effect, but it isn't certain.
 
-Each AWS type with a ✓ after its import id is confirmed: the fix has moved it with the real provider and \
-moto, and the plans kept the object and its secrets. A ✓ in this table means that the run also had optional \
-replacing or write-only arguments, and the last column has those that it could not confirm. Everything else \
-comes from the sources and the offline plans of the providers.
+Every AWS type with a ✓ after its import ID has been tested: the fix moved it using the real \
+provider and moto, and the resulting plans kept the object and its secrets. A ✓ in the table below \
+means that the test also set optional arguments that force replacement or are write-only, and the \
+last column lists the ones it couldn't confirm. Everything else is based on the providers' source \
+code and on offline plans.
 
 | type | replaces | overwrites | not confirmed |
 |---|---|---|---|
@@ -257,7 +265,7 @@ fn describe_rule(rule: &OverlapRule) -> String {
                     .map(String::from),
             );
             let effect = match rule.effect {
-                OverlapEffect::Fails if rule.is_range => "fails, also if the ranges overlap",
+                OverlapEffect::Fails if rule.is_range => "fails, even if the ranges only overlap",
                 OverlapEffect::Fails => "fails",
                 OverlapEffect::AdoptsIfEqual => "takes over or fails",
                 OverlapEffect::Shares => "shared until destroyed",
@@ -273,14 +281,14 @@ fn describe_rule(rule: &OverlapRule) -> String {
         OverlapRole::List => format!("owns `{}`", rule.list.unwrap()),
         OverlapRole::Child => format!("child of {owners}"),
         OverlapRole::Content if rule.effect == OverlapEffect::Breaks => format!("uses {owners}"),
-        OverlapRole::Content if rule.is_for_host() => "inside of its cluster or server".to_owned(),
+        OverlapRole::Content if rule.is_for_host() => "inside its cluster or server".to_owned(),
         OverlapRole::Reader => "its data source reads the slot".to_owned(),
         OverlapRole::Parent => "parent".to_owned(),
         OverlapRole::Content if &*rule.resource_type == "*" && rule.types.names().is_empty() => {
-            "inside of each parent whose id starts its own".to_owned()
+            "inside any parent whose ID is a prefix of its own".to_owned()
         }
         OverlapRole::Content => format!(
-            "inside of {}",
+            "inside {}",
             Some(&*owners)
                 .filter(|it| it.len() < 100)
                 .unwrap_or("a parent")
