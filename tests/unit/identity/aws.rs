@@ -289,7 +289,7 @@ fn each_step_lists_its_sections() {
     row.attributes.tags_all = None;
     assert_eq!(
         shown(&row, false)[4],
-        "realm: tags not read: the resource has no tags_all"
+        "realm: tags not used: the resource has no `tags_all`"
     );
     row.provider = "provider.aws".into();
     assert_eq!(

@@ -56,7 +56,7 @@ fn a_text_can_have_escapes() {
         .replace("\"reader\"", r#""r\u0065ader""#);
     assert_eq!(mistake(&[&escaped]), None);
     let taken = mistake(&[VALID, &escaped]).unwrap();
-    assert!(taken.ends_with("already has a file"), "{taken}");
+    assert!(taken.ends_with("already defines this provider"), "{taken}");
 
     let noted = VALID.replace(r#""role": "slot""#, note);
     for (old, new, expected) in [
@@ -79,7 +79,7 @@ fn each_mistake_is_underlined() {
     assert_eq!(mistake(&[VALID]), None);
     assert_eq!(
         mistake(&[VALID, VALID]).unwrap(),
-        "acme/flags: This provider already has a file"
+        "acme/flags: Another file already defines this provider"
     );
     for (old, new, expected) in [
         ("\"role", "\"rôle", "\"rôle\": Unknown field"),
@@ -100,13 +100,17 @@ fn each_mistake_is_underlined() {
         (
             "acme/flags",
             "a.example/hashicorp/aws",
-            "/aws: This source is built in",
+            "/aws: This source belongs to a built-in provider",
         ),
-        ("acme/flags", "flags", "flags: Write `namespace/type`"),
+        (
+            "acme/flags",
+            "flags",
+            "flags: A source must be `namespace/type`",
+        ),
         (
             "flag-server",
             "kubernetes",
-            "kubernetes: This kind is built in",
+            "kubernetes: This endpoint kind is reserved for a built-in provider",
         ),
         (
             "\"url\"",
@@ -127,19 +131,27 @@ fn each_mistake_is_underlined() {
         (
             "\"role",
             r#""group": "kubernetes object", "role"#,
-            "`kubernetes object` is built in",
+            "`kubernetes object` is reserved for built-in rules",
         ),
-        ("|lower", "|starts:a", "flags_switch: Use only the forms"),
+        (
+            "|lower",
+            "|starts:a",
+            "flags_switch: A provider file can only use the forms",
+        ),
         ("|lower", "", "name: This attribute is stored as a hash"),
-        ("name|lower", "a[0].b", "a[0].b: This is no attribute"),
+        ("name|lower", "a[0].b", "a[0].b: Invalid attribute path"),
         ("name|lower", "@id", "Only `@endpoint`"),
         ("name|lower", "a\", \"b", "differ in length"),
-        ("\"server\",", "\"cluster\",", "cluster: `scopes` lacks"),
-        ("slot", "list", "needs the field `list`"),
+        (
+            "\"server\",",
+            "\"cluster\",",
+            "cluster: This scope isn't defined in `scopes`",
+        ),
+        ("slot", "list", "The `list` field is required"),
         (
             ", \"effect\": \"adopts\"",
             "",
-            "The `effect` of this role is `fails`, `adopts`",
+            "For this role, `effect` must be `fails`, `adopts`",
         ),
     ] {
         let found = mistake(&[&VALID.replacen(old, new, 1)]).unwrap_or_default();

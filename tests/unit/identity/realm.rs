@@ -8,12 +8,12 @@ fn realms_are_accepted_or_refused() {
     }
     for (invalid, reason) in [
         ("", "it is empty"),
-        ("two words", "it has a space"),
-        ("localstack/bob", "it has the character `/`"),
-        ("émile", "it has the character `é`"),
-        ("a\n", "it has the control character U+000A"),
+        ("two words", "it contains a space"),
+        ("localstack/bob", "it contains the character `/`"),
+        ("émile", "it contains the character `é`"),
+        ("a\n", "it contains the control character U+000A"),
         ("(sensitive value)", "its value is sensitive"),
-        ("${var.realm}", "it has the character `$`"),
+        ("${var.realm}", "it contains the character `$`"),
         (&"é".repeat(65), "it is longer than 64 characters"),
     ] {
         assert_eq!(

@@ -122,9 +122,9 @@ fn a_cycle_is_marked_if_parts_of_it_are_hidden() {
 #[test]
 fn a_glob_without_a_match_is_an_error() {
     let error = describe_selection(&chain(), &selection_near(&["a", "live/*"], 1)).unwrap_err();
-    assert_eq!(error.to_string(), "no stack is called live/*");
+    assert_eq!(error.to_string(), "no stack matches `live/*`");
     let error = Selection::new(&["[".to_owned()], 1, None).unwrap_err();
-    let expected = "[ is not a valid glob: unclosed character class; missing ']'";
+    let expected = "`[` is not a valid glob: unclosed character class; missing ']'";
     assert!(matches!(error, SelectionError::InvalidGlob(_)));
     assert_eq!(error.to_string(), expected);
 }
@@ -159,7 +159,7 @@ fn lines_about_objects_of_one_realm() {
     let nowhere = describe_selection(&text, &Selection::new(&[], 1, Some("two")).unwrap());
     assert_eq!(
         nowhere.unwrap_err().to_string(),
-        "nothing is in a realm \"two\""
+        "no resource is in realm \"two\""
     );
     let alone = stack("e", "one", &[]);
     let of_alone = describe_selection(&alone, &Selection::new(&[], 1, Some("one")).unwrap());
@@ -384,7 +384,7 @@ fn svg_output_has_every_stack_and_line() {
         "{picture}"
     );
     let summary =
-        "aria-label=\"11 stacks, 6 dependencies, 2 pairs with the same objects, 1 cycle\"";
+        "aria-label=\"11 stacks, 6 dependencies, 2 pairs of stacks with duplicates, 1 cycle\"";
     assert!(picture.contains(summary), "{picture}");
 }
 

@@ -73,7 +73,8 @@ pub(super) fn check(files: &str, expected: &[&str]) -> String {
     edit.text
 }
 
-const NO_FILE: &str = "The backend lacks `bucket` and `key`, and no backend file fits";
+const NO_FILE: &str =
+    "The backend is missing `bucket` and `key`, and no matching backend file was found";
 
 #[test]
 fn backend_files_are_recognised_by_their_content() {
@@ -103,7 +104,7 @@ fn backend_files_are_recognised_by_their_content() {
 
 #[test]
 fn a_variable_file_with_the_names_of_a_backend_needs_a_hint_in_its_path() {
-    let lacks = "net? The backend lacks `bucket`, and no backend file fits";
+    let lacks = "net? The backend is missing `bucket`, and no matching backend file was found";
     check("net/ key var.bucket\nnet/prod.tfvars: bucket", &[lacks]);
     check(
         "net/ key var.bucket\nnet/backend.tfvars: bucket",
@@ -131,7 +132,7 @@ fn shared_files_above_the_stack_count() {
         &[
             "a/*/net { backend_files = [../../config/backend.tfvars] var_files = [../../../config/common.tfvars, ../../config/account.tfvars, ../../config/backend.tfvars] }",
             "b/eu/net { backend_files = [../../config/backend.tfvars] var_files = [../../../config/common.tfvars, ../../config/account.tfvars, ../../config/backend.tfvars] }",
-            "c/eu/net? The backend lacks `bucket`, and no backend file fits",
+            "c/eu/net? The backend is missing `bucket`, and no matching backend file was found",
         ],
     );
     check(
@@ -169,7 +170,8 @@ fn the_path_of_a_stack_can_name_its_environment() {
         &[
             "dev/net { backend_files = [../../config/dev.hcl] var_files = [../../values/dev.tfvars] }",
             "prod/net { backend_files = [../../config/prod.hcl] var_files = [../../values/prod.tfvars] }",
-            "test/net? It is not clear which of these backend files belong together: ../../config/dev.hcl, ../../config/prod.hcl",
+            "test/net? It's unclear which of these backend files belong together: \
+             ../../config/dev.hcl, ../../config/prod.hcl",
         ],
     );
 }
@@ -202,15 +204,15 @@ fn a_neighbour_shares_its_environments_but_not_its_only_file() {
         &[
             "web { backend_files = [../account/backends/*.hcl] }",
             "account { backend_files = [backends/*.hcl] }",
-            "web? No file shows which of the shared backend files account/backends/*.hcl each \
-             directory uses, so it gets a stack for each",
+            "web? It's unclear which of the shared backend files account/backends/*.hcl each \
+             directory uses, so every directory gets one stack per file",
         ],
     );
     check(
         stacks,
         &[
             "account { backend_files = [backends/dev.hcl] }",
-            "web? The backend lacks `bucket`, and no backend file fits",
+            "web? The backend is missing `bucket`, and no matching backend file was found",
         ],
     );
 }
@@ -219,9 +221,7 @@ fn a_neighbour_shares_its_environments_but_not_its_only_file() {
 fn unclear_files_become_questions() {
     check(
         "net/\nnet/a/eu/b.hcl: bucket key\nnet/b/us/b.hcl: bucket key",
-        &[
-            "net? It is not clear which of these backend files belong together: a/eu/b.hcl, b/us/b.hcl",
-        ],
+        &["net? It's unclear which of these backend files belong together: a/eu/b.hcl, b/us/b.hcl"],
     );
     let net = "net/ var.size\nnet/prod.tfbackend: bucket key\nnet/pre-prod.tfbackend: bucket key
                net/prod.tfvars: size\nnet/pre-prod.tfvars: size\nnet/terraform.tfvars: size\n";
@@ -231,7 +231,7 @@ fn unclear_files_become_questions() {
     );
     check(
         &format!("{net}net/sizes/large.tfvars: size"),
-        &["net? It is not clear which stacks get these variable files: sizes/large.tfvars"],
+        &["net? It's unclear which stacks use these variable files: sizes/large.tfvars"],
     );
 }
 
@@ -303,7 +303,10 @@ fn settings_and_comments_stay() {
     );
     check(
         &format!("{files}stack \"live/*@prod\" {{ tool = \"tofu\" }}\n"),
-        &["live/a? A new block would hide one whose label is a glob with `@`"],
+        &[
+            "live/a? A new `stack` block would override an existing one whose label is a glob \
+             containing `@`",
+        ],
     );
 }
 
@@ -353,7 +356,7 @@ workflows:
     );
     check(
         "net/ bucket key\n#- atlantis.yaml\nprojects: [\n",
-        &["atlantis.yaml? The projects of Atlantis were not read: this is not valid YAML"],
+        &["atlantis.yaml? The Atlantis projects couldn't be read: this is not valid YAML"],
     );
 }
 
@@ -401,7 +404,7 @@ fn a_complete_backend_gets_variable_files_too() {
         &format!("prod/net/ bucket key var.size\n{values}"),
         &["prod/net { var_files = [../../values/prod/common.tfvars] }"],
     );
-    let unclear = "net? It is not clear which stacks get these variable files:";
+    let unclear = "net? It's unclear which stacks use these variable files:";
     check(
         &format!("net/ bucket key var.size\n{values}"),
         &[&format!(
@@ -414,7 +417,7 @@ fn a_complete_backend_gets_variable_files_too() {
     );
     check(
         "net/ bucket key var.size\nnet/small.tfvars: size\nnet/large.tfvars: size",
-        &["net? It is not clear which stacks get these variable files: large.tfvars, small.tfvars"],
+        &["net? It's unclear which stacks use these variable files: large.tfvars, small.tfvars"],
     );
     check(
         "net/ bucket key var.size\nnet/terraform.tfvars: size\nother.tfvars: name",
@@ -457,14 +460,15 @@ fn an_unrelated_file_does_not_stop_a_clear_guess() {
         &format!("{files}\nlive/sql/DEV-shop/large.tfvars: size"),
         &[
             "live/net { backend_files = [env/*/backend.tfvars] }",
-            "live/net? It is not clear which stacks get these variable files: ../sql/DEV-shop/large.tfvars",
+            "live/net? It's unclear which stacks use these variable files: \
+             ../sql/DEV-shop/large.tfvars",
         ],
     );
 }
 
 #[test]
 fn variable_files_show_the_environments_of_an_incomplete_backend() {
-    let asked = "The backend lacks `key`, and no backend file fits";
+    let asked = "The backend is missing `key`, and no matching backend file was found";
     check(
         "a/ bucket var.v
          a/config/dev.tfvars: v
@@ -472,8 +476,8 @@ fn variable_files_show_the_environments_of_an_incomplete_backend() {
          a/config/blue.tfvars: v",
         &[
             "a { backend_environments = [blue, dev, prod] var_files = [config/*.tfvars] }",
-            "a? Only variable files show the environments",
             &format!("a? {asked}"),
+            "a? The environments were guessed from variable files alone",
         ],
     );
     // These files may be passed together.
@@ -504,8 +508,8 @@ fn the_folder_with_the_name_of_a_directory_has_its_environments() {
         &[
             "parts/net { backend_environments = [dev, lab, prod] var_files = \
              [../../values/net/common.tfvars, ../../values/net/*.tfvars] }",
-            "parts/net? Only variable files show the environments",
             &format!("parts/net? {NO_FILE}"),
+            "parts/net? The environments were guessed from variable files alone",
         ],
     );
     check(

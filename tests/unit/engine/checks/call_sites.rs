@@ -22,8 +22,8 @@ module "inner" {
 const LOCAL: &str = "../m";
 const REMOTE: &str = "acme/topic/aws";
 const BOTH: [&str; 2] = [
-    "a/main.tf: b also manages this topic",
-    "b/main.tf: a also manages this topic",
+    "a/main.tf: This topic is also managed by stack `b`",
+    "b/main.tf: This topic is also managed by stack `a`",
 ];
 
 fn caller(stack: &str, source: &str, name: &str) -> String {
@@ -96,9 +96,8 @@ fn with_a_correct_caller_only_the_ignore_comment_is_offered() {
 
 #[test]
 fn each_call_of_a_remote_module_has_its_own_fix() {
-    let expected = ["a", "b"].map(|stack| {
-        format!("{stack}/main.tf: Ignore the duplicates of all resources in module.m")
-    });
+    let expected = ["a", "b"]
+        .map(|stack| format!("{stack}/main.tf: Ignore duplicates for all resources in module.m"));
     assert_eq!(show(&two_callers(REMOTE)).1, expected);
 }
 

@@ -31,7 +31,7 @@ module.m.aws_s3_bucket.logs arn=arn:aws:s3:::shop-logs .bucket=shop-logs
 
 const SHOP: &str = r#"name = "shop""#;
 const MARKET: &str = r#"name = "market""#;
-const DESTROYS: &str = "The next apply destroys a bucket that c reads";
+const DESTROYS: &str = "The next apply destroys a bucket that stack `c` reads";
 
 fn call(stack: &str, arguments: &str) -> String {
     format!(
@@ -91,7 +91,7 @@ fn problems(text: &str) -> Vec<String> {
 fn a_copied_call_has_one_finding_that_names_the_other_stack() {
     // The words of the module's finding depend on the order of the stacks.
     for copy in ["0", "b"] {
-        let title = "The next apply creates 2 buckets that a already has";
+        let title = "The next apply creates 2 buckets that stack `a` already has";
         assert_eq!(
             problems(&(applied(SHOP) + &call(copy, SHOP))),
             [format!(r#"{copy}/main.tf <module "m"> {title}"#)]
@@ -120,8 +120,8 @@ fn two_new_calls_name_each_other() {
 resource "aws_s3_bucket_notification" "n" { bucket = "x" }
 "#;
     let names = |line: &str, stack| {
-        line.contains(&format!("also created by {stack}"))
-            || line.ends_with(&format!("that {stack} also creates"))
+        line.contains(&format!("also created by stack `{stack}`"))
+            || line.ends_with(&format!("that stack `{stack}` also creates"))
     };
     for module in [SHARED, slot] {
         let found = problems(&[module, &call("a", MARKET), &call("b", MARKET)].concat());
@@ -155,7 +155,7 @@ fn an_edit_of_a_shared_module_stays_there_and_names_its_stack() {
     assert_eq!(
         problems(&text),
         [format!(
-            r#"m/main.tf <resource "aws_s3_bucket" "files"> a: {DESTROYS}"#
+            r#"m/main.tf <resource "aws_s3_bucket" "files"> Stack `a`: {DESTROYS}"#
         )]
     );
 }
@@ -393,7 +393,7 @@ keys = ["web", "shop"]
 #- b/terraform.tfstate
 module.m["web"].aws_s3_bucket.files[0] arn=arn:aws:s3:::web-files .bucket=web-files
 "#;
-    let title = "The next apply creates 2 buckets that a already has";
+    let title = "The next apply creates 2 buckets that stack `a` already has";
     assert_eq!(
         problems(&[&applied(SHOP), &copy, files].concat()),
         [format!("b/terraform.tfvars <shop> {title}")]

@@ -112,11 +112,11 @@ fn a_removal_is_still_reported_and_gets_no_comment() {
 fn the_fix_writes_the_comment_above_the_call() {
     check_action(
         &(plain("a", "$0") + &plain("b", "")),
-        "Ignore the duplicates of all resources in module.m",
+        "Ignore duplicates for all resources in module.m",
         &call(COMMENT, ""),
     );
     let units = unit("a", "").replace("git::", "$0git::") + &unit("b", "");
-    let title = "Ignore the duplicates of all resources in the module of this unit";
+    let title = "Ignore duplicates for all resources in this unit's module";
     assert!(actions(&units).contains(&title.to_owned()));
 }
 
@@ -142,5 +142,8 @@ fn the_comment_is_unused_if_no_resource_has_an_identity() {
 #[test]
 fn the_hover_says_that_the_identities_stay() {
     let text = hover(&plain("a", &COMMENT.replace("ignore", "$0ignore"))).unwrap();
-    assert!(text.contains("They keep their identities"), "{text}");
+    assert!(
+        text.contains("The module's resources keep their identities"),
+        "{text}"
+    );
 }

@@ -22,32 +22,32 @@ fn mistakes_in_labels() {
 provider "google-beta" {
   default_labels = {
     gantrycd_resource-identity = "all"
-                                  ^^^ identity-in-default-tags: in default_labels applies to every resource: gantrycd gives no resource of this provider an identity. Help: set the id in the labels of one resource.
+                                  ^^^ identity-in-default-tags: in `default_labels` applies to every resource: an ID must be unique, so resources that inherit it aren't checked for duplicates. Help: set the ID in the `labels` of a single resource instead.
   }
 }
 resource "google_pubsub_topic" "a" {
   labels = {
     gantrycd_resource-identity       = null
-                                       ^^^^ bare-null: Terraform ignores this label: gantrycd_resource-identity is null.
+                                       ^^^^ bare-null: Terraform ignores this label: `gantrycd_resource-identity` is null.
     gantrycd_resource-identity-realm = "a.b"
-                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: in the label, use only `a-z`, `0-9`, `_` and `-`.
+                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: give the label a value that contains only `a-z`, `0-9`, `_` and `-`.
   }
 }
 resource "google_container_cluster" "b" {
   resource_labels = {
     "gantrycd:resource-identity"     = "b"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: the label "gantrycd:resource-identity": the apply would fail, because a key cannot contain `:`. Help: did you mean gantrycd_resource-identity?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Unknown gantrycd label "gantrycd:resource-identity": the apply would fail, because a key cannot contain `:`. Help: did you mean `gantrycd_resource-identity`?
     gantrycd_resource-identity-realm = sensitive("b")
                                        ^^^^^^^^^^^^^^ sensitive-declaration: a sensitive realm
   }
 }
 resource "google_monitoring_notification_channel" "c" {
   labels = { gantrycd_resource-identity = "null" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd reads
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd can read
 }
 resource "google_pubsub_topic" "d" {
   labels = { gantrycd_resource-identity = "d" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: remove the label from ignore_changes.
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: remove the label from `ignore_changes`.
   lifecycle {
     ignore_changes = [labels]
   }
@@ -72,7 +72,7 @@ fn default_labels() {
 {provider}
 resource "google_pubsub_topic" $0"t" {{}}
 resource "google_compute_network" "n" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm blue in default_labels does not apply to google_compute_network.n: google_compute_network takes no labels
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `blue` in `default_labels` doesn't apply to `google_compute_network.n`: `google_compute_network` doesn't support labels
 #- a/terraform.tfstate
 {TOPIC} all-realm=blue
 google_compute_network.n .id=projects/acme-prod/global/networks/n untaggable
@@ -90,7 +90,7 @@ provider "google" {{
     check(&text);
     let hover = hover(&text).unwrap();
     assert!(
-        hover.contains("discovered from its `id`, realm `blue` from [default_labels]"),
+        hover.contains("ID taken from its `id` in the state, realm `blue` from [`default_labels`]"),
         "{hover}"
     );
 }
@@ -144,14 +144,14 @@ fn mistakes_in_tags_of_azure() {
 resource "azurerm_resource_group" "a" {
   tags = {
     "GantryCD:Resource-Identity"     = "a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean gantrycd:resource-identity?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean `gantrycd:resource-identity`?
     gantrycd_resource-identity-realm = "a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean gantrycd:resource-identity-realm?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean `gantrycd:resource-identity-realm`?
   }
 }
 resource "azurerm_subnet" "b" {
   tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags
 }
 resource "azurerm_resource_group" "c" {
   tags = { "gantrycd:resource-identity-realm" = "Blue.1" }
@@ -338,7 +338,10 @@ fn the_workspace_file_turns_a_provider_off() {
     );
     assert_eq!(
         off,
-        ["gantrycd_resource-identity has no effect: gantrycd.hcl sets identity.google to \"off\"."]
+        [
+            "`gantrycd_resource-identity` has no effect: `gantrycd.hcl` sets `identity.google` \
+             to \"off\"."
+        ]
     );
     assert!(other[0].contains("manages the same object"), "{other:?}");
     assert_eq!([other.len(), wrong_value.len(), wrong_key.len()], [1, 2, 2]);
@@ -355,11 +358,12 @@ fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
     let [two_stacks, three_stacks] = messages_after_edits(&text, "c/main.tf", [&ignored, policy]);
     assert_eq!([two_stacks.len(), three_stacks.len()], [1, 2]);
     assert!(two_stacks[0].contains(
-        " its settings are duplicates too: aws_s3_bucket_policy, aws_s3_bucket_versioning. "
+        " the resources that configure it are duplicated too: `aws_s3_bucket_policy`, \
+         `aws_s3_bucket_versioning`. "
     ));
-    assert!(
-        three_stacks[0].contains(" its settings are duplicates too: aws_s3_bucket_versioning. ")
-    );
+    assert!(three_stacks[0].contains(
+        " the resources that configure it are duplicated too: `aws_s3_bucket_versioning`. "
+    ));
 }
 
 #[test]
@@ -368,7 +372,7 @@ fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "b" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: their applies overwrite
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: applying either stack overwrites
 resource "aws_s3_bucket_policy" "p" {{}}
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
 #- a/terraform.tfstate

@@ -103,7 +103,7 @@ fn the_last_of_two_values_applies() {
   duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
 }
 checks {
-^^^^^^ workspace-file: `checks` is in this file twice. Note: if both set a key, the last one counts.
+^^^^^^ workspace-file: `checks` appears twice in this file. Note: if both blocks set the same key, the last one wins.
   duplicate-identity = "warning"
 }
 checks {
@@ -144,7 +144,8 @@ fn the_editor_wins_key_by_key() {
 fn findings_that_the_next_apply_resolves_do_not_get_more_severe() {
     let text = |severity: &str, shown: &str| {
         let mark = format!(
-            "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: the next apply resolves this"
+            "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: the next apply resolves the \
+             duplicate"
         );
         let settings = format!("checks {{\n  duplicate-identity = \"{severity}\"\n}}");
         let text = duplicate(&settings, [&mark, &mark]);

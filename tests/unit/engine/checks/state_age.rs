@@ -47,11 +47,11 @@ fn finding_names_old_states() {
     assert_eq!(age_note([0, 7 * DAY - 60], WEEK, &none), "");
     assert_eq!(
         age_note([0, 8 * DAY + 60], WEEK, &none),
-        "the stored state of b is 8 days old"
+        "the cached state of stack `b` is 8 days old"
     );
     assert_eq!(
         age_note([9 * DAY + 60, 8 * DAY], WEEK, &none),
-        "the stored states of a and b are up to 9 days old"
+        "the cached state of stacks `a` and `b` is up to 9 days old"
     );
     assert_eq!(age_note([9 * DAY, 8 * DAY], "", &none), "");
     let month = "states {\n  max_age_days = 30\n}";
@@ -63,7 +63,7 @@ fn editor_limit_overrides_workspace_file() {
     let editor = |days: u64| json!({ "states": { "max_age_days": days } });
     assert_eq!(
         age_note([0, 2 * DAY + 60], WEEK, &editor(1)),
-        "the stored state of b is 2 days old"
+        "the cached state of stack `b` is 2 days old"
     );
     assert_eq!(age_note([0, 20 * DAY], WEEK, &editor(30)), "");
 }
@@ -94,7 +94,7 @@ fn hover_shows_the_age_of_the_state() {
         let hover = hover(&text).unwrap();
         hover.lines().last().unwrap().to_owned()
     };
-    let recorded = "Recorded in the state of stack `a`, stored";
+    let recorded = "In the state of stack `a`, cached";
     assert_eq!(hover(3 * DAY + 60), format!("{recorded} 3 days ago"));
     assert_eq!(
         hover(8 * DAY + 60),

@@ -93,12 +93,13 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
     let expected = [
         r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#,
         "The next apply replaces a VPC that 4 stacks need",
-        "net replaces aws_vpc.main, because `cidr_block` changes; the apply fails halfway, because the VPC cannot be deleted while it is in use",
+        "stack `net` replaces `aws_vpc.main`, because `cidr_block` changes; the apply fails \
+         halfway, because the VPC cannot be deleted while it is in use",
         "help: if your edit hasn't been applied anywhere yet, revert it. Then add the new resource and its attachments beside the old one and switch these 4 stacks to it. If it has, see \"If the edit may be applied\" in the manual (`docs/guide/next-apply.md`)",
         "note: this also replaces 2 subnets",
-        "note: a and b each have a security group in the VPC",
-        "note: c has an instance in a subnet",
-        "note: d uses 1 of the 2 subnets",
+        "note: stacks `a` and `b` each have a security group in the VPC",
+        "note: stack `c` has an instance in a subnet",
+        "note: stack `d` uses 1 of the 2 subnets",
     ];
     assert_eq!(diagnostics(&root_network(r#""10.9.0.0/16""#)), [expected]);
 }
@@ -113,7 +114,7 @@ fn an_action_accepts_the_harm_of_a_story() {
     let fix = &actions.last().unwrap().fix;
     assert_eq!(
         (&*fix.title, fix.is_safe),
-        ("Accept this harm with a comment", false)
+        ("Suppress this finding with a comment", false)
     );
     std::fs::write(
         &path,
@@ -218,7 +219,7 @@ fn a_local_that_renames_several_objects_is_their_cause() {
         found[0][..2],
         [
             "error a/main.tf <market>",
-            "The next apply replaces 2 topics that b and c need"
+            "The next apply replaces 2 topics that stacks `b` and `c` need"
         ]
     );
 
@@ -233,7 +234,7 @@ fn a_deleted_call_is_one_cause_and_two_deleted_blocks_are_two() {
     assert_eq!(found.len(), 1, "{found:#?}");
     assert_eq!(
         found[0][1],
-        "The next apply destroys 2 topics that b and c need"
+        "The next apply destroys 2 topics that stacks `b` and `c` need"
     );
     assert_eq!(
         found[0].last().unwrap(),
@@ -279,7 +280,7 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
     assert_eq!(loud.len(), 1, "{found:#?}");
     assert_eq!(loud[0][0], "error a/terraform.tfvars <buckets>");
     assert!(
-        loud[0][2].contains(r#"arns of a loses the key "tickets""#),
+        loud[0][2].contains(r#"`arns` in stack `a` loses the key "tickets""#),
         "{found:#?}"
     );
 
@@ -309,7 +310,7 @@ fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
         found[0][..2],
         [
             r#"information a/main.tf <hash_key = "key">"#,
-            "The next apply replaces a table, which loses its data"
+            "The next apply replaces a table, losing its data"
         ]
     );
     let raised = edited + "#- gantrycd.hcl\nchecks { data-loss = \"error\" }\n";

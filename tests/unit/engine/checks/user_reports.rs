@@ -93,7 +93,7 @@ fn comment_above_a_module_with_for_each_has_no_effect() {
         r#"
 #- a/main.tf
 # gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it does not exclude the resources of the module
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
 module "m" {
   for_each = toset(["a", "b"])
   source   = "../m"
@@ -163,7 +163,7 @@ locals {
 resource "aws_autoscaling_group" "static" {
   tag {
     key                 = "gantrycd:resource-identity"
-                           ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes tags as blocks
+                           ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks
     value               = "null"
     propagate_at_launch = true
   }
@@ -261,7 +261,7 @@ module.inherits.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a u
 module.is_given.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/b untaggable
 #- m/main.tf
 resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm one in default_tags does not apply to module.inherits.aws_kms_alias.a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `one` in `default_tags` doesn't apply to `module.inherits.aws_kms_alias.a`
 "#,
     );
 }
@@ -286,7 +286,7 @@ resource "aws_sqs_queue" "a_key_that_may_opt_out" {
   tags = {
     (var.team)                         = "null"
     "gantrycd:resource-identity-realm" = "a/b"
-                                          ^^^ malformed-realm: gantrycd does not accept it.
+                                          ^^^ malformed-realm: gantrycd rejects this value as a realm.
   }
 }
 "#,
@@ -300,7 +300,7 @@ fn quick_fixes_of_a_duplicate() {
             "resource \"aws_s3_bucket\" \"x$0\" {}\n"
         )),
         [
-            "Read it here, manage it in b",
+            "Read it here, manage it in stack `b`",
             "Ignore aws_s3_bucket.x with a comment",
             "Opt out aws_s3_bucket.x with a tag"
         ]

@@ -63,7 +63,7 @@ fn a_position_of_count_moves_after_a_change_to_for_each() {
     let describe = |blocks: &str| describe(&(stack("a", blocks, &rows) + &stack("b", ORDERS, "")));
     let shifted = describe(&tables("count = 1\nname = [\"stock\"][count.index]"));
     assert!(
-        shifted.contains("Change that block to `for_each`"),
+        shifted.contains("Convert that block to `for_each`"),
         "{shifted}"
     );
     assert!(!shifted.contains("Finish the move"), "{shifted}");

@@ -389,13 +389,13 @@ fn a_cycle_can_have_both_kinds_of_dependencies() {
         r#"
 #- net/main.tf
 data "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads an object of web, which depends on net
+^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads an object in stack `web`, which depends on stack `net`
 #- net/terraform.tfstate
 data.aws_s3_bucket.b arn=arn:aws:s3:::b
 #- web/main.tf
 resource "aws_s3_bucket" "b" {}
 data "terraform_remote_state" "net" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: The next apply causes a cycle with net: data.terraform_remote_state.net reads the state of net, which depends on web: web → net → web.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: The next apply creates a dependency cycle with stack `net`: `data.terraform_remote_state.net` reads the state of stack `net`, which depends on stack `web`: web → net → web.
   backend = "local"
   config  = { path = "../net/terraform.tfstate" }
 }

@@ -73,16 +73,32 @@ fn the_cause_names_the_argument() {
                 Replace,
                 "`key` changes",
             ),
-            ("count = 0", Destroy, "count is 0"),
-            ("count = 1", Destroy, "count excludes it"),
-            ("for_each = {}", Destroy, "`for_each` no longer has its key"),
-            ("", Destroy, "its block has no count or for_each"),
+            ("count = 0", Destroy, "`count` is 0"),
+            (
+                "count = 1",
+                Destroy,
+                "its index is out of range for `count`",
+            ),
+            (
+                "for_each = {}",
+                Destroy,
+                "its key is no longer in `for_each`",
+            ),
+            (
+                "",
+                Destroy,
+                "its block no longer uses `count` or `for_each`",
+            ),
         ],
     );
     check_causes(
         LOGS,
         &[
-            ("lifecycle { enabled = false }", Destroy, "enabled is false"),
+            (
+                "lifecycle { enabled = false }",
+                Destroy,
+                "`enabled` is false",
+            ),
             (r#"region = "eu-north-1""#, Replace, "`region` changes"),
         ],
     );

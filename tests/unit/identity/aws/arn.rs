@@ -57,7 +57,7 @@ fn refused_arns() {
     for (reason, arns) in [
         ("its value is sensitive", &["(sensitive value)"][..]),
         (
-            "it has surrounding white space or a control character",
+            "it has leading or trailing whitespace, or contains a control character",
             &[
                 " arn:aws:s3:::b",
                 "arn:aws:s3:::b ",
@@ -67,7 +67,7 @@ fn refused_arns() {
             ][..],
         ),
         (
-            "it has a pattern or a placeholder",
+            "it contains a wildcard or a placeholder",
             &[
                 "arn:aws:s3:::b/*",
                 "arn:aws:s3:::b?",
@@ -125,7 +125,7 @@ fn refused_arns() {
             ][..],
         ),
         (
-            "its account does not have twelve digits",
+            "its account ID is not 12 digits long",
             &[
                 "arn:aws:iam::12345677:role/r",
                 "arn:aws:iam::1111222233334:role/r",
@@ -137,7 +137,7 @@ fn refused_arns() {
             &["arn:aws:iam::111122223333:", "arn:aws:s3:::"][..],
         ),
         (
-            "it has no account, so it may not be unique",
+            "it has no account ID, so it may not be unique",
             &[
                 "arn:aws:iam:::role/r",
                 "arn:aws:s3:eu-west-1::b",

@@ -97,18 +97,18 @@ fn mistakes_and_secrets_are_refused() {
 stack "." {
   backend_config = {
     bukcet     = "st"
-    ^^^^^^ workspace-file: No backend has the argument `bukcet`. Note: `backend_config` of this block is ignored. Help: did you mean `bucket`?
+    ^^^^^^ workspace-file: Unknown backend argument `bukcet`. Note: this block's entire `backend_config` is ignored. Help: did you mean `bucket`?
     key        = "{dir}/x"
-                  ^^^^^^^ workspace-file: `{dir}` is no placeholder
+                  ^^^^^^^ workspace-file: `{dir}` is not a valid placeholder
     secret_key = "x"
-    ^^^^^^^^^^ workspace-file: `secret_key` has a secret
+    ^^^^^^^^^^ workspace-file: `secret_key` contains a secret
     address    = "https://me:x@states.example/a"
-    ^^^^^^^ workspace-file: `address` has a secret
+    ^^^^^^^ workspace-file: `address` contains a secret
     endpoints  = { s3 = "x" }
-                 ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value: it takes text, not `{ s3 = "x" }`
+                 ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value: expected a string, but found `{ s3 = "x" }`
   }
   backend_environments = ["dev", "a/b"]
-                                  ^^^ workspace-file: "a/b" is not a name of an environment
+                                  ^^^ workspace-file: "a/b" is not a valid environment name
 }
 #- main.tf
 "#,
@@ -154,7 +154,7 @@ resource "aws_subnet" "s" {{
 fn checks_use_the_arguments() {
     let output = format!("{:51}^^^ missing-output", "");
     check(&two_stacks("{directory}", ["", &output]));
-    let shared =
-        "  ^^^^^^^^^^^^ shared-state: `backend_config` in gantrycd.hcl completes the backend";
+    let shared = "  ^^^^^^^^^^^^ shared-state: part of the backend configuration comes from \
+        `backend_config` in gantrycd.hcl";
     check(&two_stacks("{directory:-1}", [shared, ""]));
 }

@@ -105,15 +105,17 @@ fn code_lenses_and_inlay_hints_can_be_turned_on_and_off() {
     for (json, message) in [
         (
             json!({ "codeLens": { "enable": "off" } }),
-            "`enable` has an invalid value: it takes true or false, not \"off\". It is ignored.",
+            "`enable` has an invalid value: expected true or false, but found \"off\". It is \
+             ignored.",
         ),
         (
             json!({ "codeLens": false }),
-            "`codeLens` has an invalid value: it takes an object, not `false`. It is ignored.",
+            "`codeLens` has an invalid value: expected an object, but found `false`. It is \
+             ignored.",
         ),
         (
             json!({ "inlayHints": { "enabled": true } }),
-            "`inlayHints` has no key `enabled`: did you mean `enable`? It is ignored.",
+            "Unknown key `enabled` in `inlayHints`: did you mean `enable`? It is ignored.",
         ),
     ] {
         assert_eq!(shown(json), ((true, false), message.to_owned()));
@@ -136,20 +138,24 @@ fn mistakes_in_editor_settings_are_reported_and_the_rest_applies() {
         "variables": ["a"],
     }));
     let expected = [
-        "There is no setting `check`: did you mean `checks`? It is ignored.",
-        "There is no check `private`. It is ignored.",
-        "There is no check `sintax`: did you mean `syntax`? It is ignored.",
-        "`syntax` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", or an \
-             object with `severity` and `exclude`, not \"warn\": did you mean \"warning\"? It is \
-             ignored.",
+        "Unknown setting `check`: did you mean `checks`? It is ignored.",
+        "Unknown check `private`. It is ignored.",
+        "Unknown check `sintax`: did you mean `syntax`? It is ignored.",
+        "`syntax` has an invalid value: expected \"off\", \"hint\", \"information\", \"warning\" \
+         or \"error\", or an object with `severity` and `exclude`, but found \"warn\": did you \
+         mean \"warning\"? It is ignored.",
         "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs still apply.",
-        "`severity` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", not \
-             `4`. It is ignored.",
+        "`severity` has an invalid value: \
+         expected \"off\", \"hint\", \"information\", \"warning\" or \"error\", but found `4`. It \
+         is ignored.",
         "`stack` can only be set in gantrycd.hcl. It is ignored.",
         "`external` can only be set in gantrycd.hcl. It is ignored.",
-        "`parallelism` has an invalid value: it takes a whole number from 1 upward, not `0`. It is ignored.",
-        "`refresh_on_save` has an invalid value: it takes true or false, not `1`. It is ignored.",
-        "`variables` has an invalid value: it takes an object of names and constant values, not `[\"a\"]`. It is ignored.",
+        "`parallelism` has an invalid value: expected a whole number of at least 1, but found \
+         `0`. It is ignored.",
+        "`refresh_on_save` has an invalid value: expected true or false, but found `1`. It is \
+         ignored.",
+        "`variables` has an invalid value: expected a map of constant values, but found \
+         `[\"a\"]`. It is ignored.",
     ];
     assert_eq!(messages.join("\n"), expected.join("\n"));
     assert_eq!(settings.states.max_age_days, Some(7));
@@ -167,6 +173,6 @@ fn mistakes_in_editor_settings_are_reported_and_the_rest_applies() {
     let (_, messages) = read_editor_settings(&json!({ "checks": true }));
     assert_eq!(
         messages,
-        ["`checks` has an invalid value: it takes an object, not `true`. It is ignored."]
+        ["`checks` has an invalid value: expected an object, but found `true`. It is ignored."]
     );
 }

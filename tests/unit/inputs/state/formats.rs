@@ -223,11 +223,11 @@ fn all_cases_are_read_as_expected() {
     let expected = [
         (
             "backend-record-v3.tfstate",
-            "state format 3 is not read: run `terraform apply -refresh-only` once",
+            "state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it",
         ),
         (
             "encrypted.tfstate",
-            "the state is encrypted: `tofu show -json > …` writes a readable copy",
+            "the state is encrypted: use `tofu show -json > …` to write a readable copy",
         ),
         (
             "git-lfs-pointer.tfstate",
@@ -235,7 +235,7 @@ fn all_cases_are_read_as_expected() {
         ),
         (
             "hcl-by-mistake.tfstate",
-            "not JSON: a state starts with `{`",
+            "invalid JSON: a state file must start with `{`",
         ),
         ("plan-modules.json", "show-plan, 6 rows"),
         ("plan-moved.json", "show-plan, 1 rows"),
@@ -247,11 +247,11 @@ fn all_cases_are_read_as_expected() {
         ("terraform-1.11/terraform.tfstate", "state-v4, 16 rows"),
         (
             "v1.tfstate",
-            "state format 1 is not read: run `terraform apply -refresh-only` once",
+            "state format 1 is too old: run `terraform apply -refresh-only` once to upgrade it",
         ),
         (
             "v3.tfstate",
-            "state format 3 is not read: run `terraform apply -refresh-only` once",
+            "state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it",
         ),
         ("v4-azurerm.tfstate", "state-v4, 5 rows"),
         ("v4-future-keys.tfstate", "state-v4, 3 rows"),
@@ -891,8 +891,8 @@ fn a_stream_is_refused_at_its_first_syntax_error() {
             other => panic!("{other:?}"),
         };
     for (start, forever, expected) in [
-        ("", 0, "a state starts with `{`"),
-        ("", b'x', "a state starts with `{`"),
+        ("", 0, "a state file must start with `{`"),
+        ("", b'x', "a state file must start with `{`"),
         ("{\"serial\": ", b'x', "expected value at line 1 column 12"),
         (
             "{\"serial\": tr",
@@ -907,7 +907,7 @@ fn a_stream_is_refused_at_its_first_syntax_error() {
     ] {
         assert_eq!(
             refused(start, forever),
-            format!("not JSON: {expected}"),
+            format!("invalid JSON: {expected}"),
             "{start}"
         );
     }
@@ -918,28 +918,28 @@ fn unsupported_formats_have_a_clear_error() {
     let not_a_state = FileFault::NotAState.to_string();
     let (malformed, no_object) = (
         FileFault::Malformed.to_string(),
-        "not JSON: a state starts with `{`",
+        "invalid JSON: a state file must start with `{`",
     );
     for (json, expected) in [
         (
             json!({"version": 2, "modules": []}),
-            "state format 2 is not read: run `terraform apply -refresh-only` once",
+            "state format 2 is too old: run `terraform apply -refresh-only` once to upgrade it",
         ),
         (
             json!({"version": 2, "resources": []}),
-            "format 2 of this stored state is newer than this gantrycd-ls: update it",
+            "cached state format 2 is too new for this version: update gantrycd-ls",
         ),
         (
             json!({"version": 5, "resources": []}),
-            "state format 5 is newer than this gantrycd-ls: update it",
+            "state format 5 is too new for this version: update gantrycd-ls",
         ),
         (
             json!({"format_version": "2.0", "values": {}}),
-            "format 2 of `show -json` is newer than this gantrycd-ls: update it",
+            "`show -json` format 2 is too new for this version: update gantrycd-ls",
         ),
         (
             json!({"serial": 1, "lineage": "l", "meta": {}, "encrypted_data": "x", "encryption_version": "v0"}),
-            "the state is encrypted: `tofu show -json > …` writes a readable copy",
+            "the state is encrypted: use `tofu show -json > …` to write a readable copy",
         ),
         (json!({"version": 1}), &not_a_state),
         (json!({"version": 1, "stacks": []}), &not_a_state),
@@ -985,22 +985,28 @@ fn unsupported_formats_have_a_clear_error() {
     for (text, expected) in [
         (
             "{\"version\": 4,\n  \"resources\": [}",
-            "not JSON: expected value at line 2 column 17",
+            "invalid JSON: expected value at line 2 column 17",
         ),
-        ("<<<<<<< HEAD\n", "not JSON: a state starts with `{`"),
+        (
+            "<<<<<<< HEAD\n",
+            "invalid JSON: a state file must start with `{`",
+        ),
         (
             "{\"version\": 4}\n{\"version\": 4}",
-            "not JSON: there is more text after the end of the JSON object",
+            "invalid JSON: there is more text after the end of the JSON object",
         ),
         (
             "\u{feff}{\"version\" 4}",
-            "not JSON: expected `:` at line 1 column 12",
+            "invalid JSON: expected `:` at line 1 column 12",
         ),
         (
             "{\"version\": 4",
-            "truncated: the file ends before its JSON does",
+            "the file is truncated, so its JSON is incomplete",
         ),
-        ("# a comment", "not JSON: a state starts with `{`"),
+        (
+            "# a comment",
+            "invalid JSON: a state file must start with `{`",
+        ),
         (
             "\u{feff}version https://git-lfs.github.com/spec/v1\noid sha256:0\n",
             "the file is only a Git LFS pointer: run `git lfs pull`",
@@ -1077,7 +1083,7 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
         r#"{"format_version":"1.0","values":{"root_module":DEEP}}"#,
         &modules,
     );
-    assert!(problem(deep).starts_with("not JSON: recursion limit exceeded"));
+    assert!(problem(deep).starts_with("invalid JSON: recursion limit exceeded"));
 }
 
 /// The debug output of everything that was read.

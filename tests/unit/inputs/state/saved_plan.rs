@@ -96,7 +96,7 @@ fn a_plan_that_is_cut_anywhere_is_refused() {
         let error = read(&text.as_bytes()[..length]).unwrap_err();
         assert_eq!(
             error.to_string(),
-            "the file ends before its JSON does",
+            "the file is truncated, so its JSON is incomplete",
             "{length}"
         );
     }

@@ -31,7 +31,8 @@ fn reader(arguments: &str, value: &str) -> String {
 fn a_removed_output_breaks_the_unit_that_reads_it() {
     let owner = NETWORK.replace(
         "\"../modules/network\"\n",
-        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ error breaks-reader: breaks app\n",
+        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ error breaks-reader: breaks stack \
+         `app`\n",
     );
     check(&format!(
         r#"{owner}{RECORDED}#- app/terragrunt.hcl
@@ -39,7 +40,7 @@ dependency "net" {{
   config_path = "../network"
 }}
 inputs = {{ vpc = dependency.net.outputs.vpc_id }}
-                                        ^^^^^^ missing-output: removes the output vpc_id: each apply of app fails
+                                        ^^^^^^ missing-output: removes the output `vpc_id`: every apply in stack `app` fails
 "#
     ));
 }
@@ -88,7 +89,8 @@ fn an_unknown_branch_is_only_a_doubt_about_a_recorded_output() {
     assert!(codes(&[NETWORK, &reader].concat()).is_empty());
     let owner = NETWORK.replace(
         "\"../modules/network\"\n",
-        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ warning breaks-reader: may break app\n",
+        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ warning breaks-reader: may break \
+         stack `app`\n",
     );
     check(&[&owner, RECORDED, &reader].concat());
 }

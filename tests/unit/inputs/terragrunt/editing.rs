@@ -190,5 +190,5 @@ fn the_terraform_block_lists_the_objects_of_the_unit() {
         "{markdown}"
     );
     let remote = text.replacen("../../modules/bucket", "tfr:///a/b/aws", 1);
-    assert!(hover(&remote).unwrap().contains("not downloaded"));
+    assert!(hover(&remote).unwrap().contains("hasn't been downloaded"));
 }

@@ -78,8 +78,8 @@ fn a_heredoc_has_one_finding_for_all_units() {
     assert_eq!(
         units,
         [
-            "the unit live/invoices uses this",
-            "the unit live/orders uses this"
+            "unit `live/invoices` uses this",
+            "unit `live/orders` uses this"
         ]
     );
 }

@@ -35,7 +35,7 @@ fn findings(text: &str) -> String {
 
 fn owners(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
-    Vec::from_iter(snapshot.dependencies().map(|it| it.owner.stack.to_string()))
+    Vec::from_iter(snapshot.dependencies().map(|it| it.owner.stack.label()))
 }
 
 #[test]

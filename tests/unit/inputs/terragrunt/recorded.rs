@@ -180,7 +180,7 @@ fn compare_stack(
     comparison: &mut Comparison,
 ) {
     let dependencies = snapshot.dependencies_of(stack.id).iter();
-    let owners = Vec::from_iter(dependencies.map(|it| it.owner.stack.to_string()));
+    let owners = Vec::from_iter(dependencies.map(|it| it.owner.stack.label()));
     let recorded = answer.get("dependencies").cloned().unwrap_or(json!([]));
     comparison.compare_json(path, &json!(owners), &recorded);
 

@@ -586,17 +586,17 @@ fn syntax_errors_have_a_message_and_a_location() {
         ),
         (
             "resource \"a\" \"b\" {\n  x = 1]",
-            "this bracket has no opening bracket",
+            "this bracket has no matching opening bracket",
             "]",
         ),
         (
             "resource \"a\" \"b\" {\n  }\n  x = 1",
-            "this bracket has no opening bracket",
+            "this bracket has no matching opening bracket",
             "}",
         ),
         (
             "resource \"a\" \"b\" {\n  x = <<E\n",
-            "this heredoc has no line with only its end marker",
+            "this heredoc is not closed; its end marker must be alone on a line",
             "<<E",
         ),
         (
@@ -611,7 +611,7 @@ fn syntax_errors_have_a_message_and_a_location() {
         ),
         (
             "resource \"a\" \"b\"\n  x = 1",
-            "a `{` must follow on the same line",
+            "expected `{` on the same line",
             "resource \"a\" \"b\"",
         ),
         (
@@ -619,11 +619,7 @@ fn syntax_errors_have_a_message_and_a_location() {
             "this must be on a line of its own",
             "resource \"a\" \"b\"",
         ),
-        (
-            "hello, world",
-            "this is neither a block nor an argument",
-            "hello",
-        ),
+        ("hello, world", "expected a block or an argument", "hello"),
     ] {
         let text = format!("{broken}{rest}");
         let found = faults(&text);

@@ -183,7 +183,7 @@ fn stacks_without_a_line_stand_below_all_others() {
     // a m x y z
     let lowest = layout.stacks[2].y.max(layout.stacks[3].y) + BOX_HEIGHT;
     let (title, text) = layout.title.unwrap();
-    assert_eq!(text, "3 stacks without a line to another");
+    assert_eq!(text, "3 stacks with no connections");
     assert!(title.y >= lowest);
     for alone in [0, 1, 4] {
         assert!(layout.stacks[alone].y > title.y);
@@ -198,7 +198,7 @@ fn duplicates_are_laid_out_together() {
     };
     let layout = check(&(pairs(0) + &pairs(2) + &stack("t", "", &[])));
     assert_eq!(layout.lines.len(), 6);
-    assert_eq!(layout.title.unwrap().1, "1 stack without a line to another");
+    assert_eq!(layout.title.unwrap().1, "1 stack with no connections");
 }
 
 #[test]

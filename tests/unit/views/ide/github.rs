@@ -46,8 +46,8 @@ fn at(cursor: &str) -> String {
 
 #[test]
 fn hover_shows_the_value_on_github_and_its_users() {
-    let expected = "Variable `REALM` of environment `live`  \nDeclared: `new`  \n\
-        On GitHub: `old`, read 3 hours ago\n\n\
+    let expected = "Variable `REALM` in environment `live`  \nDeclared: `new`  \n\
+        On GitHub: `old`, as of 3 hours ago\n\n\
         Workflows: [deploy.yml:7](.github/workflows/deploy.yml:7), \
         [deploy.yml:13](.github/workflows/deploy.yml:13)\n\nStacks: `web`";
     for cursor in ["\"RE$0ALM", "n$0ew", "vars.Re$0alm"] {
@@ -59,7 +59,7 @@ fn hover_shows_the_value_on_github_and_its_users() {
     for (cursor, part) in [
         ("\"re$0alm", "Declared: `` ` ``  \nOn GitHub: unknown."),
         ("Li$0ve", "Environment `Live`  \nOn GitHub: 2 variables"),
-        ("na$0me", "The name of the environment."),
+        ("na$0me", "The environment's name,"),
     ] {
         assert!(hover(&at(cursor)).unwrap().contains(part), "{cursor}");
     }

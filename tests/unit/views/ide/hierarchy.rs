@@ -38,7 +38,7 @@ fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack])
             source.slice(*span).to_owned()
         };
         let spans: Vec<_> = related.data_sources.iter().map(text).collect();
-        let stack = other.stack;
+        let stack = other.stack.name();
         format!("{stack} {location}: {}", spans.join(", "))
     };
     readings.iter().map(one).collect()

@@ -63,12 +63,12 @@ fn the_identity_of_each_block_in_short() {
         "1: iam:…:role/r in realm live | arn:aws:iam::111122223333:role/r in realm live\n\
          After the next apply: arn:aws:iam::111122223333:role/r",
         "2: 2 identities | arn:aws:s3:::x\narn:aws:s3:::y",
-        "5: mine | mine\nAfter the next apply: no identity: the state records no arn",
+        "5: mine | mine\nAfter the next apply: no identity: it has no ARN in the state",
         "8: reads iam:…:role/x | reads arn:aws:iam::111122223333:role/x",
         "9: sns:…:m | arn:aws:sns:eu-west-1:111122223333:m\n\
          After the next apply: arn:aws:sns:eu-west-1:111122223333:m in realm live",
         "12: sns:…:o | arn:aws:sns:eu-west-1:111122223333:o\n\
-         After the next apply: no identity: the tag gantrycd:resource-identity opts this \
+         After the next apply: no identity: the `gantrycd:resource-identity` tag opts this \
          resource out",
         "15: acm:…:certificate/06298432-e80…22-3bcc23aa9504-and-more | arn:aws:acm",
         "16: sns:…:new after the next apply | \

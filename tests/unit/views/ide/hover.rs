@@ -51,9 +51,10 @@ fn what_a_resource_is_and_who_reads_it() {
     assert_eq!(
         hover_at("resource \"aws_acm"),
         "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
-         discovered from its `arn`, realm `live` from [default_tags](account/main.tf:3)  \n\
-         Read by [`data.aws_acm_certificate.c` of `web`](web/main.tf:1)  \n\
-         Recorded in the state of stack `account`, serial 1"
+         ID taken from its `arn` in the state, realm `live` from \
+         [`default_tags`](account/main.tf:3)  \n\
+         Read by [`data.aws_acm_certificate.c` in stack `web`](web/main.tf:1)  \n\
+         In the state of stack `account`, serial 1"
     );
 }
 
@@ -62,9 +63,10 @@ fn why_a_realm_does_not_reach_it() {
     assert_eq!(
         hover_at("resource \"aws_kms_alias"),
         "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
-         discovered from its `arn`, no realm  \n\
-         Without the [realm live of default_tags](account/main.tf:3)  \n\
-         Recorded in the state of stack `account`, serial 1"
+         ID taken from its `arn` in the state, no realm  \n\
+         The [realm live from default_tags](account/main.tf:3) doesn't apply to this resource \
+         type  \n\
+         In the state of stack `account`, serial 1"
     );
 }
 
@@ -73,22 +75,25 @@ fn who_owns_what_a_data_source_reads() {
     assert_eq!(
         hover_at("data \"aws_acm"),
         "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
-         discovered from its `arn`, realm `live` from its own tags  \n\
-         Owned by [`aws_acm_certificate.c` of `account`](account/main.tf:6)  \n\
-         Recorded in the state of stack `web`, serial 1"
+         ID taken from its `arn` in the state, realm `live` from its own tags  \n\
+         Owned by [`aws_acm_certificate.c` in stack `account`](account/main.tf:6)  \n\
+         In the state of stack `web`, serial 1"
     );
-    assert!(hover_at("data \"aws_iam_role").contains("No stack of this workspace owns it"));
+    assert!(
+        hover_at("data \"aws_iam_role")
+            .contains("No stack in this workspace is known to manage it")
+    );
 }
 
 #[test]
 fn a_list_for_many_instances() {
     assert_eq!(
         hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
-        "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  \
-         after the next apply: `arn:aws:s3:::x` in realm `live`  \n  \
-         Until the next apply: also managed by [`aws_s3_bucket.b` of `web`](web/main.tf:3)\n\
-         - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  \
-         after the next apply: `arn:aws:s3:::y` in realm `live`"
+        "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  after the next apply: \
+         `arn:aws:s3:::x` in realm `live`  \n  Until the next apply: also managed by \
+         [`aws_s3_bucket.b` in stack `web`](web/main.tf:3)\n\
+         - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  after the next apply: \
+         `arn:aws:s3:::y` in realm `live`"
     );
 }
 
@@ -96,10 +101,10 @@ fn a_list_for_many_instances() {
 fn the_reason_for_no_identity() {
     let published = hover_at("resource \"aws_iam_policy");
     assert!(
-        published.starts_with("No identity: the arn "),
+        published.starts_with("No identity: the ARN "),
         "{published}"
     );
-    assert!(published.ends_with("  \nRecorded in the state of stack `web`, serial 1"));
+    assert!(published.ends_with("  \nIn the state of stack `web`, serial 1"));
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"new\""),
         "No identity: an ignore comment opts this resource out."
@@ -118,11 +123,11 @@ fn tags_comments_and_providers() {
     );
     assert_eq!(
         hover_at("gantrycd:resource-identity: ignore=true"),
-        "gantrycd gives `aws_sqs_queue.new` no identity, for duplicates and for dependencies. \
-         No state has an instance of it."
+        "This comment opts `aws_sqs_queue.new` out of having an identity, so gantrycd ignores it \
+         when looking for duplicates and dependencies. It has no instances in any known state."
     );
-    let realm = "Realm `live` of every resource of this provider that has tags  \n\
-                 Part of `account`";
+    let realm = "Sets realm `live` for every resource that uses this provider and supports tags  \n\
+                 Used in stack `account`";
     assert_eq!(hover_at("provider \"aws\""), realm);
     assert_eq!(hover_at("default_tags {"), realm);
     assert_eq!(hover_at("live\" }\n  }"), realm);
@@ -163,25 +168,25 @@ fn what_a_data_source_will_read() {
     assert_eq!(
         hover_of_reader("", [OWNERS, data, ""]),
         "After the next apply: reads `LB`  \n\
-         After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)  \n\
+         After the next apply: owned by [`aws_lb.web` in stack `net`](net/main.tf:1)  \n\
          Stack `web` has no state: run `gantrycd-ls init`"
     );
     assert_eq!(
         hover_of_reader("realm=live", ["", data, ""]),
         "After the next apply: reads `LB`  \n\
-         No stack of this workspace owns it  \n\
-         Another realm: `aws_lb.web` of `net` manages it in realm live  \n\
+         No stack in this workspace is known to manage it  \n\
+         Same ID in a different realm: `aws_lb.web` in stack `net` manages it in realm live  \n\
          Stack `web` has no state: run `gantrycd-ls init`"
     );
     let edited = data.replace("LB", "LB-other");
     assert_eq!(
         hover_of_reader("", ["", &edited, "data.aws_lb.web arn=LB"]),
         "Reads `LB`  \n\
-         discovered from its `arn`, no realm  \n\
+         ID taken from its `arn` in the state, no realm  \n\
          After the next apply: reads `LB-other`  \n\
-         Until the next apply: owned by `aws_lb.web` of `net`  \n\
-         After the next apply: owned by `aws_lb.other` of `net`  \n\
-         Recorded in the state of stack `web`, serial 1"
+         Until the next apply: owned by `aws_lb.web` in stack `net`  \n\
+         After the next apply: owned by `aws_lb.other` in stack `net`  \n\
+         In the state of stack `web`, serial 1"
     );
 }
 
@@ -194,11 +199,11 @@ fn an_owner_in_another_realm_is_named() {
         let lines: Vec<_> = found.split("  \n").skip(2).collect();
         lines[..lines.len() - 1].join("; ")
     };
-    assert_eq!(owner_lines("", ""), "Owned by `aws_lb.web` of `net`");
+    assert_eq!(owner_lines("", ""), "Owned by `aws_lb.web` in stack `net`");
     let in_other_realm = |realm: &str| {
         format!(
-            "No stack of this workspace owns it; Another realm: `aws_lb.web` of `net` manages it \
-             {realm}"
+            "No stack in this workspace is known to manage it; Same ID in a different realm: \
+             `aws_lb.web` in stack `net` manages it {realm}"
         )
     };
     assert_eq!(
@@ -212,7 +217,7 @@ fn an_owner_in_another_realm_is_named() {
     assert_eq!(owner_lines("realm=a", ""), in_other_realm("in realm a"));
     assert_eq!(
         owner_lines("id=null", ""),
-        "No stack of this workspace owns it"
+        "No stack in this workspace is known to manage it"
     );
 }
 
@@ -221,9 +226,9 @@ fn who_will_read_a_resource() {
     let data = "data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
-        "Identity `LB`  \ndiscovered from its `arn`, no realm  \n\
-         After the next apply: read by [`data.aws_lb.web` of `web`](web/main.tf:1)  \n\
-         Recorded in the state of stack `net`, serial 1"
+        "Identity `LB`  \nID taken from its `arn` in the state, no realm  \n\
+         After the next apply: read by [`data.aws_lb.web` in stack `web`](web/main.tf:1)  \n\
+         In the state of stack `net`, serial 1"
     );
 }
 
@@ -236,9 +241,9 @@ fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key()
     );
     assert_eq!(
         gantrycd_support::fixture::hover(&text).unwrap(),
-        "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`  \n  Also managed by `aws_s3_bucket.b[0]` of `b`\n\
-         - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  \
-         after the next apply: not in the state  \n  \
-         Also managed by `aws_s3_bucket.b[1]` of `b`"
+        "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`  \n  Also managed by `aws_s3_bucket.b[0]` \
+         in stack `b`\n\
+         - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  after the next apply: not in the \
+         state  \n  Also managed by `aws_s3_bucket.b[1]` in stack `b`"
     );
 }

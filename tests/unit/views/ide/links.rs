@@ -120,7 +120,7 @@ fn no_link_to_the_surrounding_block() {
         .find("locals")
         .unwrap();
     assert!(link.span.range().start > locals);
-    assert_eq!(link.tooltip, "Owned by aws_iam_role.w of web");
+    assert_eq!(link.tooltip, "Managed by `aws_iam_role.w` in stack `web`");
 }
 
 #[test]
@@ -150,10 +150,11 @@ fn the_tooltip_names_ten_owners_and_counts_the_rest() {
         let links = links(&fixture.snapshot(), &fixture.path("web/main.tf"));
         links[0].tooltip.clone()
     };
-    let two = "Owned by module.m.aws_iam_role.r of s00, module.m.aws_iam_role.r of s01";
+    let two = "Managed by `module.m.aws_iam_role.r` in stack `s00`, `module.m.aws_iam_role.r` in \
+        stack `s01`";
     assert_eq!(tooltip(2), two);
-    assert!(tooltip(10).ends_with("aws_iam_role.r of s09"));
-    assert!(tooltip(12).ends_with("aws_iam_role.r of s09, and 2 more"));
+    assert!(tooltip(10).ends_with("aws_iam_role.r` in stack `s09`"));
+    assert!(tooltip(12).ends_with("aws_iam_role.r` in stack `s09`, and 2 more"));
 }
 
 #[test]

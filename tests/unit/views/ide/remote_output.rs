@@ -71,7 +71,7 @@ fn the_header_shows_the_other_stack() {
     assert_eq!(definitions(&text), ["a/main.tf:2 backend \"http\""]);
     assert_eq!(
         hover(&text).unwrap(),
-        "Reads the state of [`a`](a/main.tf:2)"
+        "Reads the state of [stack `a`](a/main.tf:2)"
     );
     let state = "#- web/terraform.tfstate\ndata.terraform_remote_state.each[\"a\"]\n";
     let fixture = Fixture::new(&(text + state));

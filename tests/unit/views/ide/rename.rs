@@ -84,6 +84,6 @@ fn preparing_gives_the_name_or_the_refusal() {
     ] {
         assert_eq!(prepare(code), Ok(None), "{code}");
     }
-    let refusal = "Cannot rename local.c: no block of the module declares it.";
+    let refusal = "Cannot rename `local.c`: it isn't declared in the module.";
     assert_eq!(prepare("local.$0c"), Err(refusal.to_owned()));
 }

@@ -31,10 +31,13 @@ fn a_hover_explains_keys_ids_and_labels() {
     for (entry, expected) in [
         (
             "\"aws.d$0ns\" = \"x\"",
-            "account of the provider `aws` with the alias `dns`",
+            "account used by provider `aws` with the alias `dns`",
         ),
-        ("aws = \"pr$0od\"", "have one account.\n\n1 stack: `a`"),
-        ("google = \"shop-pr$0od\"", "The id of the project."),
+        (
+            "aws = \"pr$0od\"",
+            "share the same account.\n\nUsed by 1 stack: `a`",
+        ),
+        ("google = \"shop-pr$0od\"", "The project ID."),
     ] {
         let text = hover(&format!("{STACK}scopes = {{ {entry} }}\n")).unwrap();
         assert!(text.contains(expected), "{text}");

@@ -244,15 +244,23 @@ fn hover_explains_keys_and_values() {
     let about = |text: &str| hover(&format!("{STACKS}{text}")).unwrap_or_default();
     assert_eq!(
         about("che$0cks {\n}\n"),
-        "Severity of each check, and files to exclude."
+        "Changes the severity of individual checks, or excludes files from them."
     );
     assert_eq!(
         about("checks {\n  syntax = \"$0off\"\n}\n"),
-        "The check does not run."
+        "Turns the check off."
     );
-    assert!(about("checks {\n  syntax = { $0exclude = [] }\n}\n").starts_with("Globs of files"));
-    assert!(about("checks {\n  syntax = { severity = \"error$0\" }\n}\n").starts_with("An error"));
-    assert!(about("stack \"live/a\" {\n  tool$0 = \"tofu\"\n}\n").starts_with("The tool"));
+    assert!(
+        about("checks {\n  syntax = { $0exclude = [] }\n}\n").starts_with("Files in which to hide")
+    );
+    assert!(
+        about("checks {\n  syntax = { severity = \"error$0\" }\n}\n")
+            .starts_with("Shown as an error")
+    );
+    assert!(
+        about("stack \"live/a\" {\n  tool$0 = \"tofu\"\n}\n")
+            .starts_with("Whether to fetch this stack's state")
+    );
     assert_eq!(
         about("stack \"live/a\" {\n  tool = \"t$0ofu\"\n}\n"),
         "OpenTofu."
@@ -275,7 +283,7 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
     const OWN: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = null\n}\n";
     let own = hover(OWN).unwrap();
     assert!(
-        own.starts_with("Default severity `warning`, in editors `hint`\n\n"),
+        own.starts_with("Default severity `warning` (`hint` in editors)\n\n"),
         "{own}"
     );
     const FILE: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = {\n    severity = \"error\"\n    exclude = [\"a/**\", \"b\"]\n  }\n}\n";
@@ -283,7 +291,7 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
     assert!(
         file.starts_with(
             "Severity `error`, set [here](gantrycd.hcl:3)  \n\
-             Hidden in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
+             Not reported in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
         ),
         "{file}"
     );
@@ -291,8 +299,8 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
     let editor = hover_with(&editor, FILE).unwrap();
     assert!(
         editor.starts_with(
-            "Severity `off`, set by the editor  \n\
-             Hidden in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
+            "Severity `off`, set in your editor settings  \n\
+             Not reported in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
         ),
         "{editor}"
     );
@@ -302,5 +310,5 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
 fn hover_explains_a_realm_in_variables() {
     let text = "#- main.tf\nvariable \"r\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = var.r }\n  }\n}\nresource \"aws_sqs_queue\" \"q\" {}\n#- gantrycd.hcl\nvariables = { r = \"a$0b\" }\n";
     let shown = hover(text).unwrap();
-    assert!(shown.starts_with("Realm `ab` of"), "{shown}");
+    assert!(shown.starts_with("Sets realm `ab` for"), "{shown}");
 }

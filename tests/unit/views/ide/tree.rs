@@ -66,10 +66,9 @@ fn duplicates_stand_above_the_stacks() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
         drawn(&snapshot, None, 3),
-        "\
-Gaps Compared: 3 of 5 resources
-  Gap At least 1 resource is not compared in 1 stack without a state (live/new): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
-  Gap 1 resource has no known id (aws_thing): 
+        "Gaps Compared: 3 of 5 resources
+  Gap At least 1 resource wasn't compared because there is no state for 1 stack (`live/new`): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
+  Gap 1 resource has an ID that gantrycd-ls can't determine (aws_thing): 
 Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
     DuplicateResource aws_s3_bucket.logs: live/base
@@ -94,8 +93,7 @@ fn a_stack_lists_its_claims_and_readers() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
         drawn(&snapshot, Some(&stack("live/base")), 3),
-        "\
-Duplicates Duplicates: 1
+        "Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
     DuplicateResource aws_s3_bucket.logs: live/base
     DuplicateResource aws_s3_bucket.b: live/shop
@@ -103,10 +101,10 @@ Claims With identity: 2
   Resource aws_vpc.main: arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
   DuplicateResource aws_s3_bucket.logs: arn:aws:s3:::logs in realm live
 Others Without identity: 1
-  Resource aws_thing.none: no identity: the state records no arn
+  Resource aws_thing.none: no identity: it has no ARN in the state
 ReadBy Read by: 1 stack
   ReadBy live/shop: 1 data source
-    Resource aws_vpc.main: is read by data.aws_vpc.main
+    Resource aws_vpc.main: read by data.aws_vpc.main
 "
     );
     assert_eq!(
@@ -136,7 +134,7 @@ fn lines_have_the_location_of_their_blocks() {
     );
     assert_eq!(
         below[1].tooltip,
-        "aws_s3_bucket.logs of live/base\narn:aws:s3:::logs in realm live"
+        "`aws_s3_bucket.logs` in stack `live/base`\narn:aws:s3:::logs in realm live"
     );
 }
 
@@ -177,22 +175,23 @@ aws_sqs_queue.q
             (
                 "aws_s3_bucket.b",
                 "arn:aws:s3:::b",
-                "aws_s3_bucket.b of a\narn:aws:s3:::b\nafter the next apply: b"
+                "`aws_s3_bucket.b` in stack `a`\narn:aws:s3:::b\nafter the next apply: b"
             ),
             (
                 "aws_s3_bucket.gone",
                 "arn:aws:s3:::b",
-                "aws_s3_bucket.gone of a\narn:aws:s3:::b\nafter the next apply: not in the state"
+                "`aws_s3_bucket.gone` in stack `a`\narn:aws:s3:::b\n\
+                 after the next apply: not in the state"
             ),
             (
                 "aws_sqs_queue.q",
                 "after the next apply: q",
-                "aws_sqs_queue.q of a\nafter the next apply: q"
+                "`aws_sqs_queue.q` in stack `a`\nafter the next apply: q"
             ),
             (
                 "aws_s3_bucket.come",
                 "after the next apply: arn:aws:s3:::come",
-                "aws_s3_bucket.come of a\nafter the next apply: arn:aws:s3:::come"
+                "`aws_s3_bucket.come` in stack `a`\nafter the next apply: arn:aws:s3:::come"
             ),
         ]
     );
@@ -352,8 +351,8 @@ fn a_workspace_without_duplicates() {
     let snapshot = stacks(["a".to_owned()]);
     assert_eq!(
         drawn(&snapshot, None, 2),
-        "Gaps Compared: 0 of 1 resource\n  \
-         Gap 1 resource is in 1 stack without a configuration (a): \n\
+        "Gaps Compared: 0 of 1 resource\n  Gap 1 resource is in 1 stack without configuration \
+         (`a`): \n\
          Duplicates Duplicates: 0\nStacks Stacks: 1\n  Stack a: 1 resource\n"
     );
     let nothing = Fixture::new("#- README.md\n").snapshot();

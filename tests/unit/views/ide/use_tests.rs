@@ -51,16 +51,19 @@ fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
     let text = hover(&workspace().replace(OLD, &format!("$0{OLD}"))).unwrap();
     let line = text
         .lines()
-        .find(|it| it.starts_with("Used by [`aws_instance.x` of `api`]"));
+        .find(|it| it.starts_with("Used by [`aws_instance.x` in stack `api`]"));
     assert_eq!(
-        line.map(|it| it.matches(" in `subnet_id`").count()),
+        line.map(|it| it.matches(" (in `subnet_id`)").count()),
         Some(2),
         "{text}"
     );
 
     let user = "resource \"aws_instance\"";
     let text = hover(&workspace().replacen(user, &format!("$0{user}"), 1)).unwrap();
-    assert!(text.contains("Uses [`aws_subnet.old` of `net`]"), "{text}");
+    assert!(
+        text.contains("Uses [`aws_subnet.old` in stack `net`]"),
+        "{text}"
+    );
     assert!(!text.contains(SUBNET), "{text}");
 }
 

@@ -2,23 +2,23 @@ use gantrycd_support::fixture::hover;
 
 #[test]
 fn the_hover_says_why_a_state_has_no_owner() {
-    let unset = "var.unset has no default, and no .tfvars file or gantrycd.hcl gives a value";
+    let unset = "`var.unset` has no default and isn't set in a `.tfvars` file or `gantrycd.hcl`";
     for (arguments, key, expected) in [
         (
             "",
             "\"net-${var.unset}\"",
-            format!("the block has an unknown `key`: {unset}"),
+            format!("the block has an unknown value for `key`: {unset}"),
         ),
-        ("", "null", "the block lacks `key`".to_owned()),
+        ("", "null", "the block is missing `key`".to_owned()),
         (
             "",
             "\"other\"",
-            "no stack of this workspace has the state s3:b/other".to_owned(),
+            "no stack in this workspace owns the state s3:b/other".to_owned(),
         ),
         (
             "",
             "var.secret",
-            "no stack of this workspace has the state at this sensitive address".to_owned(),
+            "no stack in this workspace owns the state at this sensitive address".to_owned(),
         ),
         (
             "",
@@ -28,22 +28,22 @@ fn the_hover_says_why_a_state_has_no_owner() {
         (
             "count = var.unset",
             "\"net\"",
-            format!("the instances of the block are unknown: {unset}"),
+            format!("the block's instances can't be determined: {unset}"),
         ),
         (
             "count = 0",
             "\"net\"",
-            "the block has no instance".to_owned(),
+            "the block has no instances".to_owned(),
         ),
         (
             "# gantrycd:resource-identity: ignore=true",
             "\"net\"",
-            "an ignore comment ends the dependency".to_owned(),
+            "an ignore comment turns off this dependency".to_owned(),
         ),
         (
             "count = 2",
             "[\"net\", \"x\"][count.index]",
-            "no stack of this workspace has the state s3:b/x".to_owned(),
+            "no stack in this workspace owns the state s3:b/x".to_owned(),
         ),
     ] {
         let backend = |key| {
@@ -70,10 +70,8 @@ data $0"terraform_remote_state" "net" {{
             backend("app")
         );
         let found = hover(&text).unwrap().replace('\\', "");
-        assert!(
-            found.ends_with(&format!("No owner in `app`: {expected}.")),
-            "{found}"
-        );
+        let lead = "In stack `app`, this data source can't be linked to an upstream stack";
+        assert!(found.ends_with(&format!("{lead}: {expected}.")), "{found}");
         assert_eq!(
             found.starts_with("Reads the state of"),
             arguments == "count = 2"

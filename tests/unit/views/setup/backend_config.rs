@@ -70,7 +70,7 @@ fn a_value_without_a_pattern_goes_into_the_block_of_its_environment() {
 #[test]
 fn a_computed_directory_counts_if_the_key_has_it_too() {
     let stacks = "live/app/\nlive/eu/net/\nlive/own/ bucket key\nother/ bucket";
-    let other = "other? The backend lacks `key`, and no backend file fits";
+    let other = "other? The backend is missing `key`, and no matching backend file was found";
     let init = "terraform init -backend-config=bucket=st -backend-config=key";
     let job = "defaults: { run: { working-directory: 'live/${{ inputs.stack }}' } }";
     let in_job = workflow(
@@ -95,7 +95,10 @@ fn a_computed_directory_counts_if_the_key_has_it_too() {
     let unrelated = workflow(job, &format!("{init}=x\nterraform apply"));
     check(
         &format!("live/app/{unrelated}"),
-        &["live/app? The backend lacks `bucket` and `key`, and no backend file fits"],
+        &[
+            "live/app? The backend is missing `bucket` and `key`, and no matching backend file \
+             was found",
+        ],
     );
 }
 
@@ -152,7 +155,8 @@ fn a_complete_block_that_is_also_applied_as_written_is_a_question() {
     check(
         &format!("app/ bucket key{pipeline}{plain}"),
         &[
-            "app? Pipelines pass different backend arguments, and no word in them names the environments",
+            "app? Pipelines pass different backend arguments, but environment names can't be \
+             derived from them",
         ],
     );
 }

@@ -1,7 +1,8 @@
 use super::check;
 
 const GUESS: &str = "a? The names in `workspaces` are a guess";
-const UNNAMED: &str = "a? It seems to use Terraform workspaces, but no file names them";
+const UNNAMED: &str = "a? The configuration seems to use Terraform workspaces, but their names \
+    weren't found in any file";
 const USE: &str = "#- a/name.tf\noutput \"name\" { value = terraform.workspace }\n";
 
 #[test]
@@ -25,7 +26,7 @@ fn variable_files_name_the_workspaces() {
     check(
         &format!("a/ bucket key var.v var.w\na/dns.tfvars: v\na/net.tfvars: w\n{USE}"),
         &[
-            "a? It is not clear which stacks get these variable files: dns.tfvars, net.tfvars",
+            "a? It's unclear which stacks use these variable files: dns.tfvars, net.tfvars",
             UNNAMED,
         ],
     );
@@ -42,8 +43,7 @@ fn variable_files_need_a_sign_of_workspaces() {
             GUESS,
         ],
     );
-    let unclear =
-        "a? It is not clear which stacks get these variable files: dev.tfvars, prod.tfvars";
+    let unclear = "a? It's unclear which stacks use these variable files: dev.tfvars, prod.tfvars";
     check(&format!("{files}#- b/{script}"), &[unclear]);
     // `default` may be one of the two.
     let state = "#- a/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::b\n";
@@ -132,7 +132,7 @@ fn a_file_that_only_contains_the_name_of_a_workspace_is_unclear() {
         ),
         &[
             "a { workspaces = [dev, prod] }",
-            "a? It is not clear which stacks get these variable files: non-prod.tfvars",
+            "a? It's unclear which stacks use these variable files: non-prod.tfvars",
             GUESS,
         ],
     );

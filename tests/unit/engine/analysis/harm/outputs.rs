@@ -172,7 +172,7 @@ fn bucket_stacks(wiring: Wiring, value: &str, read: &str) -> String {
 }
 
 const SAME_BUCKETS: &str = "{ k = aws_s3_bucket.logs.id, l = 'other' }";
-const UNSTABLE: &str = "warning same-slot: which the next apply of a may change";
+const UNSTABLE: &str = "warning same-slot: an output that the next apply of stack `a` may change";
 
 #[test]
 fn a_new_resource_has_the_key_from_an_output_unless_the_output_may_change() {
@@ -521,7 +521,7 @@ locals { x = data.terraform_remote_state.b.outputs.NAME }"#;
         r#"output "other" { value = 1 }"#,
     );
     for (a, name, expected) in [
-        (removed, "y", &["y of b"][..]),
+        (removed, "y", &["`y` in stack `b`"][..]),
         (removed, "z", &[]),
         (kept, "y", &[]),
     ] {

@@ -61,26 +61,26 @@ aws_s3_bucket.own arn=arn:aws:s3:::own
 
 #[test]
 fn an_edit_fails_with_its_consequence() {
-    let replaced = "the next apply of a would replace module.m.aws_s3_bucket.b";
+    let replaced = "the next apply in stack `a` would replace `module.m.aws_s3_bucket.b`";
     let second = r#"resource "aws_s3_bucket" "new" { bucket = "shop-files" }"#;
     for (change, expected) in [
         (["m/main.tf", "files", "logs"], replaced),
         (["a/terraform.tfvars", "shop", "web"], replaced),
         (
             ["b/main.tf", "own", "new"],
-            "the next apply of b would destroy aws_s3_bucket.own",
+            "the next apply in stack `b` would destroy `aws_s3_bucket.own`",
         ),
         (
             ["b/main.tf", "}", ""],
-            "b/main.tf would have a syntax error",
+            "`b/main.tf` would have a syntax error",
         ),
         (
             ["a/main.tf", "../m", "../n"],
-            "a would get another state or another module",
+            "stack `a` would end up with a different state or module",
         ),
         (
             ["b/main.tf", "# end", second],
-            "aws_s3_bucket.new of b would ",
+            "`aws_s3_bucket.new` in stack `b` would ",
         ),
         (
             ["b/main.tf", "# end", &second.replace("shop", "web")],
@@ -101,18 +101,24 @@ fn an_edit_fails_if_terraform_refuses_it() {
     for (blocks, expected) in [
         (
             moved("x", "own") + &moved("y", "own"),
-            "aws_s3_bucket.own are ambiguous",
+            "`aws_s3_bucket.own` are ambiguous",
         ),
         (
             moved("x", "own") + &moved("x", "y"),
-            "aws_s3_bucket.x are ambiguous",
+            "`aws_s3_bucket.x` are ambiguous",
         ),
-        (moved("own", "x"), "is moved, but still declared"),
+        (
+            moved("own", "x"),
+            "is still declared, although a `moved` block moves it",
+        ),
         (
             removed_block("aws_s3_bucket.own"),
-            "is removed, but still declared",
+            "is still declared, although a `removed` block removes it",
         ),
-        (import("x"), "is imported, but not declared"),
+        (
+            import("x"),
+            "the import target `aws_s3_bucket.x` isn't declared",
+        ),
         (import("own").repeat(2), "is imported twice"),
         (
             r#"resource "aws_s3_bucket" "own" {}"#.to_owned(),
@@ -157,12 +163,12 @@ CODE
 EOF
 }"#;
     let kept = generate.replace("CODE", &removed_block("aws_s3_bucket.old"));
-    let replaced = "the next apply of a would replace aws_s3_bucket.b";
+    let replaced = "the next apply in stack `a` would replace `aws_s3_bucket.b`";
     for (change, expected) in [
         (["a/terragrunt.hcl", "# end", &kept], "[Keep, Forget]"),
         (
             ["a/terragrunt.hcl", "# end", generate],
-            "the generated code of a would have a syntax error",
+            "the code generated for stack `a` would have a syntax error",
         ),
         (["a/terragrunt.hcl", "shop", "web"], replaced),
         (["m/main.tf", "var.name", r#""web""#], replaced),
@@ -179,7 +185,7 @@ fn an_edit_reaches_the_links_to_its_file() {
     std::os::unix::fs::symlink(target, link).unwrap();
     assert_eq!(
         outcome(&fixture, ["b/terraform.tfvars", "shop", "web"]),
-        "the next apply of a would replace module.m.aws_s3_bucket.b"
+        "the next apply in stack `a` would replace `module.m.aws_s3_bucket.b`"
     );
 }
 
@@ -200,7 +206,7 @@ fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
     let failure = try_edits(&snapshot, &[edit(&snapshot, ["b/main.tf", "own", "new"])]).err();
     assert_eq!(
         failure.unwrap().to_string(),
-        "the next apply of b would destroy aws_s3_bucket.own"
+        "the next apply in stack `b` would destroy `aws_s3_bucket.own`"
     );
 }
 

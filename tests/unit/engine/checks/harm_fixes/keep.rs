@@ -212,13 +212,13 @@ fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
             findings.map(|(it, _)| format!("{}: {}", it.severity.as_str(), it.text.title)),
         )
     };
-    let breaks = ["error: The next apply destroys an alias that b reads"];
+    let breaks = ["error: The next apply destroys an alias that stack `b` reads"];
     assert_eq!(titles(partial, "alias/app"), breaks);
     assert_eq!(titles(partial, "arn:aws:kms:ACCOUNT:alias/app"), breaks);
     assert_eq!(titles(&call("key", "name = 'new'"), "alias/app"), breaks);
     assert_eq!(
         titles("", "alias/app"),
-        ["error: The next apply destroys a key that b reads"]
+        ["error: The next apply destroys a key that stack `b` reads"]
     );
 
     let created_again = format!("{partial}resource 'aws_kms_alias' 'new' {{ name = 'alias/app' }}");

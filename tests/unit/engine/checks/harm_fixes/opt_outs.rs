@@ -71,7 +71,7 @@ fn an_apply_that_fails_gets_the_ignore_comment_but_no_tag() {
     assert_eq!(
         offered,
         [
-            "Read it here, manage it in b",
+            "Read it here, manage it in stack `b`",
             "Ignore aws_s3_bucket.b with a comment"
         ]
     );

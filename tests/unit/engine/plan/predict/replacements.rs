@@ -83,7 +83,7 @@ fn unedited_code_has_neither_a_replacement_nor_a_doubt() {
 
 #[test]
 fn a_new_id_replaces_the_rows_that_have_it() {
-    let cascade = "`cidr_block` of aws_vpc.v changes, which leads to a new";
+    let cascade = "`cidr_block` changes in `aws_vpc.v`, which changes";
     assert_eq!(
         edit_network(RANGE, NEW_RANGE),
         [
@@ -96,7 +96,7 @@ fn a_new_id_replaces_the_rows_that_have_it() {
     let tainted = network_state().replace(".id=subnet-0f0f0f0f", ".id=subnet-0f0f0f0f tainted");
     assert_eq!(
         predict(NETWORK, &tainted)[1],
-        "aws_instance.i: aws_subnet.s[0] is tainted, which leads to a new `subnet_id`"
+        "aws_instance.i: `aws_subnet.s[0]` is tainted, which changes `subnet_id`"
     );
 }
 
@@ -124,12 +124,12 @@ fn a_reference_to_another_object_replaces() {
     let new = "aws_subnet.new.id\n}\nresource \"aws_subnet\" \"new\" {}\n";
     assert_eq!(
         edit_network(subnet, new),
-        ["aws_instance.i: aws_subnet.new is new, which leads to a new `subnet_id`"]
+        ["aws_instance.i: `aws_subnet.new` is new, which changes `subnet_id`"]
     );
     let import = "import {\n  to = aws_subnet.new\n  id = \"subnet-0f0f0f0f\"\n}";
     assert_eq!(
         edit_network(subnet, &format!("{new}{import}")),
-        ["aws_instance.i? subnet_id may differ from its recorded value"]
+        ["aws_instance.i? `subnet_id` may differ from the value in the state"]
     );
 }
 
@@ -172,7 +172,7 @@ fn recorded_zones_count_while_their_data_source_has_no_edit() {
     );
     assert_eq!(
         doubts[0],
-        "aws_subnet.s[0]? availability_zone may differ from its recorded value"
+        "aws_subnet.s[0]? `availability_zone` may differ from the value in the state"
     );
 }
 
@@ -186,10 +186,10 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
         )
     };
     let doubts = [
-        "aws_vpc.v? cidr_block may differ from its recorded value",
-        "aws_subnet.s[0]? vpc_id may differ from its recorded value",
-        "aws_subnet.s[1]? vpc_id may differ from its recorded value",
-        "aws_instance.i? subnet_id may differ from its recorded value",
+        "aws_vpc.v? `cidr_block` may differ from the value in the state",
+        "aws_subnet.s[0]? `vpc_id` may differ from the value in the state",
+        "aws_subnet.s[1]? `vpc_id` may differ from the value in the state",
+        "aws_instance.i? `subnet_id` may differ from the value in the state",
     ];
     assert_eq!(with_variable("{}"), doubts);
     // The pipeline may override a default.
@@ -201,7 +201,7 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
 
 #[test]
 fn a_data_source_leaves_no_doubt_unless_it_is_new_or_its_result_is_changed() {
-    let doubt = ["aws_instance.i? ami may differ from its recorded value"];
+    let doubt = ["aws_instance.i? `ami` may differ from the value in the state"];
     assert_eq!(
         edit_network("data.aws_ami.latest.id", "lower(data.aws_ami.latest.id)"),
         doubt
@@ -236,8 +236,8 @@ fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement
             &unedited.replace("8, count.index", "8, 5 * count.index"),
             &state,
         );
-        let doubt =
-            doubted.map(|it| format!("aws_instance.i? {it} may differ from its recorded value"));
+        let doubt = doubted
+            .map(|it| format!("aws_instance.i? `{it}` may differ from the value in the state"));
         assert_eq!(found[0], "aws_subnet.s[1]: `cidr_block` changes");
         assert_eq!(found.get(1), doubt.as_ref(), "{ami}, {subnet}");
     }
@@ -249,7 +249,7 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
         ("5.100.0", "aws_vpc.v: `cidr_block` changes"),
         (
             "99.0.0",
-            "aws_vpc.v? cidr_block differs from its recorded value",
+            "aws_vpc.v? `cidr_block` differs from the value in the state",
         ),
     ] {
         let lock = format!(
@@ -274,7 +274,7 @@ fn the_version_in_use_decides_whether_an_argument_replaces() {
         ("5.40.0", Some("aws_cognito_user_pool.p: `name` changes")),
         (
             "6.0.0",
-            Some("aws_cognito_user_pool.p? name differs from its recorded value"),
+            Some("aws_cognito_user_pool.p? `name` differs from the value in the state"),
         ),
         ("6.46.0", None),
         (">= 5.0", None),
@@ -343,7 +343,7 @@ fn both_spellings_of_the_workspace_are_known() {
 #[test]
 fn a_constraint_can_demand_a_newer_major_version() {
     let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
-    let expected = "aws_vpc.v? cidr_block differs from its recorded value";
+    let expected = "aws_vpc.v? `cidr_block` differs from the value in the state";
     assert_eq!(predict(&configuration, &network_state())[0], expected);
 }
 
@@ -398,7 +398,7 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
             .find_map(|it| Some(it.strip_prefix("aws_ebs_volume.e")?.to_owned()))
             .unwrap_or_default()
     };
-    let cause = |first: &str| format!(": {first} changes, which sets off `replace_triggered_by`");
+    let cause = |first: &str| format!(": {first}, which triggers `replace_triggered_by`");
     let (same, new_input) = (
         "input = \"v1\"\ntriggers_replace = [\"a\"]",
         "input = { v = \"v2\" }\ntriggers_replace = [\"a\"]",
@@ -406,21 +406,21 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
     assert_eq!(volume("terraform_data.d", same, RANGE), "");
     assert_eq!(
         volume("terraform_data.d", new_input, RANGE),
-        cause("`input` of terraform_data.d")
+        cause("`input` changes in `terraform_data.d`")
     );
     assert_eq!(
         volume("terraform_data.d.output", new_input, RANGE),
-        cause("`input` of terraform_data.d")
+        cause("`input` changes in `terraform_data.d`")
     );
     assert_eq!(volume("terraform_data.d.id", new_input, RANGE), "");
     assert_eq!(
         volume("terraform_data.d.id", "triggers_replace = 2", RANGE),
-        cause("`triggers_replace` of terraform_data.d")
+        cause("`triggers_replace` changes in `terraform_data.d`")
     );
     assert_eq!(volume("aws_vpc.v.id", same, RANGE), "");
     assert_eq!(
         volume("aws_vpc.v", same, NEW_RANGE),
-        cause("`cidr_block` of aws_vpc.v")
+        cause("`cidr_block` changes in `aws_vpc.v`")
     );
     // Any update of the VPC would set it off.
     assert_eq!(
@@ -436,7 +436,7 @@ fn the_finding_is_a_warning_at_the_argument() {
 #- a/main.tf
 resource "aws_security_group" "g" {{
   name = "new"
-  ^^^^^^^^^^^^ warning breaks-reader: a replaces aws_security_group.g, because `name` changes
+  ^^^^^^^^^^^^ warning breaks-reader: stack `a` replaces `aws_security_group.g`, because `name` changes
 }}
 resource "aws_ebs_volume" "unused" {{
   availability_zone = "eu-west-1b"
@@ -499,7 +499,7 @@ fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
     };
     assert_eq!(
         gaps("subnet-01010101"),
-        ["may-replace: aws_subnet.s[1] of a"]
+        ["may-replace: `aws_subnet.s[1]` in stack `a`"]
     );
     assert_eq!(gaps("subnet-02020202"), [""; 0]);
 }

@@ -256,9 +256,9 @@ stack "a*" {
 stack "nothing/*" {
        ^^^^^^^^^ workspace-file
   var_files = ["**/x"]
-                ^^^^ error workspace-file: has a wildcard other than `*`. Note: the list is ignored.
+                ^^^^ error workspace-file: uses a wildcard other than `*`. Note: the whole list is ignored.
   backend_files = ["/etc/x"]
-                    ^^^^^^ error workspace-file: is not a path relative
+                    ^^^^^^ error workspace-file: must be a path relative
 }
 #- a/main.tf
 variable "realm" {}

@@ -102,7 +102,7 @@ states {
 }
 #- a/main.tf
 resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.theirs of billing:live
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.b` in stack `a` manages the same object as `aws_s3_bucket.theirs` in stack `billing:live`
 resource "aws_s3_bucket" "ignored" {}
 #- a/terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::x

@@ -65,7 +65,7 @@ fn a_shared_module_has_a_line_for_each_value() {
 "shop-dev" in a and 1 more, from [env in terraform.tfvars](a/terraform.tfvars:1)
 "shop-prod" in c, from [env in terraform.tfvars](c/terraform.tfvars:1)
 "shop-qa" in d, from [the default of env](d/main.tf:1); a pipeline may override env
-"shop-${…}" in e: [var.env](e/main.tf:1) has no default, and no .tfvars file or gantrycd.hcl gives a value"#;
+"shop-${…}" in e: [var.env](e/main.tf:1) has no default and isn't set in a .tfvars file or gantrycd.hcl"#;
     assert_eq!(hover(&text, "bucket"), expected);
     check(
         &text,
@@ -125,14 +125,14 @@ resource "x_y" "a" { replaced = 2 }
             ("port", "\n30 in a [\"y\"]"),
             ("loop", "[3] in a"),
             ("size", "2 in a, from [override.tf]"),
-            ("title", "no instance in a"),
+            ("title", "no instances in a"),
             (
                 "number",
-                "and 10 more values\nFurther stacks or instances were not evaluated.",
+                "and 10 more values\nSome stacks or instances weren't evaluated.",
             ),
             (
                 "replaced",
-                "because [override.tf](a/override.tf:2) replaces it",
+                "because [override.tf](a/override.tf:2) overrides it",
             ),
             ("0]", "each.value[0]\n1 in a"),
             ("item.a", ""),
@@ -273,7 +273,7 @@ locals { user = lower(get_env("USER")) }
         &[
             (
                 "stamped",
-                "unknown in a: [timestamp(…)](a/main.tf:4) has no result",
+                "unknown in a: [timestamp(…)](a/main.tf:4) can't be evaluated by gantrycd-ls",
             ),
             ("missing", "unknown in a: [file(…)]"),
             ("partly", r#""logs-${…}-7%" in a: [var.unset]"#),
@@ -320,9 +320,10 @@ inputs = { a = dependency.net.outputs.id }
             ("prefix", "inputs.prefix\n\"prod-app-${…}\" in app"),
             (
                 "dependency",
-                "Depends on [net](net/terragrunt.hcl:2)\nOutput [id](m/main.tf:1): The *network*",
+                "Depends on [stack net](net/terragrunt.hcl:2)\n\
+                 Output [id](m/main.tf:1): The *network*",
             ),
-            ("id }", "Output [id](m/main.tf:1) of [net]"),
+            ("id }", "Output [id](m/main.tf:1) in [stack net]"),
         ],
     );
 }
@@ -357,12 +358,16 @@ locals { a = data.terraform_remote_state.a.outputs.role }
         text,
         &[
             ("ci.arn", arn),
-            ("module \"m", "a: module.m[\"x\"], with 1 known object"),
+            (
+                "module \"m",
+                "In stack a: module.m[\"x\"], managing 1 known object",
+            ),
             ("module.m", arn),
-            ("output \"role", "Read by [b](b/main.tf:5)"),
+            ("output \"role", "Read by [stack b](b/main.tf:5)"),
             (
                 "role }",
-                "Output [role](a/main.tf:5) of [a](a/main.tf:1): For deployments\nIt names [module.m[\"x\"].aws_iam_role.ci]",
+                "Output [role](a/main.tf:5) in [stack a](a/main.tf:1): For deployments\n\
+                 Refers to [module.m[\"x\"].aws_iam_role.ci]",
             ),
             ("outputs.role", arn),
         ],
@@ -424,17 +429,14 @@ resource "aws_subnet" "s" { vpc_id = var.network }
 #[test]
 fn the_owner_and_the_readers_see_one_id() {
     let id = "\"vpc-0123456789abcdef0\"";
-    let recorded = format!("{id} in net; as recorded in the state");
+    let recorded = format!("{id} in net; taken from the state");
     check(
         NETWORK,
         &[
             ("output \"vpc", &recorded),
             ("output \"id", &recorded),
             ("vpc_id = try", &recorded),
-            (
-                "output \"unread",
-                "role/far\" in net; as recorded in the state",
-            ),
+            ("output \"unread", "role/far\" in net; taken from the state"),
             ("network = dep", &format!("{id} in app")),
             ("vpc_id = var", &format!("{id} in app")),
             (
@@ -443,7 +445,7 @@ fn the_owner_and_the_readers_see_one_id() {
             ),
             ("random =", "unknown in net"),
             ("joined", "in web: [var.unset]"),
-            ("range", "is known only to the state of another stack"),
+            ("range", "comes from another stack's state"),
         ],
     );
     assert_eq!(

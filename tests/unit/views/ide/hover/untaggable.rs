@@ -5,13 +5,13 @@ fn says_why_the_tag_has_no_effect() {
     let in_map = "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
     assert_eq!(
         hover(in_map).unwrap(),
-        "This tag has no effect: aws_kms_alias takes no tags (hashicorp/aws 6.61.0)."
+        "This tag has no effect: `aws_kms_alias` doesn't support tags (hashicorp/aws 6.61.0)."
     );
     let in_block = "#- main.tf\nresource \"aws_autoscaling_group\" \"g\" {\n  tag {\n    key = \"gantrycd:resource-identity\"\n    value = \"nu$0ll\"\n  }\n}\n";
     assert!(
         hover(in_block)
             .unwrap()
-            .contains("aws_autoscaling_group takes tags as blocks")
+            .contains("`aws_autoscaling_group` defines tags as blocks")
     );
 }
 
@@ -31,6 +31,6 @@ resource "aws_sqs_queue" "q" {
 "#;
     assert_eq!(
         hover(text).unwrap(),
-        "Opts out the resources that use it  \nUsed by 2 resources"
+        "Turns off the identity of the resources that use it  \nUsed by 2 resources"
     );
 }

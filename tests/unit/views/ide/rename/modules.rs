@@ -133,7 +133,7 @@ fn an_unknown_call_or_a_shared_test_value_is_refused() {
             "#- main.tf\nmodule \"a {\n  source = \"./modules/m\"\n  old = 1\n}",
         ),
         (
-            "modules/m/setup also uses",
+            "a file shared with `modules/m/setup`",
             "#- modules/m/setup/main.tf\nvariable \"old\" {}\n#- modules/m/a.tftest.hcl\n\
              variables { old = 1 }\nrun \"a\" {\n  module { source = \"./setup\" }\n}",
         ),
@@ -210,9 +210,12 @@ fn an_output_is_refused_if_its_name_has_another_effect() {
         ("as a whole", "var.on ? module.one : var.other"),
         ("computed key", "module.one[var.name]"),
         ("computed key", "lookup(module.list[0], var.name)"),
-        ("another output", "try(module.list[0], { old = 1 }).old"),
         (
-            "another output",
+            "this output or another one",
+            "try(module.list[0], { old = 1 }).old",
+        ),
+        (
+            "this output or another one",
             "[for m in [module.one, module.other] : m.old]",
         ),
         ("already in use", "try(module.one.new, 1)"),
@@ -249,5 +252,5 @@ fn a_linked_file_is_edited_once_and_for_all_its_modules() {
          #- a/m/main.tf\nvariable \"$0old\" {}\n#- b/m/main.tf\nvariable \"old\" {}\n",
     );
     let refusal = run(&fixture, "new").unwrap_err().to_string();
-    assert!(refusal.contains("b/x.tf also uses"), "{refusal}");
+    assert!(refusal.contains("a file shared with `b/x.tf`"), "{refusal}");
 }

@@ -97,18 +97,18 @@ fn a_move_that_could_lose_an_object_is_refused() {
         ("already in use", &moved("aws_vpc.new", "aws_vpc.other")),
         ("already in use", &moved("aws_vpc.other", "aws_vpc.new")),
         (
-            "the state of a already has",
+            "already in the state of stack `a`",
             "#- a/terraform.tfstate\naws_vpc.new",
         ),
         (
-            "change of `count`",
+            "change to `count`",
             "#- a/terraform.tfstate\naws_vpc.old[0]",
         ),
         (
             "older than 1.1",
             "terraform { required_version = \"~> 0.14\" }",
         ),
-        ("another out of it", &crossing),
+        ("another moves objects out of it", &crossing),
     ] {
         check_refusal(
             reason,
@@ -135,7 +135,7 @@ resource "x_y" "NAME" { a = file("${path.module}/a") }
         &text.replace("CALL", "$0old").replace("file", ""),
     );
     check_refusal(
-        "an installed module",
+        "a downloaded module",
         &text.replace("CALL", "old").replace("NAME", "$0a"),
     );
 }
@@ -150,7 +150,7 @@ resource "aws_vpc" "main" { count = 1 }
 #- a/terraform.tfstate
 module.old.aws_vpc.main"#;
     check_refusal(
-        "Apply a first",
+        "Apply stack `a` first",
         &(text.replace("CALL", "$0old").replace("MOVED", "") + "\n"),
     );
     let added = format!("‹→{}›", moved("module.old", "module.new"));

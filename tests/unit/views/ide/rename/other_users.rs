@@ -50,8 +50,8 @@ fn a_computed_or_shared_mock_of_a_state_is_refused() {
 }
 "#;
     for (reason, test) in [
-        ("are computed", computed),
-        ("it is unknown whether", shared),
+        ("uses computed keys", computed),
+        ("could mean either this output or another one", shared),
     ] {
         check_refusal(reason, &(READER.replace("«old»", "$0old") + test));
     }
@@ -114,6 +114,6 @@ inputs = { old = 1 }
         rename(unit)
             .unwrap_err()
             .to_string()
-            .contains("linked/m also uses")
+            .contains("a file shared with `linked/m`")
     );
 }

@@ -49,25 +49,25 @@ old = 4
 fn a_root_variable_is_refused_if_a_value_could_be_lost() {
     let set = "#- a/terraform.tfvars\nold = 1\n";
     for (reason, set, more) in [
-        ("no known file sets it for a", "", ""),
+        ("no known file sets it for stack `a`", "", ""),
         (
-            "no known file sets it for a",
+            "no known file sets it for stack `a`",
             "",
             "#- gantrycd.hcl\nvariables = { old = 1 }",
         ),
         ("already in use", set, "new = 2"),
         (
-            "no `var_files` setting",
+            "Add the file to the `var_files` setting",
             set,
             "#- main.tf\nBACKEND(b)\n#- values/prod.tfvars\nold = 2",
         ),
         (
-            "a/setup also uses",
+            "a file shared with `a/setup`",
             set,
             "#- a/setup/main.tf\n#- a/a.tftest.hcl\nrun \"a\" {\n  module { source = \"./setup\" }\n  variables { a = var.old }\n}",
         ),
         (
-            "no `var_files` setting",
+            "Add the file to the `var_files` setting",
             set,
             "#- values/prod.tfvars\nold = 2",
         ),
@@ -82,7 +82,7 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
             "#- .github/workflows/a.yml\nenv:\n  OPTIONS: -var='old=x'",
         ),
         (
-            "b also uses",
+            "a file shared with stack `b`",
             set,
             "#- gantrycd.hcl\nvariables = { old = 1 }\n#- b/main.tf\nBACKEND(b)\nvariable \"old\" {}",
         ),
@@ -143,9 +143,15 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
     for (reason, value) in [
         ("fallback", "try(DATA.net.outputs.old, 1)"),
         ("fallback", "lookup(DATA.net.outputs, \"old\", 1)"),
-        ("another output", "merge({ old = 1 }, DATA.net.outputs).old"),
-        ("another output", "DATA.unknown.outputs.old"),
-        ("another output", "[for s in DATA.all : s.outputs.old]"),
+        (
+            "this output or another one",
+            "merge({ old = 1 }, DATA.net.outputs).old",
+        ),
+        ("this output or another one", "DATA.unknown.outputs.old"),
+        (
+            "this output or another one",
+            "[for s in DATA.all : s.outputs.old]",
+        ),
         ("as a whole", "DATA.net.outputs"),
         ("computed key", "DATA.net.outputs[var.x]"),
     ] {
@@ -163,7 +169,7 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
 }
 "#;
     check_refusal(
-        "another output",
+        "this output or another one",
         &with_backends(&[READER, scoped, owner].concat()),
     );
     let defaults = READER.replacen("STATE", "defaults = { old = 1 }\n  STATE", 1);
@@ -216,7 +222,7 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
     let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \"locals { a = var.INPUT }\"\n}\ndependency";
     let disabled = generate.replace("path", "disable = true\n  path");
     for (reason, name, [from, to]) in [
-        ("also uses", "region", ["", ""]),
+        ("a file shared with", "region", ["", ""]),
         ("fallback", "OUTPUT", ["mock_outputs", merged]),
         (
             "as a whole",
@@ -224,12 +230,12 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             ["local.LOCAL", "dependency.net.outputs"],
         ),
         (
-            "keys of a mock",
+            "a mock uses computed keys",
             "OUTPUT",
             ["{ OUTPUT = \"mock\" }", "local.LOCAL"],
         ),
         (
-            "another output",
+            "this output or another one",
             "OUTPUT",
             ["\"../net\"", "get_env(\"NET\")"],
         ),
@@ -244,7 +250,7 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             ["OUTPUT })", "OUTPUT }, tomap({ INPUT = 1 }))"],
         ),
         (
-            "can read the locals",
+            "may read this file's locals",
             "INCLUDED",
             [
                 "{ path = \"../root.hcl\" }",
@@ -258,7 +264,7 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             ["dependency", &disabled],
         ),
         (
-            "can read the locals",
+            "may read this file's locals",
             "shared",
             [
                 "locals { LOCAL",

@@ -6,7 +6,7 @@ fn missing_and_unknown_codes_are_reported() {
         r##"
 #- main.tf
 # gantrycd-ls: allow -- later
-  ^^^^^^^^^^^^^^^^^^ malformed-allow: it names no check
+  ^^^^^^^^^^^^^^^^^^ malformed-allow: it doesn't name a check
 # gantrycd-ls: allow syntax because é says so
                             ^^^^^^^ malformed-allow: -- reason
 # gantrycd-ls: allows nothing, and "gantrycd-ls: allow x" is prose

@@ -91,18 +91,18 @@ fn reported_in_other_positions() {
         r#"
 #- main.tf
 # gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it belongs to no resource or data block
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it isn't attached to a `resource` or `data` block
 
 resource "aws_vpc" "blank_line" {}
 
 # gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it does not exclude the resources of the module
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
 module "m" {
   source = "./m"
 }
 
 provider "aws" { # gantrycd:resource-identity: ignore=true
-                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: a provider block has no identity
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it doesn't apply to `provider` blocks
 }
 
 resource "aws_vpc" "deep" {

@@ -6,7 +6,7 @@ fn reported_if_no_instance_has_an_identity() {
     let text = r#"
 #- a/main.tf
 # gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: aws_security_group_rule.r[0] has no identity anyway, because the state records no arn. Help: you can remove the comment.
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: `aws_security_group_rule.r[0]` has no identity anyway, because it has no ARN in the state. Help: you can remove the comment.
 resource "aws_security_group_rule" "r" {
   count = 2
 }

@@ -48,11 +48,7 @@ fn an_invalid_name_is_underlined_at_exactly_that_name() {
     let others = r#"{ name: "a" }, { name: "b" }, { name: "c" }"#;
     let items =
         format!(r#"{others}, {{ name: "d", variables: [{{ name: "«1st»", value: "1st" }}] }}"#);
-    check_items(
-        "environments",
-        &items,
-        "does not accept this name of a variable",
-    );
+    check_items("environments", &items, "does not accept this variable name");
     check(
         "
 #- .github/settings.yml
@@ -65,7 +61,7 @@ environments:
     - name: d
       variables:
         - name: my-realm # no value yet
-                ^^^^^^^^ github-settings: this name of a variable
+                ^^^^^^^^ github-settings: this variable name
           value: x
         - { name: A, value: 1 }
         - { name: a, value: 1 }
@@ -84,13 +80,13 @@ fn errors_of_variables() {
         (r#"{ name: "«github_x»", value: 1 }"#, "are reserved"),
         (r#"{ name: "A", value: «""» }"#, "The value is empty"),
         (r#"{ name: "A", value: «null» }"#, "`value` is null"),
-        (r#"{ name: "A", value: «[1]» }"#, "it takes text"),
+        (r#"{ name: "A", value: «[1]» }"#, "expected a string"),
         (r#"«{ name: "A" }»"#, "`value` is missing"),
         (r#"{ name: "A", «valeu»: 1 }"#, "did you mean `value`?"),
         (r#"{ name: "A", value: 1, «value»: 2 }"#, "`value` is set twice"),
         ("«1»", "must be an object"),
-        (&format!(r#"{{ name: "«{}»", value: 1 }}"#, long(301)), "at most 300"),
-        (&format!(r#"{{ name: "A", value: "«é{}»" }}"#, long(47_999)), "more than 48,000 bytes"),
+        (&format!(r#"{{ name: "«{}»", value: 1 }}"#, long(301)), "up to 300"),
+        (&format!(r#"{{ name: "A", value: "«é{}»" }}"#, long(47_999)), "longer than 48,000 bytes"),
         (&format!(r#"{{ name: "{}", value: "{}" }}"#, long(300), long(48_000)), ""),
     ] {
         check_items("variables", items, message);
@@ -107,7 +103,7 @@ fn errors_of_environments() {
         ("wait_timer: «43200»", "from 0 to 43199"),
         ("wait_timer: «null»", "remove the key"),
         ("wait_timer: 43199, deployment_branch_policy: null", ""),
-        (r#"deployment_branch_policy: "«all»""#, r#"it takes "protected""#),
+        (r#"deployment_branch_policy: "«all»""#, r#"expected "protected""#),
         (r#"can_admins_bypass: "«no»""#, "true or false"),
         ("reviewers: [], prevent_self_review: «true»", "without reviewers"),
         (r#"reviewers: [«{ user: "a", team: "b" }»]"#, "either a user or a team"),
@@ -146,7 +142,7 @@ environments {
   prune = true
 }
 labels = []
-^^^^^^ github-settings: There is no setting `labels`
+^^^^^^ github-settings: Unknown setting `labels`
 #- .github/settings.yml
 variables: []
 ^^^^^^^^^^^^^ github-settings: The repository has two settings files: `github apply` rejects both.
@@ -172,8 +168,9 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
         "#- .github/settings.yml\nvariables:\n{}",
         String::from_iter(items)
     );
-    let warning = "warning V6: Workflows see only some variables of the repository: the variables \
-                   have more than 256 KB in total. Help: move some to environments.";
+    let warning = "warning V6: Workflows can't see all of the repository's variables: the \
+        variables exceed GitHub's limit of 256 KB in total. Help: move some of the variables to \
+        environments.";
     assert_eq!(findings(&file), [warning]);
     let cache =
         r#"{"version": 1, "repository": "a/b", "is_enterprise_server": true, "scopes": []}"#;
@@ -215,7 +212,7 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
     let file = |value| format!("variables = [{{ name = \"A\", value = \"{value}\" }}]\n");
     check_action(
         &format!("#- .github/settings.hcl\n{}", file("${$0HOME}")),
-        "Write `$${`",
+        "Escape `${` as `$${`",
         &file("$${HOME}"),
     );
 
@@ -238,9 +235,11 @@ fn yaml_whose_meaning_would_be_lost_is_an_error() {
     let policy = "error deployment_branch_policy: `deployment_branch_policy` has no value";
     for (text, expected) in [
         ("---\nvariables: [{ name: A, value: '!a' }]\n...\n# end", ""),
-        ("labels: [é]\nenvironments: []\n---\nvariables: []", "error ---: A second YAML document is not supported"),
+        ("labels: [é]\nenvironments: []\n---\nvariables: []", "error ---: Multiple YAML documents \
+            are not supported"),
         ("variables: []\n--- # end", ""),
-        ("environments:\n- name: a\n...\n- name: b", "error ...: A second YAML document is not supported"),
+        ("environments:\n- name: a\n...\n- name: b", "error ...: Multiple YAML documents are not \
+            supported"),
         ("variables:\n- name: A\n  value: !secret a", "error !secret a: YAML tags are not supported"),
         ("environments:\n- name: a\n  deployment_branch_policy: ~", ""),
         ("environments:\n- name: a\n  deployment_branch_policy:\n  # branches: [main]", policy),

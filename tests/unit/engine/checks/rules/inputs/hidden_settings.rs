@@ -20,7 +20,7 @@ fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
         );
         let findings = run_check(&Fixture::new(&text).snapshot(), "workspace-file");
         let titles = Vec::from_iter(findings.iter().map(|it| it.text.title.to_string()));
-        let expected = key.map(|key| format!("No stack gets this `{key}`"));
+        let expected = key.map(|key| format!("This `{key}` setting doesn't apply to any stack"));
         assert_eq!(titles, Vec::from_iter(expected), "{text}");
     }
 }

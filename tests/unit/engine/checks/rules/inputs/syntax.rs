@@ -24,7 +24,7 @@ locals {
 #- d.tf
 locals {
   text = <<EOT
-         ^^^^^ syntax: This heredoc has no line with only its end marker
+         ^^^^^ syntax: This heredoc is not closed; its end marker must be alone on a line
     text
 }
 #- e.tf

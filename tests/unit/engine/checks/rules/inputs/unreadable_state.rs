@@ -7,7 +7,7 @@ fn reported_at_the_backend_or_at_the_first_file() {
 #- a/main.tf
 terraform {
   backend "local" {
-  ^^^^^^^^^^^^^^^ unreadable-state: The state a/terraform.tfstate of a cannot be read: state format 3 is not read: run `terraform apply -refresh-only` once. Note: its resources are unknown, so their duplicates are not found.
+  ^^^^^^^^^^^^^^^ unreadable-state: The state file `a/terraform.tfstate` for stack `a` cannot be read: state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it. Note: its resources are unknown, so they aren't checked for duplicates.
   }
 }
 #- a/terraform.tfstate
@@ -15,7 +15,7 @@ terraform {
 #- b/z.tf
 #- b/main.tf
 # what b is
-^^^^^^^^^^^ unreadable-state: The state b/terraform.tfstate of b cannot be read
+^^^^^^^^^^^ unreadable-state: The state file `b/terraform.tfstate` for stack `b` cannot be read
 #- b/terraform.tfstate
 {"version": 4, "serial"
 "#,
@@ -72,14 +72,14 @@ fn newer_copy_replaces_an_unreadable_state() {
         (
             "b/state.json",
             shown,
-            Some("its resources are unknown, so their duplicates are not found."),
+            Some("its resources are unknown, so they aren't checked for duplicates."),
         ),
         ("a/state.json", shown, None),
         (".gantrycd/state/a.json", &inventory(4_000_000_000), None),
         (
             ".gantrycd/state/a.json",
             &inventory(1),
-            Some(".gantrycd/state/a.json is used instead."),
+            Some("`.gantrycd/state/a.json` is used instead."),
         ),
     ] {
         let fixture = Fixture::new(&format!(

@@ -34,23 +34,23 @@ fn keys_that_do_not_exist() {
         r#"
 #- gantrycd.hcl
 state {
-^^^^^ error workspace-file: There is no setting `state`. Note: it is ignored. Help: did you mean `states`?
+^^^^^ error workspace-file: Unknown setting `state`. Note: it is ignored. Help: did you mean `states`?
   max_age_days = 7
 }
 modules {}
-^^^^^^^ workspace-file: There is no setting `modules`. Note: it is ignored.
+^^^^^^^ workspace-file: Unknown setting `modules`. Note: it is ignored.
 codeLens { enable = false }
-^^^^^^^^ workspace-file: `codeLens` can only be set in an editor's settings. Note: it is ignored.
+^^^^^^^^ workspace-file: `codeLens` can only be set in your editor's settings. Note: it is ignored.
 varables = {}
 ^^^^^^^^ workspace-file: did you mean `variables`?
 checks {
   duplicate-identiy = "off"
-  ^^^^^^^^^^^^^^^^^ workspace-file: There is no check `duplicate-identiy`. Note: it is ignored. Help: did you mean `duplicate-identity`?
+  ^^^^^^^^^^^^^^^^^ workspace-file: Unknown check `duplicate-identiy`. Note: it is ignored. Help: did you mean `duplicate-identity`?
   everything        = "off"
-  ^^^^^^^^^^ workspace-file: There is no check `everything`. Note: it is ignored.
+  ^^^^^^^^^^ workspace-file: Unknown check `everything`. Note: it is ignored.
   malformed-realm   = { level = "hint", excludes = [] }
-                        ^^^^^ workspace-file: `malformed-realm` has no key `level`. Note: it is ignored.
-                                        ^^^^^^^^ workspace-file: `malformed-realm` has no key `excludes`. Note: it is ignored. Help: did you mean `exclude`?
+                        ^^^^^ workspace-file: Unknown key `level` in `malformed-realm`. Note: it is ignored.
+                                        ^^^^^^^^ workspace-file: Unknown key `excludes` in `malformed-realm`. Note: it is ignored. Help: did you mean `exclude`?
 }
 "#,
     );
@@ -59,9 +59,9 @@ checks {
 #- gantrycd.hcl
 states {
   max-age-days = 7
-  ^^^^^^^^^^^^ workspace-file: `states` has no key `max-age-days`. Note: it is ignored. Help: did you mean `max_age_days`?
+  ^^^^^^^^^^^^ workspace-file: Unknown key `max-age-days` in `states`. Note: it is ignored. Help: did you mean `max_age_days`?
   externals "a" {}
-  ^^^^^^^^^ workspace-file: `states` has no key `externals`. Note: it is ignored. Help: did you mean `external`?
+  ^^^^^^^^^ workspace-file: Unknown key `externals` in `states`. Note: it is ignored. Help: did you mean `external`?
 }
 "#,
     );
@@ -74,36 +74,36 @@ fn values_of_the_wrong_type() {
 #- gantrycd.hcl
 checks {
   malformed-realm      = "warn"
-                          ^^^^ workspace-file: `malformed-realm` has an invalid value: it takes "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, not "warn". Note: it is ignored. Help: did you mean "warning"?
+                          ^^^^ workspace-file: `malformed-realm` has an invalid value: expected "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, but found "warn". Note: it is ignored. Help: did you mean "warning"?
   duplicate-identity   = off
-                         ^^^ workspace-file: not `off`. Note: it is ignored. Help: did you mean "off"?
+                         ^^^ workspace-file: but found `off`. Note: it is ignored. Help: did you mean "off"?
   duplicate-in-stack   = true
-                         ^^^^ workspace-file: `duplicate-in-stack` has an invalid value: it takes "off", "hint"
+                         ^^^^ workspace-file: `duplicate-in-stack` has an invalid value: expected "off", "hint"
   untaggable-type      = ""
-                         ^^ workspace-file: not ""
+                         ^^ workspace-file: but found ""
   misplaced-ignore     = ["sandbox/**"]
-                         ^^^^^^^^^^^^^^ workspace-file: not `["sandbox/**"]`
+                         ^^^^^^^^^^^^^^ workspace-file: but found `["sandbox/**"]`
   malformed-ignore     = { severity = { }, exclude = "sandbox/**" }
-                                      ^^^ workspace-file: `severity` has an invalid value: it takes "off", "hint", "information", "warning" or "error", not `{ }`.
-                                                      ^^^^^^^^^^ workspace-file: `exclude` has an invalid value: it takes a list of globs, as in `["sandbox/**"]`, not "sandbox/**".
+                                      ^^^ workspace-file: `severity` has an invalid value: expected "off", "hint", "information", "warning" or "error", but found `{ }`.
+                                                      ^^^^^^^^^^ workspace-file: `exclude` has an invalid value: expected a list of globs, such as `["sandbox/**"]`, but found "sandbox/**".
   unreadable-state {
   ^^^^^^^^^^^^^^^^ workspace-file: `unreadable-state` must be set with `=`. Note: it is ignored.
     severity = "off"
   }
   syntax               = "${"off"}x"
-                         ^^^^^^^^^^^ workspace-file: `syntax` has an invalid value: it takes
+                         ^^^^^^^^^^^ workspace-file: `syntax` has an invalid value: expected
 }
 states "cached" {
         ^^^^^^ workspace-file: `states` takes no label.
   max_age_days = -1
-                 ^^ workspace-file: `max_age_days` has an invalid value: it takes a whole number from 0 upward, not `-1`. Note: it is ignored.
+                 ^^ workspace-file: `max_age_days` has an invalid value: expected a whole number of at least 0, but found `-1`. Note: it is ignored.
 }
 stack "a" "b" {
            ^ workspace-file: `stack` takes one label.
   tool      = "terragrunt"
-               ^^^^^^^^^^ workspace-file: `tool` has an invalid value: it takes "tofu" or "terraform", not "terragrunt". Note: it is ignored.
+               ^^^^^^^^^^ workspace-file: `tool` has an invalid value: expected "tofu" or "terraform", but found "terragrunt". Note: it is ignored.
   variables = ["alice"]
-              ^^^^^^^^^ workspace-file: `variables` has an invalid value: it takes an object of names and constant values, not `["alice"]`.
+              ^^^^^^^^^ workspace-file: `variables` has an invalid value: expected a map of constant values, but found `["alice"]`.
 }
 variables {
 ^^^^^^^^^ workspace-file: `variables` must be set with `=`.
@@ -119,10 +119,10 @@ checks = { syntax = "off" }
          ^^^^^^^^^^^^^^^^^^ workspace-file: `checks` is a block: write it without `=`.
 states {
   max_age_days = "7"
-                  ^ workspace-file: not "7"
+                  ^ workspace-file: but found "7"
   external "a" {
     path = 7
-           ^ workspace-file: `path` has an invalid value: it takes a glob in quotes, not `7`.
+           ^ workspace-file: `path` has an invalid value: expected a quoted glob, but found `7`.
   }
 }
 stack "." {
@@ -143,11 +143,11 @@ checks {
   syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
                          ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs still apply.
                                         ^^^^ workspace-file: "{a,b" is not a valid glob
-                                                ^^^^^ workspace-file: "/a/**" matches no file: it is not a path below the workspace root, such as "sandbox/**". Note: the other globs still apply.
+                                                ^^^^^ workspace-file: "/a/**" can't match any files: expected a path inside the workspace root, such as "sandbox/**". Note: the other globs still apply.
                                                          ^^^^^^ workspace-file
                                                                    ^^^^^^^ workspace-file
                                                                               ^^ workspace-file
-                                                                                   ^^ workspace-file: "" matches no file
+                                                                                   ^^ workspace-file: "" can't match any files
                                                                                        ^ workspace-file: A glob must be in quotes. Note: the other globs still apply.
 }
 states {
@@ -164,38 +164,38 @@ fn labels() {
         r#"
 #- gantrycd.hcl
 stack "live/acount" {}
-       ^^^^^^^^^^^ workspace-file: No stack of this workspace is called "live/acount". Note: it is ignored. Help: did you mean "live/account"?
+       ^^^^^^^^^^^ workspace-file: There is no stack named "live/acount" in this workspace. Note: it is ignored. Help: did you mean "live/account"?
 stack "account" {}
        ^^^^^^^ workspace-file: did you mean "live/account"?
 stack "elsewhere@prod" {}
-       ^^^^^^^^^^^^^^ workspace-file: No stack of this workspace is called "elsewhere@prod". Note: it is ignored.
+       ^^^^^^^^^^^^^^ workspace-file: There is no stack named "elsewhere@prod" in this workspace. Note: it is ignored.
 stack "{live/account@dev,live/other@dev}" {}
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ workspace-file: This block matches no stack
 stack "live/account" { var_files = [] }
 stack "live/account" { tool = "tofu" }
 stack "live/account" { tool = "tofu" }
-^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` is in this file twice. Note: if both set a key, the last one counts.
+^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` appears twice in this file. Note: if both blocks set the same key, the last one wins.
 stack {}
-^^^^^ workspace-file: `stack` needs a name in quotes. Note: it is ignored.
+^^^^^ workspace-file: The `stack` block needs a name in quotes. Note: it is ignored.
 stack "" {}
-      ^^ workspace-file: `stack` needs a name in quotes.
+      ^^ workspace-file: The `stack` block needs a name in quotes.
 states {
   external "a" {}
-  ^^^^^^^^^^^^ workspace-file: `path` is missing here. Note: the block is ignored.
+  ^^^^^^^^^^^^ workspace-file: The required key `path` is missing. Note: the block is ignored.
   external "b" {
     path = "b/**"
   }
   external "b" {
-  ^^^^^^^^^^^^ workspace-file: `external "b"` is in this file twice.
+  ^^^^^^^^^^^^ workspace-file: `external "b"` appears twice in this file.
     path = "c/**"
   }
   external {
-  ^^^^^^^^ workspace-file: `external` needs a name in quotes.
+  ^^^^^^^^ workspace-file: The `external` block needs a name in quotes.
     path = "d/**"
   }
 }
 states {}
-^^^^^^ workspace-file: `states` is in this file twice.
+^^^^^^ workspace-file: `states` appears twice in this file.
 #- live/account/main.tf
 "#,
     );
@@ -208,7 +208,7 @@ fn values_that_are_not_constant() {
 #- gantrycd.hcl
 variables = {
   who   = var.developer
-          ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. Note: the variable is unknown to gantrycd-ls.
+          ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. Note: the variable's value is treated as unknown.
   where = "eu-${local.zone}"
                 ^^^^^^^^^^ workspace-file: The value of `where` must be constant, but `local.zone` is not.
   list  = ["a", data.x.y]
@@ -216,12 +216,12 @@ variables = {
   now   = timestamp()
           ^^^^^^^^^^^ workspace-file
   (x)   = 1
-  ^^^ workspace-file: A key must be a constant name. Note: it is ignored.
+  ^^^ workspace-file: A key must be a name, not an expression. Note: it is ignored.
   fine  = upper("a")
 }
 stack "." {
   variables = var.all
-              ^^^^^^^ workspace-file: `variables` has an invalid value: it takes an object of names and constant values, not `var.all`.
+              ^^^^^^^ workspace-file: `variables` has an invalid value: expected a map of constant values, but found `var.all`.
 }
 #- main.tf
 "#,
@@ -246,7 +246,7 @@ whatever
 ^^^^^^^^ workspace-file: Note: it is ignored.
 variables = { a = 1 }
 variables = { b = 1 }
-^^^^^^^^^ workspace-file: This argument is already set. Note: the last one counts.
+^^^^^^^^^ workspace-file: This argument is already set. Note: the last value is used.
 #- main.tf
 locals {
   x = "
@@ -317,7 +317,7 @@ fn a_misspelt_word_is_corrected() {
     );
     fixed(
         "variables$0 {\n  realm = \"a\"\n}\n",
-        "Write `variables = {`",
+        "Change to `variables = {`",
         "variables = {\n  realm = \"a\"\n}\n",
     );
 }
@@ -388,14 +388,14 @@ fn blocks_without_an_effect() {
 stack "a" { workspaces = ["dev"] }
 stack "*@dev" {}
 stack "*@prod" {}
-^^^^^^^^^^^^^^ information workspace-file: list the Terraform workspaces
+^^^^^^^^^^^^^^ information workspace-file: Terraform workspaces, list them in `workspaces`
 stack "a@default" {}
 ^^^^^^^^^^^^^^^^^ information workspace-file: remove `@default`
 stack "b@blue" {}
 stack "b@bleu" {}
-^^^^^^^^^^^^^^ information workspace-file: use a name from
+^^^^^^^^^^^^^^ information workspace-file: use a stack name from
 stack "c" { workspaces = ["dev"] }
-                         ^^^^^^^ warning workspace-file: This `workspaces` gives no stack
+                         ^^^^^^^ warning workspace-file: This `workspaces` setting doesn't add any stacks
 #- a/main.tf
 #- b/main.tf
 terraform {
@@ -415,7 +415,7 @@ terraform {
 
 #[test]
 fn two_stars_before_a_workspace_that_miss_a_stack_get_a_note() {
-    let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block does not cover src/b/c@dev\n";
+    let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
     for (label, mark) in [("src/**@dev", note), ("src/**/*@dev", "")] {
         let stacks = ["a", "b/c"].map(|it| {
             format!("#- src/{it}/main.tf\n#- src/{it}/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v arn=arn:aws:ec2:::{it}\n")

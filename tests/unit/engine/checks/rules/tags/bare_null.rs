@@ -9,9 +9,9 @@ resource "aws_sqs_queue" "q" {
   tags = {
     Name                               = null
     "gantrycd:resource-identity"       = null
-                                         ^^^^ bare-null: gantrycd:resource-identity is null. Help: to opt out, write `"null"` in quotes.
+                                         ^^^^ bare-null: `gantrycd:resource-identity` is null. Help: to opt out of duplicate detection, write `"null"` in quotes.
     "gantrycd:resource-identity-realm" = null
-                                         ^^^^ bare-null: gantrycd:resource-identity-realm is null. Help: write the name of a realm in quotes, or remove the tag.
+                                         ^^^^ bare-null: `gantrycd:resource-identity-realm` is null. Help: write a realm name in quotes, or remove the tag.
   }
 }
 provider "aws" {

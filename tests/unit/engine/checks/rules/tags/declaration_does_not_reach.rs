@@ -19,13 +19,13 @@ fn realm_does_not_reach_an_untaggable_resource() {
 #- main.tf
 {EMULATOR}
 resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not apply to aws_kms_alias.a[0]: aws_kms_alias takes no tags (as the state shows). Note: an object with the same id in another stack would be reported as a duplicate. Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: if this causes a false duplicate
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `emu` in `default_tags` doesn't apply to `aws_kms_alias.a[0]`: `aws_kms_alias` doesn't support tags (according to the state). Note: an object with the same ID in another stack would be reported as a duplicate. Note: its identity is `arn:aws:kms:us-east-1:000000000000:alias/a0`, without a realm. Help: if the resource is wrongly reported as a duplicate
   count = 2
 }}
 resource "aws_sqs_queue" "q" {{}}
 resource "aws_ses_domain_identity_verification" "no_identity" {{}}
 resource "aws_kms_alias" "never_applied" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: it gets an identity without a realm
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: its identity won't include a realm
 #- terraform.tfstate
 aws_kms_alias.a[0] arn=arn:aws:kms:us-east-1:000000000000:alias/a0 untaggable
 aws_kms_alias.a[1] arn=arn:aws:kms:us-east-1:000000000000:alias/a1 untaggable
@@ -37,7 +37,7 @@ aws_ses_domain_identity_verification.no_identity arn=arn:aws:ses:us-east-1:00000
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     assert_eq!(
         findings[0].text.related[0].message,
-        "the realm emu of provider \"aws\""
+        "provider `aws` sets the realm `emu` here"
     );
 }
 
@@ -52,7 +52,7 @@ provider "aws" {
   }
 }
 resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in default_tags does not apply to aws_kms_alias.a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in `default_tags` doesn't apply to `aws_kms_alias.a`
 #- terraform.tfstate
 aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
 "#,
@@ -86,7 +86,7 @@ fn by_alias_and_through_the_providers_of_a_module_call() {
 #- a/main.tf
 {emu}
 resource "aws_kms_alias" "direct" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to aws_kms_alias.direct
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to `aws_kms_alias.direct`
   provider = aws.emu
 }}
 resource "aws_kms_alias" "default" {{}}
@@ -100,7 +100,7 @@ aws_kms_alias.default arn=arn:aws:kms:us-east-1:111122223333:alias/default untag
 module.passed.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/passed untaggable
 #- m/main.tf
 resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to module.passed.aws_kms_alias.a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to `module.passed.aws_kms_alias.a`
 #- c/main.tf
 {emu}
 module "inherits_the_default_only" {{
@@ -129,7 +129,7 @@ module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggab
 #- m/main.tf
 provider "aws" {{}}
 resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm emu
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`
 "#
     ));
 }
@@ -137,7 +137,7 @@ resource "aws_kms_alias" "a" {{}}
 /// Checks whether a realm in the default tags of the caller applies to a module.
 fn check_module_call(call: &str, module: &str, reaches: bool) {
     let finding = if reaches {
-        "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm emu"
+        "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`"
     } else {
         ""
     };
@@ -206,14 +206,14 @@ provider "aws" {
   }
 }
 resource "aws_kms_alias" "alice" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm realm-a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `realm-a`
   provider = aws.emu["alice"]
 }
 resource "aws_kms_alias" "bob" {
   provider = aws.emu["bob"]
 }
 resource "aws_kms_alias" "any" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm realm-a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `realm-a`
   for_each = toset(["alice"])
   provider = aws.emu[each.key]
 }
@@ -237,7 +237,7 @@ fn fix_for_all_resources_of_a_file() {
             alias("$0a", "# é\n"),
             alias("b", "")
         ),
-        "Ignore all 2 resources of this file that default_tags do not reach",
+        "Ignore all 2 resources in this file that can't inherit default_tags",
         &format!(
             "{EMULATOR}{}{}",
             alias("a", &format!("{comment}# é\n")),
@@ -265,7 +265,7 @@ fn in_json() {
         r#"
 #- main.tf.json
 {"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity-realm": "emu"}}}}, "resource": {"aws_kms_alias": {"é": {}}}}
-                                                                                                                              ^^^ declaration-does-not-reach: The realm emu
+                                                                                                                              ^^^ declaration-does-not-reach: The realm `emu`
 #- terraform.tfstate
 aws_kms_alias.é arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
 "#,
@@ -279,7 +279,8 @@ fn in_a_module_of_two_stacks_with_the_first_of_them() {
             "#- {name}/main.tf\n{EMULATOR}module \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/{name} untaggable\n"
         )
     };
-    let module = "#- m/main.tf\nresource \"aws_kms_alias\" \"a\" {}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: alias/a without\n";
+    let module = "#- m/main.tf\nresource \"aws_kms_alias\" \"a\" {}\n\
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: alias/a`, without\n";
     check(&[&stack("a"), &stack("b"), module].concat());
 }
 
@@ -355,7 +356,8 @@ aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:111122223333:autoScali
 "#
         )
     };
-    let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: The realm alice in a shared map does not apply to aws_autoscaling_group.g";
+    let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: \
+        The realm `alice` in a shared map doesn't apply to `aws_autoscaling_group.g`";
     check(&text("", unreached, "local.tags"));
     check(&text(
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type",

@@ -10,7 +10,7 @@ variable "port" {
 }
 locals {
   url = "http://localhost:${var.port}"
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: Provider "aws" seems to use an emulator: "http://localhost:4566" is a local or private address. Note: emulated objects can look like duplicates of real ones. Help: choose a name for this emulator, and add `"gantrycd:resource-identity-realm" = "my-emulator"` to default_tags.
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: Provider `aws` seems to use an emulator, but sets no realm: "http://localhost:4566" is a local or private address. Note: emulated objects can look like duplicates of real ones. Help: choose a name for this emulator, and add `"gantrycd:resource-identity-realm" = "my-emulator"` to `default_tags`.
 }
 provider "aws" {
   endpoints {
@@ -38,7 +38,7 @@ fn by_account_once_for_a_stack() {
         r#"
 #- with_a_block/main.tf
 provider "aws" {{
-^^^^^^^^^^^^^^ emulator-without-realm: aws_sqs_queue.a is in account 000000000000, which every emulator uses. Note: it looks the same as objects with an equal ARN elsewhere. Help: choose a name for this emulator, and add `"gantrycd:resource-identity-realm" = "my-emulator"` to default_tags.
+^^^^^^^^^^^^^^ emulator-without-realm: `aws_sqs_queue.a` is in account 000000000000, which every emulator uses. Note: without a realm, it looks like a duplicate of any object with the same ARN elsewhere. Help: choose a name for this emulator, and add `"gantrycd:resource-identity-realm" = "my-emulator"` to `default_tags`.
   region = "us-east-1"
 }}
 resource "aws_sqs_queue" "a" {{}}

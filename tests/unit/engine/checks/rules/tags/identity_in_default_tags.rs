@@ -9,7 +9,7 @@ provider "aws" {
   default_tags {
     tags = {
       "gantrycd:resource-identity" = "net/a"
-                                      ^^^^^ identity-in-default-tags: The id "net/a" in default_tags applies to every resource: gantrycd gives no resource of this provider an identity. Help: set the id in the tags of one resource.
+                                      ^^^^^ identity-in-default-tags: The ID "net/a" in `default_tags` applies to every resource: an ID must be unique, so resources that inherit it aren't checked for duplicates. Help: set the ID in the `tags` of a single resource instead.
     }
   }
 }
@@ -69,7 +69,7 @@ fn through_evaluation_and_once_for_two_stacks() {
 locals {{
   common = {{ Team = "x" }}
   id     = "é"
-            ^ identity-in-default-tags: The id "é"
+            ^ identity-in-default-tags: The ID "é"
 }}
 provider "aws" {{
   default_tags {{

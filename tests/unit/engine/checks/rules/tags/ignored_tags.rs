@@ -11,7 +11,7 @@ provider "aws" {
   default_tags {
     tags = {
       "gantrycd:resource-identity-realm" = "é"
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity-realm has no effect: ignore_tags of the provider has "gantrycd:resource-identity-realm". Note: this keeps the tag out of the state. Help: remove "gantrycd:resource-identity-realm" from ignore_tags.
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: `gantrycd:resource-identity-realm` has no effect: the provider's `ignore_tags` contains "gantrycd:resource-identity-realm". Note: this keeps the tag out of the state. Help: remove "gantrycd:resource-identity-realm" from `ignore_tags`.
     }
   }
   ignore_tags {
@@ -35,7 +35,7 @@ provider "aws" {
 resource "aws_sqs_queue" "west" {
   provider = aws.west
   tags     = { "gantrycd:resource-identity" = "x" }
-               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: of the provider has "gantrycd"
+               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: the provider's `ignore_tags` contains "gantrycd"
 }
 resource "aws_sqs_queue" "default" {
   tags = { "gantrycd:resource-identity" = "x" }
@@ -96,7 +96,7 @@ fn edits_that_ignore_changes_discards() {
 #- main.tf
 resource "aws_sqs_queue" "new" {{
   tags = {{ "gantrycd:resource-identity" = "x" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity = "x" is never applied: ignore_changes has this tag. Note: the state of the root stack does not have the tag. Help: remove the tag from ignore_changes.
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: The value "x" of `gantrycd:resource-identity` is never applied: `ignore_changes` covers this tag. Note: the state of the root stack does not have the tag. Help: remove the tag from `ignore_changes`.
   lifecycle {{
     ignore_changes = {ignored}
   }}

@@ -24,7 +24,7 @@ fn one_edit_away_from_what_others_use() {
 provider "aws" {{
   default_tags {{
     tags = {{ "gantrycd:resource-identity-realm" = "{typo}" }}
-                                                   {mark} lonely-realm: Only this stack uses the realm "{typo}": a and b use "live-eu". Note: gantrycd finds no duplicates between different realms. Help: if this is a typo, write "live-eu".
+                                                   {mark} lonely-realm: Only this stack uses the realm "{typo}": stacks `a` and `b` use "live-eu". Note: resources in different realms are never reported as duplicates. Help: if this is a typo, write "live-eu".
   }}
 }}
 "#

@@ -67,7 +67,7 @@ resource "aws_sqs_queue" "q" {
   tags = {
     Name                               = "q"
     "gantrycd:resource-identity-realm" = "two words"
-                                          ^^^^^^^^^ malformed-realm: The realm "two words" is malformed: it has a space. Note: resources with this realm have no identity, so their duplicates are not found.
+                                          ^^^^^^^^^ malformed-realm: The realm "two words" is malformed: it contains a space. Note: resources with this realm have no identity, so they aren't checked for duplicates.
   }
 }
 resource "aws_sqs_queue" "empty" {
@@ -80,7 +80,7 @@ resource "aws_sqs_queue" "long" {
 }
 resource "aws_sqs_queue" "accent" {
   tags = { "é" = "é", "gantrycd:resource-identity-realm" = "émile" }
-                                                            ^^^^^ malformed-realm: it has the character `é`
+                                                            ^^^^^ malformed-realm: it contains the character `é`
 }
 resource "aws_sqs_queue" "good" {
   tags = { "gantrycd:resource-identity-realm" = "null" }
@@ -104,7 +104,7 @@ provider "aws" {
   default_tags {
     tags = {
       "gantrycd:resource-identity-realm" = "a/b"
-                                            ^^^ malformed-realm: The realm "a/b" is malformed: it has the character `/`.
+                                            ^^^ malformed-realm: The realm "a/b" is malformed: it contains the character `/`.
     }
   }
 }
@@ -130,7 +130,7 @@ aws_sqs_queue.own arn=arn:aws:sqs:eu-west-1:111122223333:o realm=mine
         .iter()
         .map(|it| &*it.message)
         .collect();
-    assert_eq!(related, ["aws_sqs_queue.q of a has this tag"]);
+    assert_eq!(related, ["`aws_sqs_queue.q` in stack `a` has this tag"]);
 }
 
 #[test]
@@ -246,7 +246,7 @@ locals {
   common = {
     Team                               = "x"
     "gantrycd:resource-identity-realm" = "a/b"
-                                          ^^^ malformed-realm: The realm "a/b" is malformed: it has the character `/`.
+                                          ^^^ malformed-realm: The realm "a/b" is malformed: it contains the character `/`.
   }
   tags = merge(local.common, { Name = "q" })
 }
@@ -278,8 +278,8 @@ variable "tags" {
     assert_eq!(
         related,
         [
-            "aws_sns_topic.t of a has this tag",
-            "aws_sqs_queue.q of a has this tag"
+            "`aws_sns_topic.t` in stack `a` has this tag",
+            "`aws_sqs_queue.q` in stack `a` has this tag"
         ]
     );
 }
@@ -306,7 +306,7 @@ fn related_locations_are_limited() {
     assert_eq!(finding.text.related.len(), 20);
     assert_eq!(
         finding.text.related[19].message,
-        "aws_sqs_queue.q19 of a has this tag, and 20 more"
+        "`aws_sqs_queue.q19` in stack `a` has this tag, and 20 more"
     );
 }
 
@@ -412,7 +412,7 @@ variable "who" {
 resource "aws_sqs_queue" "q" {
   tags = {
     "gantrycd:resource-identity-realm" = "localstack-${var.who}"
-                                         ^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: The realm evaluates to "localstack-al ice", which is malformed: it has a space.
+                                         ^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: The realm evaluates to "localstack-al ice", which is malformed: it contains a space.
   }
 }
 resource "aws_sqs_queue" "each" {
@@ -534,7 +534,7 @@ fn span_in_a_json_template() {
     "tags": { "gantrycd:resource-identity-realm": "${var.realm}" }
   } } },
   "variable": { "realm": { "type": "string", "default": "${x}" } }
-                                                         ^^^^ malformed-realm: has the character `$`
+                                                         ^^^^ malformed-realm: contains the character `$`
 }
 "#,
     );
@@ -632,8 +632,8 @@ fn unknown_tags_hide_it_only_if_they_may_replace_it() {
 variable "tags" {}
 locals {
   realms = ["a b", "c d", "e f"]
-             ^^^ malformed-realm: it has a space. Note: gantrycd does not accept it.
-                    ^^^ malformed-realm: it has a space. Note: gantrycd does not accept it.
+             ^^^ malformed-realm: it contains a space. Note: gantrycd rejects this value as a realm.
+                    ^^^ malformed-realm: it contains a space. Note: gantrycd rejects this value as a realm.
 }
 provider "aws" {
   default_tags {
@@ -665,7 +665,7 @@ terraform { source = get_env("SOURCE") }
 #- modules/dns/main.tf
 locals {
   own     = "a/b"
-             ^^^ malformed-realm: gantrycd does not accept it.
+             ^^^ malformed-realm: gantrycd rejects this value as a realm.
   default = "c/d"
              ^^^ malformed-realm
 }

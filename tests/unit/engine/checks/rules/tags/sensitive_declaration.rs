@@ -16,9 +16,9 @@ locals {
 resource "aws_vpc" "v" {
   tags = {
     "gantrycd:resource-identity" = var.secret
-                                   ^^^^^^^^^^ sensitive-declaration: The value of gantrycd:resource-identity is sensitive: gantrycd only sees "(sensitive value)". Note: all resources with a sensitive id look like one object. Help: use a value that is not sensitive.
+                                   ^^^^^^^^^^ sensitive-declaration: The value of `gantrycd:resource-identity` is sensitive: gantrycd only sees "(sensitive value)". Note: all resources with a sensitive ID look like duplicates of each other. Help: use a value that is not sensitive.
     "gantrycd:resource-identity-realm" = "é-${local.realm}"
-                                         ^^^^^^^^^^^^^^^^^^ sensitive-declaration: resources with a sensitive realm have no identity.
+                                         ^^^^^^^^^^^^^^^^^^ sensitive-declaration: resources with a sensitive realm have no identity, so they aren't checked for duplicates.
   }
 }
 resource "aws_vpc" "function" {
@@ -109,7 +109,7 @@ resource "aws_vpc" "v" {
         related,
         [
             "the variable is sensitive",
-            "aws_vpc.v of the root stack has this tag"
+            "`aws_vpc.v` in the root stack has this tag"
         ]
     );
 }

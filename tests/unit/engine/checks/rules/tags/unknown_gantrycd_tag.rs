@@ -8,9 +8,9 @@ fn keys_that_gantrycd_does_not_read() {
 resource "aws_sqs_queue" "q" {
   tags = {
     "gantrycd:resource-identiy" = "net/a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: gantrycd does not read the tag "gantrycd:resource-identiy": it has no effect. Help: did you mean gantrycd:resource-identity?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Unknown gantrycd tag "gantrycd:resource-identiy": it has no effect. Help: did you mean `gantrycd:resource-identity`?
     "Gantrycd:Owner"            = "team é"
-    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: write gantrycd:resource-identity or gantrycd:resource-identity-realm.
+    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: use `gantrycd:resource-identity` or `gantrycd:resource-identity-realm`.
     gantrycd-team               = "x"
     ^^^^^^^^^^^^^ unknown-gantrycd-tag
     Name                        = "q"
@@ -19,7 +19,7 @@ resource "aws_sqs_queue" "q" {
 provider "aws" {
   default_tags {
     tags = { "gantrcyd:resource-identity-realm" = "x" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: did you mean gantrycd:resource-identity-realm?
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: did you mean `gantrycd:resource-identity-realm`?
   }
 }
 "#,

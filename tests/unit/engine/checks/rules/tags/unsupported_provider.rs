@@ -19,7 +19,7 @@ provider "mirror" {
 resource "azuread_storage_account" "s" {
   tags = {
     "gantrycd:resource-identity"       = "x"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: gantrycd:resource-identity has no effect: gantrycd does not support the provider registry.terraform.io/hashicorp/azuread. Note: it supports these providers of the public registries: hashicorp/aws, hashicorp/google, hashicorp/google-beta, hashicorp/azurerm.
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: `gantrycd:resource-identity` has no effect: gantrycd does not support the provider `registry.terraform.io/hashicorp/azuread`. Note: it only supports these providers from the public registries: hashicorp/aws, hashicorp/google, hashicorp/google-beta, hashicorp/azurerm.
     "gantrycd:resource-identity-realm" = var.realm
     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
   }

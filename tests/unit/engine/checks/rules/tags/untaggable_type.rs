@@ -10,15 +10,15 @@ fn tag_without_effect() {
 resource "aws_kms_alias" "a" {
   tags = {
     "gantrycd:resource-identity"       = "null"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags. Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity` has no effect: `aws_kms_alias` doesn't support tags. Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
     "gantrycd:resource-identity-realm" = var.realm
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity-realm has no effect
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity-realm` has no effect
   }
 }
 resource "aws_autoscaling_group" "g" {
   tag {
     key                 = "gantrycd:resource-identity-realm"
-                           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes tags as blocks, which gantrycd does not read
+                           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks, which gantrycd doesn't read
     value               = "r"
     propagate_at_launch = true
   }
@@ -46,7 +46,7 @@ resource "aws_kms_alias" "a" {
 }
 resource "aws_future_thing" "t" {
   tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags (as the state shows)
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags (according to the state)
 }
 #- terraform.tfstate
 aws_kms_alias.other arn=arn:aws:kms:eu-west-1:111122223333:alias/b

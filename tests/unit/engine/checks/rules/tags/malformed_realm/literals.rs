@@ -11,7 +11,7 @@ terraform {
 module "not_installed" {
   source      = "acme/vpc/aws"
   subnet_tags = { "gantrycd:resource-identity-realm" = "a/b" }
-                                                        ^^^ malformed-realm: gantrycd does not accept it.
+                                                        ^^^ malformed-realm: gantrycd rejects this value as a realm.
 }
 resource "aws_sqs_queue" "disabled" {
   count = 0

@@ -89,6 +89,6 @@ fn the_hover_of_a_new_resource_names_the_realm() {
     let hover =
         |realm| hover(&stack(&file(realm).replace("resource \"", "resource $0\""))).unwrap();
     assert!(hover(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
-    assert!(hover(r#""a/${var.who}""#).contains("it has the character `/`"));
+    assert!(hover(r#""a/${var.who}""#).contains("it contains the character `/`"));
     assert!(hover(r#""a-b""#).contains("Configured realm: `a-b`"));
 }
