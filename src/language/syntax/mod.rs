@@ -191,12 +191,11 @@ impl SyntaxError {
     fn span_and_message(self) -> (Span, &'static str) {
         match self {
             Self::UnclosedQuote(at) => (at, "this quote is not closed on its line"),
-            Self::UnclosedBracket(at) => (at, "this bracket is not closed"),
-            Self::UnmatchedBracket(at) => (at, "this bracket has no matching opening bracket"),
-            Self::UnclosedHeredoc(at) => (
-                at,
-                "this heredoc is not closed; its end marker must be alone on a line",
-            ),
+            Self::UnclosedBracket(at) => (at, "this bracket or brace is not closed"),
+            Self::UnmatchedBracket(at) => (at, "this bracket or brace was never opened"),
+            Self::UnclosedHeredoc(at) => {
+                (at, "this heredoc has no end marker on a line of its own")
+            }
             Self::HeredocEndNotAlone(at) => {
                 (at, "the end marker of a heredoc must be alone on its line")
             }

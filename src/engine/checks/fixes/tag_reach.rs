@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::quote;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{IdOrigin, Identity, TagScheme, opts_out};
 use gantrycd_inputs::config::BlockRef;
@@ -181,6 +182,14 @@ fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<St
         opts_out(value).then(|| OPT_OUT.to_owned())
     } else {
         Some(format!("realm {}", scheme.parse_realm(value).ok()?))
+    }
+}
+
+/// Quotes the name in `realm NAME`. The declaration itself stays plain, because JSON output has it.
+pub(crate) fn quote_declaration(declaration: &str) -> String {
+    match declaration.split_once(' ') {
+        Some((kind, name)) => format!("{kind} {}", quote(name)),
+        None => declaration.to_owned(),
     }
 }
 

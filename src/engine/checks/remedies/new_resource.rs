@@ -61,5 +61,15 @@ fn select_names(
     if names.iter().any(|name| name.ends_with("name")) {
         names.retain(|name| name.ends_with("name"));
     }
+    if !names.iter().all(|name| selects_kind(name)) {
+        names.retain(|name| !selects_kind(name));
+    }
     names.into_iter().map(String::from).collect()
+}
+
+/// Whether an argument says what sort of object this is, so that nobody would change it just to
+/// resolve a conflict.
+fn selects_kind(argument: &str) -> bool {
+    let mut words = argument.split(['_', '.']);
+    words.any(|word| matches!(word, "kind" | "type" | "protocol" | "asn"))
 }

@@ -139,7 +139,7 @@ impl Add {
             Self::IgnoreTags => "add the key to the provider's `ignore_tags`".to_owned(),
             Self::IgnoreList { list, additive } => format!(
                 "add `{list}` to `ignore_changes`, and use `{additive}` for new entries. Don't \
-                 delete this block or empty the list, because that removes every entry"
+                 delete this resource or clear `{list}`, because that removes every entry"
             ),
             Self::IgnoreUnread(entries) => {
                 format!("add `ignore_changes = [{entries}]` to the resource's `lifecycle` block")

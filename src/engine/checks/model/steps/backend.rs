@@ -150,7 +150,10 @@ impl KeyEvidence {
             }
             Self::NewEnvironment => separate,
             Self::Stranger => {
-                format!("if {stack} had another `{argument}`, restore that. Otherwise {separate}")
+                format!(
+                    "if the `{argument}` of {stack} was changed, change it back. Otherwise \
+                     {separate}"
+                )
             }
         }
     }

@@ -92,7 +92,8 @@ impl Revise {
         let action = revision.describe(target);
         if !self.is_about_new_resource() {
             return format!(
-                "if your edit hasn't been applied anywhere yet, {action}. If it has, see {}",
+                "if your edit hasn't been applied anywhere yet, {action}. If the edit has already \
+                 been applied, see {}",
                 Recipe::AppliedEdit
             )
             .into();
@@ -107,7 +108,8 @@ impl Revise {
             }
             _ => help
                 .then("If it has been applied, ")
-                .then(Command::fetch(["--all"])),
+                .then(Command::fetch(["--all"]))
+                .then(" to get advice for that case"),
         }
     }
 }
@@ -140,8 +142,8 @@ impl Revision {
                     name_stacks(consumers)
                 )
             }
-            Self::MatchImport => "check the import ID, and give the block the values of that \
-                object. If it has them already, add the argument to `ignore_changes`"
+            Self::MatchImport => "check the import ID, and make the block match that object. If \
+                it already matches, add the argument to `ignore_changes`"
                 .to_owned(),
             Self::Rename(arguments, alternative) => {
                 let name = match arguments[..] {
@@ -157,8 +159,8 @@ impl Revision {
                 format!("choose another value for {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
-                "revert the edit that adds it, and put its settings into the other resource in \
-                 {owner}"
+                "merge its settings into the other resource in {owner}, and revert the edit that \
+                 added it"
             ),
             Self::OtherRange => {
                 "give it a range that no other subnet in the network uses".to_owned()

@@ -8,7 +8,7 @@ use super::Target;
 use crate::model::{Command, Phrase};
 
 /// Without its `lifecycle`, Terraform's `removed` block destroys the object.
-const REMOVED_BLOCK: &str = "a `removed` block with `lifecycle { destroy = false }`";
+const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
 
 /// Requires that the blocks work here, and affect no other instance or caller.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -70,8 +70,8 @@ impl TakeFix {
                 addresses,
                 other_stacks,
             } => format!(
-                "to keep the object but stop managing it in {stack}, use {REMOVED_BLOCK} for \
-                 {}{}{}",
+                "to keep the object but stop managing it in {stack}, use a `removed` block with \
+                 {KEEP_OBJECT} for {}{}{}",
                 if addresses.len() > 1 { "each of " } else { "" },
                 quote_briefly(addresses.len(), addresses),
                 repeat_in(other_stacks)
@@ -82,14 +82,11 @@ impl TakeFix {
                 let (keeper, target) = if *keeper == target.stack {
                     ("the other resource".to_owned(), target.to_string())
                 } else {
-                    (
-                        keeper.to_string(),
-                        format!("the resource in {}", target.stack),
-                    )
+                    (keeper.to_string(), format!("the block in {}", target.stack))
                 };
                 format!(
-                    "copy missing settings to {keeper}, then swap {target} and any duplicated \
-                     attachment for {REMOVED_BLOCK}"
+                    "merge settings into {keeper}, then replace {target} (and duplicated \
+                     attachments) with a `removed` block that sets {KEEP_OBJECT}"
                 )
                 .into()
             }

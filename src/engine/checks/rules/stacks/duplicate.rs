@@ -392,8 +392,8 @@ fn describe_object(group: &Duplicate) -> String {
     };
     format!(
         "{} ({}, {realm})",
-        readable_id(&group.key.id),
-        group.key.resource_type
+        quote(readable_id(&group.key.id)),
+        quote(&group.key.resource_type)
     )
 }
 

@@ -166,12 +166,21 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         }
         .into(),
     };
+    // A list that is keyed by the resource's own ID needs no further description.
+    let is_own_list = used.rule().naming_arguments().next().is_none();
+    let object = if is_own_list { "" } else { &object };
+    let when_omitted = if used.rule().always {
+        " even when omitted"
+    } else {
+        ""
+    };
     Some(
         finding
             .with_label(format!(
-                "`{list}` is authoritative, so it replaces every {noun}{object}"
+                "`{list}` is authoritative{object}{when_omitted}, so any {noun} that it doesn't \
+                 list is removed"
             ))
-            .with_note(format!("that includes {}", wording.row_names()))
+            .with_note(format!("the apply undoes {}", wording.row_names()))
             .with_step(help),
     )
 }

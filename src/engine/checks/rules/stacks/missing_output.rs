@@ -142,7 +142,9 @@ fn reader_findings(
             } else {
                 Severity::Information
             })
-            .with_label(format!("every {command} in {names} fails here{timing}"))
+            .with_label(format!(
+                "this reference makes every {command} in {names} fail{timing}"
+            ))
             .with_caveats(unread.map(|unread| describe_unread(owner, unread)))
             .with_step(step.clone())
             .with_conflict(snapshot, conflict, readers)

@@ -160,12 +160,11 @@ impl<'a> OverlapWording<'a> {
         } else {
             let stack = cause.stack;
             let address = quote(snapshot.address(cause));
-            let verb = if self.used.is_renamed() {
-                "renames"
+            if self.used.is_renamed() {
+                format!("{stack} renames {address}")
             } else {
-                "replaces"
-            };
-            format!("{stack} {verb} {address}, because an argument changes")
+                format!("{stack} replaces {address}, because a changed argument forces replacement")
+            }
         };
         offer_to_keep(snapshot, finding.with_label(label), [cause])
     }

@@ -24,7 +24,7 @@
 //!   backend "s3" {}
 //! }
 //! resource "aws_s3_bucket_notification" "invoices" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: takes over this notification from stack `live/images`
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: takes over this setting from stack `live/images`
 //!   bucket = "shop-uploads"
 //! }
 //! ```
@@ -48,7 +48,7 @@
 //! }
 //! ```
 
-use gantrycd_base::text::{capitalize, with_article};
+use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::Harm;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
@@ -173,36 +173,46 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
     }
 }
 
-/// Words the note about the slot, as in ``only one policy can exist for bucket "logs", and
-/// `aws_s3_bucket_policy.logs` in stack `live/a` manages it too``.
+/// Explains why the resources conflict, as in ``there can be only one policy for bucket "logs", and
+/// `aws_s3_bucket_policy.logs` in stack `live/a` already manages it``.
 fn describe_slot(wording: &OverlapWording) -> String {
-    let scope = match wording.used.rule().scope {
-        Some("region") => " in an account and region",
-        Some("account") => " in an account",
-        Some("subscription") => " in a subscription",
-        Some("cloud") => " globally",
-        Some("cluster") => " in a cluster",
-        Some("server") => " on a server",
-        _ => "",
-    };
-    let verb = if wording.conflict.victims.len() == 1 {
-        "manages"
-    } else {
-        "manage"
-    };
-    let mut key = wording.key_after("for");
     let rule = wording.used.rule();
+    let others = wording.row_names();
+    let ending = if wording.conflict.victims.len() == 1 {
+        "s"
+    } else {
+        ""
+    };
+    let has_name = rule
+        .naming_arguments()
+        .any(|it| is_name_argument(&rule.resource_type, it));
+    let mut key = wording.key_after(if has_name { "with" } else { "for" });
     // A value that may name a person is not shown.
-    if key.is_empty()
-        && rule
-            .naming_arguments()
-            .any(|it| is_name_argument(&rule.resource_type, it))
-    {
+    if key.is_empty() && has_name {
         key += " with this name";
     }
-    format!(
-        "only one {} can exist{key}{scope}, and {} {verb} it too",
-        wording.noun(),
-        wording.row_names()
-    )
+    // An account has many settings, so only the resource type says which one is meant.
+    let subject = if wording.noun() == "setting" || rule.key.is_empty() {
+        quote(&wording.snapshot.address(wording.cause).resource_type)
+    } else {
+        wording.noun().to_owned()
+    };
+    if wording.is_removal() {
+        return format!("{others} manage{ending} the same {subject}{key}");
+    }
+    let scope = match rule.scope {
+        Some("region") => " per account and region",
+        Some("account") => " per account",
+        Some("subscription") => " per subscription",
+        Some("cloud") => " globally",
+        Some("cluster") => " per cluster",
+        Some("server") => " per server",
+        _ => "",
+    };
+    let conflict = if wording.has_recorded_victim() {
+        format!("already manage{ending} it")
+    } else {
+        format!("create{ending} one too")
+    };
+    format!("there can be only one {subject}{key}{scope}, and {others} {conflict}")
 }

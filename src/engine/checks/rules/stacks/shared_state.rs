@@ -12,7 +12,7 @@
 //! #- orders/main.tf
 //! terraform {
 //!   backend "s3" {
-//!   ^^^^^^^^^^^^ shared-state: The next apply of stack `search` destroys 1 resource managed by this stack
+//!   ^^^^^^^^^^^^ shared-state: Applying stack `search` destroys 1 resource managed by this stack
 //!     bucket = "shop-states"
 //!     key    = "orders.tfstate"
 //!   }
@@ -143,11 +143,16 @@ fn describe(
         let title = if cause == id {
             format!("The next apply destroys {resources} managed by {other}")
         } else {
-            format!("The next apply of {other} destroys {resources} managed by this stack")
+            format!("Applying {other} destroys {resources} managed by this stack")
         };
-        let pronoun = if destroyed.len() == 1 { "it" } else { "them" };
+        let lost = if destroyed.len() == 1 {
+            "that resource"
+        } else {
+            "those resources"
+        };
         let destroyed = join_first(1, destroyed.len(), destroyed.iter().map(quote));
-        let note = format!("{cause} doesn't declare {destroyed}, so it destroys {pronoun}");
+        let note =
+            format!("{cause} doesn't declare {destroyed}, so its next apply destroys {lost}");
         CHECK.finding(location, title).with_note(note)
     };
     let other_location = locate_address(snapshot.stacks.lazy(other))?;

@@ -57,7 +57,9 @@ use gantrycd_plan::{ResourceConfig, Stack};
 use super::tag_keys;
 use crate::fixes;
 use crate::fixes::tag_reach;
-use crate::fixes::tag_reach::{UnreachedTag, find_identity, find_unreached_tag, is_effective};
+use crate::fixes::tag_reach::{
+    UnreachedTag, find_identity, find_unreached_tag, is_effective, quote_declaration,
+};
 use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
 
 pub(crate) const CHECK: Check = Check {
@@ -193,14 +195,6 @@ fn finding(
         None => format!("the shared map sets the {declaration} here"),
     };
     Some(finding.with_related(related, tag.location.clone()))
-}
-
-/// Quotes the name in `realm NAME`. The declaration itself stays plain, because JSON output has it.
-fn quote_declaration(declaration: &str) -> String {
-    match declaration.split_once(' ') {
-        Some((kind, name)) => format!("{kind} {}", quote(name)),
-        None => declaration.to_owned(),
-    }
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {

@@ -19,7 +19,9 @@ use gantrycd_base::text::quote;
 use gantrycd_claims::{Duplicate, RowRef};
 
 use crate::fixes::download_calls::is_downloaded;
-use crate::fixes::tag_reach::{find_missed_declaration, find_separating_declaration};
+use crate::fixes::tag_reach::{
+    find_missed_declaration, find_separating_declaration, quote_declaration,
+};
 use crate::model::steps::Add;
 use crate::model::{Finding, FixData};
 
@@ -63,6 +65,7 @@ impl RealmAdvice {
         let stack = row.stack;
         let resource_type = &snapshot.address(row).resource_type;
         let is_emulated = snapshot.stack(row).uses_emulator;
+        let declaration = quote_declaration(declaration);
         let subject = if is_emulated {
             format!("{stack} uses an emulator, but its {declaration}")
         } else {

@@ -204,7 +204,7 @@ impl<'a> MoveProblem<'a> {
                 format!("{from} stops managing {object}, but {to} doesn't import it")
             }
             MoveOutcome::Blocked => {
-                format!("The next apply of {to} fails because this {noun} from {from} still exists")
+                format!("{to} can't create this {noun}, because {from} already did")
             }
             MoveOutcome::Recreated if known.holds_data => {
                 format!("{from} destroys {object}, and {to} creates an empty one")
