@@ -153,7 +153,7 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
         (
             "resource 'aws_s3_bucket_notification' 'x' { bucket = 'logs' }",
             "aws_s3_bucket_notification.x .bucket=logs",
-            "notification",
+            "setting",
         ),
     ] {
         let (a, b) = (

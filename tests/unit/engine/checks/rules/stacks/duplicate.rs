@@ -99,7 +99,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
         "The next apply destroys a bucket managed by stack `b`: stack `a` destroys \
          `aws_s3_bucket.b`, because it is no longer in the configuration. \
          Note: `aws_s3_bucket.b` in stack `a` manages the same object as `aws_s3_bucket.b` in \
-         stack `b`: arn:aws:s3:::logs (aws_s3_bucket, no realm). \
+         stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). \
          Help: to keep the object but stop managing it in stack `a`, use a `removed` block with \
          `lifecycle { destroy = false }` for `aws_s3_bucket.b`."
     );
@@ -539,7 +539,7 @@ fn a_duplicate_that_changes_its_realm_is_reported_once() {
         format!(
             r#"#- {name}/main.tf
 resource "aws_s3_bucket" "b" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (aws_s3_bucket, realm `green`). Note: applying either stack overwrites
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: applying either stack overwrites
   tags = {{ "gantrycd:resource-identity-realm" = "green" }}
 }}
 #- {name}/terraform.tfstate

@@ -39,7 +39,7 @@ fn the_same_bucket_in_two_stacks() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: applying either stack overwrites the other's changes. Help: copy missing settings to stack `b`, then swap the resource in stack `a` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: applying either stack overwrites the other's changes. Help: merge settings into stack `b`, then replace the block in stack `a` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
@@ -202,7 +202,7 @@ variable "tags" {{
 variable "realm" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: applying either stack overwrites
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: applying either stack overwrites
   tags = {tags}
 }}
 #- a/terraform.tfstate

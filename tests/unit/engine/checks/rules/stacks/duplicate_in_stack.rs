@@ -6,7 +6,7 @@ fn one_object_at_two_addresses() {
         r#"
 #- a/main.tf
 resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: destroying either resource destroys the object for both. Help: copy missing settings to the other resource
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: `arn:aws:iam::111122223333:policy/p` (`aws_iam_policy`, no realm). Note: destroying either resource destroys the object for both. Help: merge settings into the other resource
 resource "aws_iam_policy" "two" {
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.two[0]` in stack `a` is the same object as `aws_iam_policy.one` in stack `a`
   count = 2
@@ -62,7 +62,7 @@ locals {
   id = join("/", ["net", "é"])
 }
 resource "aws_subnet" "s" {
-^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: net/é (aws_subnet, no realm). Note: the next apply introduces this duplicate.
+^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `net/é` (`aws_subnet`, no realm). Note: the next apply introduces this duplicate.
   for_each = toset(["a", "b"])
   tags     = { "gantrycd:resource-identity" = local.id }
 }
@@ -81,8 +81,8 @@ fn one_finding_per_stack_in_a_shared_module() {
         r#"{}{}#- m/main.tf
 variable "id" {{}}
 resource "aws_vpc" "v" {{
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: a (aws_vpc, no realm)
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: b (aws_vpc, no realm)
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `a` (`aws_vpc`, no realm)
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `b` (`aws_vpc`, no realm)
   count = 2
   tags  = {{ "gantrycd:resource-identity" = var.id }}
 }}

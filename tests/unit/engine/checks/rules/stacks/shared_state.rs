@@ -84,7 +84,10 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     );
     assert_eq!(
         Vec::from_iter(found[1].text.notes()),
-        ["stack `b` doesn't declare `aws_s3_bucket.audit` and 2 more, so it destroys them"]
+        [
+            "stack `b` doesn't declare `aws_s3_bucket.audit` and 2 more, so its next apply \
+             destroys those resources"
+        ]
     );
 }
 

@@ -210,7 +210,7 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
         (
             block("\"orders\""),
             row("orders"),
-            "copy missing settings to stack",
+            "merge settings into stack",
             true,
         ),
         (block("\"test\""), row("test"), own_tag, false),

@@ -229,7 +229,7 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
         let help = if may_differ {
             "Help: if they are separate objects, give them different realms"
         } else {
-            "Help: copy missing settings to stack"
+            "Help: merge settings into stack"
         };
         for finding in duplicates {
             assert!(finding.message().contains(help), "{}", finding.message());

@@ -49,7 +49,7 @@ fn a_forgotten_object_needs_an_import_unless_the_creation_adopts_it() {
         &forgotten(&[TABLE]),
         &[
             "information in a",
-            "error in b: The next apply of stack `b` fails",
+            "error in b: Stack `b` can't create this table",
         ],
     );
     let row = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:x";
@@ -402,7 +402,7 @@ fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
         &text,
         &[
             "information in a",
-            "warning in b: The next apply of stack `b` fails",
+            "warning in b: Stack `b` can't create this table",
         ],
     );
     assert_eq!(order(&text.replace(&forget(ORDERS), "")).0, "a | b");

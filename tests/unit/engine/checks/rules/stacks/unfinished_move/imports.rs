@@ -234,7 +234,9 @@ fn a_real_plan_decides_whether_an_import_is_replaced() {
     assert_eq!(messages(&["update"], &[]), "");
     let replace = ["delete", "create"];
     assert!(messages(&replace, &["snapshot_identifier"]).contains("ignore_changes = [snapshot"));
-    assert!(messages(&replace, &["engine", "snapshot_identifier"]).contains("give the block the"));
+    assert!(
+        messages(&replace, &["engine", "snapshot_identifier"]).contains("make the block match")
+    );
 }
 
 #[test]
