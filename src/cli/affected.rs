@@ -35,7 +35,7 @@ pub(super) struct AffectedArgs {
     #[arg(long, value_name = "REV")]
     since: Option<String>,
     /// Print the stacks in apply order, with those that can be applied in parallel on one line.
-    /// Exits with 1 if stacks must wait for each other or a move would lose data. The order doesn't
+    /// Exits with 1 if there is a dependency cycle or a move would lose data. The order doesn't
     /// prevent other breaking changes, so run `check` too
     #[arg(long)]
     order: bool,

@@ -47,8 +47,8 @@ Finding codes (run `gantrycd-ls explain CODE` for details):
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct CheckArgs {
-    /// Only report problems in these files, directories and their stacks. Every stack under the
-    /// nearest gantrycd.hcl or .git is still compared
+    /// Only report problems in these files or directories, and in the stacks that use them. Every
+    /// stack under the nearest gantrycd.hcl or .git is still compared
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
     /// Only report problems that your change introduces, compared with this commit or branch. Works

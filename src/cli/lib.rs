@@ -130,7 +130,7 @@ enum Command {
     /// Manage environments and Actions variables from .github/settings.hcl
     Github(github::GithubArgs),
     /// Generate `removed` and `import` blocks for resources moved to another stack
-    #[command(after_help = "Exit code: 0 done, 1 a move was refused, 2 could not run")]
+    #[command(after_help = "Exit code: 0 done, 1 a move can't be finished safely, 2 could not run")]
     FinishMove(finish_move::FinishMoveArgs),
     /// Cache state for a stack from a file you already have
     ImportState(refresh::ImportStateArgs),
@@ -270,7 +270,10 @@ fn resolve(path: &Path) -> Result<PathBuf, String> {
         }
         _ => canonical_path(path),
     };
-    resolved.map_err(|reason| format!("{}: {reason}", path.display()))
+    resolved.map_err(|reason| match reason.kind() {
+        std::io::ErrorKind::NotFound => format!("the path `{}` doesn't exist", path.display()),
+        _ => format!("can't open `{}`: {reason}", path.display()),
+    })
 }
 
 /// The root of the workspace that contains an absolute path.
@@ -299,11 +302,17 @@ fn load_workspace_with_plans(
     let has_no_state =
         |stack: &StackDefinition| stack.state.is_none() && stack.unreadable.is_empty();
     if unread == read.files && read.snapshot.stacks.iter_lazy().all(|it| has_no_state(it)) {
-        let reason = match read.files {
-            0 if read.snapshot.unread_paths.is_empty() => "no configuration or state found",
-            _ => "none of the files could be read",
+        let place = if path == Path::new(".") {
+            "the current directory".to_owned()
+        } else {
+            format!("`{}`", path.display())
         };
-        return Err(format!("{}: {reason}", path.display()));
+        return Err(match read.files {
+            0 if read.snapshot.unread_paths.is_empty() => {
+                format!("no configuration or state found in {place}")
+            }
+            _ => format!("none of the files could be read in {place}"),
+        });
     }
     Ok(read)
 }

@@ -60,13 +60,13 @@ pub(super) struct RefreshArgs {
     /// Fetch all Terraform workspaces for each stack
     #[arg(long, conflicts_with = "workspaces")]
     all_workspaces: bool,
-    /// Overwrite cached state even if it is newer than the backend's, has a different lineage, or
-    /// the backend has no state. If you name a stack whose directory is gone, delete its cached
-    /// state. With --modules, download pinned versions again even if they are cached
+    /// Overwrite cached state even if the backend's state is older, has a different lineage or is
+    /// missing. If you name a stack whose directory is gone, delete its cached state. With
+    /// --modules, download pinned versions again even if they are cached
     #[arg(long, requires = "what")]
     force: bool,
-    /// Also run `init` for uninitialized stacks that can't be read without writing to the backend.
-    /// This creates an empty state if none exists
+    /// Run `init` for uninitialized stacks even if that may write to the backend, for example by
+    /// creating an empty state where none exists
     #[arg(long, requires = "what")]
     init: bool,
     #[command(flatten)]

@@ -188,9 +188,16 @@ pub fn object_noun(resource_type: &str) -> &str {
     match ResourceType::find(resource_type).noun {
         Some(noun) => noun,
         None if is_plural || word.contains(char::is_numeric) => "object",
-        None => word,
+        None => (ACRONYMS.into_iter())
+            .find(|it| it.eq_ignore_ascii_case(word))
+            .unwrap_or(word),
     }
 }
+
+/// The acronyms that resource type names can end in.
+const ACRONYMS: [&str; 10] = [
+    "ACL", "API", "ARN", "CIDR", "ID", "IP", "URI", "URL", "VPC", "VPN",
+];
 
 impl ResourceType {
     /// Finds the row of a type in the tables. An unknown type has an empty row.

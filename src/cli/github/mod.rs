@@ -55,8 +55,8 @@ struct GithubPlanArgs {
     /// variables
     #[arg(long, value_enum, value_delimiter = ',', value_name = "KIND")]
     only: Vec<KindId>,
-    /// Delete environments and variables that the file doesn't declare. A list that the file omits
-    /// entirely is never pruned
+    /// Delete environments and variables that the file doesn't declare. If the file leaves out a
+    /// whole list, such as an environment's variables, nothing is deleted from that list
     #[arg(long, conflicts_with = "no_prune")]
     prune: bool,
     /// Don't delete any environments or variables, even if the file sets `prune = true`
@@ -72,7 +72,7 @@ struct GithubExportArgs {
     /// The output format. An existing settings file keeps its current format
     #[arg(long, value_enum, default_value_t = SettingsFormat::Hcl)]
     format: SettingsFormat,
-    /// Create or update the settings file, preserving its comments, order and spelling
+    /// Create or update the settings file, preserving its comments, order and formatting
     #[arg(long)]
     write: bool,
     /// Remove entries from the file if they don't exist on GitHub

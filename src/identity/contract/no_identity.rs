@@ -153,8 +153,8 @@ impl std::fmt::Display for NoIdentity {
             NoIdentity::NoArn => "it has no ARN in the state",
             NoIdentity::UnanchoredArn(_) => "the ARN doesn't identify a single object",
             NoIdentity::NoRecordedIdentity => {
-                "the state has no Terraform resource identity for it. Apply once with Terraform or \
-                 OpenTofu 1.12 or later and a recent provider version"
+                "its entry in the state has no `identity` field. To add one, apply once with \
+                 Terraform or OpenTofu 1.12 or later and a recent provider version"
             }
             NoIdentity::UnanchoredIdentity(_) => {
                 "its Terraform resource identity doesn't identify a single object"
@@ -171,7 +171,7 @@ impl std::fmt::Display for NoIdentity {
             }
         })?;
         match self.detail() {
-            Some(detail) => write!(f, ": {detail}"),
+            Some(detail) => write!(f, " ({detail})"),
             None => Ok(()),
         }
     }

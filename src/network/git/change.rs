@@ -47,17 +47,19 @@ pub enum GitError {
     Io(#[from] io::Error),
     #[error(transparent)]
     Thread(#[from] RefusedThread),
+    #[error("comparing revisions requires a Git repository, and this directory isn't in one")]
+    NoRepository,
     #[error("`git {command}` failed while comparing revisions: {message}")]
     Failed { command: String, message: String },
-    #[error("revision {revision} isn't in this clone. Fetch it with `{command}`")]
+    #[error("revision `{revision}` isn't in this clone. Fetch it with `{command}`")]
     UnknownRevision { revision: String, command: String },
     #[error(
-        "this shallow clone doesn't include the merge base of HEAD and {0}. Fetch it with `git \
-         fetch --unshallow`"
+        "this shallow clone doesn't include the merge base of HEAD and `{0}`. Fetch it with \
+         `git fetch --unshallow`"
     )]
     Shallow(String),
     #[error(
-        "HEAD and {0} have no commit in common. Pass the branch that your change will be merged \
+        "HEAD and `{0}` have no commit in common. Pass the branch that your change will be merged \
          into"
     )]
     Unrelated(String),
@@ -86,6 +88,9 @@ impl From<GitFailure> for GitError {
         match failure {
             GitFailure::NotInstalled => Self::NotInstalled,
             GitFailure::Io(error) => Self::Io(error),
+            GitFailure::Failed { message, .. } if message.contains("not a git repository (or") => {
+                Self::NoRepository
+            }
             GitFailure::Failed { command, message } => Self::Failed { command, message },
         }
     }

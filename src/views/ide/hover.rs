@@ -4,6 +4,7 @@ mod configured_tags;
 mod known_parts;
 mod names;
 mod outputs;
+mod relations;
 mod rows;
 mod state_reader;
 mod units;
@@ -299,7 +300,7 @@ impl<'a> HoverPrinter<'a> {
                 related.extend(used_by_block(self.snapshot, file, block));
                 let mut lines: Vec<_> =
                     self.resource_without_row(file, block).into_iter().collect();
-                lines.extend(self.describe_related(related));
+                lines.extend(self.describe_related(&[], related));
                 (!lines.is_empty()).then(|| lines.join("  \n"))
             }
             [row] => Some(self.row(*row)),
@@ -372,9 +373,9 @@ impl<'a> HoverPrinter<'a> {
                 Some(row) => self.markdown_link(name, self.snapshot.location(row)),
                 None => self.markdown_link(name, locate_end(end, self.snapshot)),
             };
-            match related.attribute_suffix(|it| code(it)).trim_start() {
-                "" => link,
-                attributes => format!("{link} ({attributes})"),
+            match relations::describe_attributes(related) {
+                None => link,
+                Some(attributes) => format!("{link} ({attributes})"),
             }
         });
         join_names(links, ", ")

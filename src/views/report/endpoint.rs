@@ -8,6 +8,8 @@ use gantrycd_plan::predict::find_endpoint;
 use gantrycd_plan::{Endpoint, EndpointProof, ResourceEndpoint};
 use serde_json::{Value, json};
 
+use super::Markup;
+
 pub(crate) struct EndpointReport {
     source: &'static EndpointSource,
     found: ResourceEndpoint,
@@ -23,9 +25,9 @@ impl EndpointReport {
         })
     }
 
-    /// Describes the endpoint and its evidence, or the reason why it is unknown. `quote` writes a
-    /// value, or the name of a resource.
-    pub(crate) fn describe(&self, quote: impl Fn(&str) -> String) -> String {
+    /// Describes the endpoint and its evidence, or the reason why it is unknown.
+    pub(crate) fn describe(&self, markup: Markup) -> String {
+        let quote = |value: &str| markup.code(value);
         let argument = format!(
             "its provider's `{}`",
             self.source.argument.unwrap_or_default()
@@ -39,12 +41,12 @@ impl EndpointReport {
         };
         match &self.found.endpoint {
             Endpoint::Known(_, EndpointProof::Setting(value)) => {
-                format!("{}, from `scopes`", quote(value))
+                format!("{}, set by `scopes` in `{WORKSPACE_FILE}`", quote(value))
             }
             Endpoint::Known(id, EndpointProof::Object(resource)) => format!(
                 "{}, because {argument} points to {}",
                 quote(id),
-                quote(resource)
+                markup.reason(resource)
             ),
             Endpoint::Known(url, _) if self.source.has_owners() => {
                 format!("{}, from its provider block", quote(url))
@@ -73,6 +75,7 @@ impl EndpointReport {
             Endpoint::Unnamed | Endpoint::Unknown | Endpoint::TurnedOff => None,
         };
         let (value, proof) = known.unzip();
-        json!({ "kind": self.source.kind, "value": value, "proof": proof, "message": self.describe(str::to_owned) })
+        let message = self.describe(Markup::Plain);
+        json!({ "kind": self.source.kind, "value": value, "proof": proof, "message": message })
     }
 }

@@ -1,6 +1,6 @@
 //! The reason why one resource is not compared, in words.
 
-use gantrycd_base::text::join_names;
+use gantrycd_base::text::{join_names, join_with};
 use gantrycd_plan::GapReason;
 use gantrycd_plan::predict::MissingPart;
 
@@ -26,14 +26,19 @@ pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -
             "its identity depends on a variable default that your pipeline may override"
         }
         MissingPart::Arguments(values) if values.is_empty() => {
-            "its ID can't be predicted, because a part of it is generated, sensitive or invalid"
+            "it can't be compared by ID yet, because a value in its ID is generated at apply time, \
+             sensitive or invalid"
         }
         MissingPart::Arguments(values) => &format!(
-            "its identity needs the value of {}",
+            "it can't be compared by ID yet, because that requires the value of {}",
             join_names(values.iter().map(|it| markup.code(it)), ", ")
         ),
         MissingPart::Placement(nouns) => {
-            &format!("its identity needs the {}", nouns.join(" and the "))
+            let verb = if nouns.len() == 1 { "is" } else { "are" };
+            &format!(
+                "it can't be compared by ID yet, because its {} {verb} unknown",
+                join_with("and", nouns)
+            )
         }
     };
     text.to_owned()

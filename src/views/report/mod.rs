@@ -39,7 +39,7 @@ pub(crate) use harms::harmful_findings;
 pub use harms::summarise_harms;
 pub(crate) use missing_owner::MissingOwner;
 pub use phrases::{Markup, describe_dependency, describe_state, row_name, suggest_stacks_in};
-pub(crate) use phrases::{describe_gap, name_in_stack, timing_prefix};
+pub(crate) use phrases::{describe_gap, describe_state_age, name_in_stack, timing_prefix};
 pub use pipeline_log::{OutputSyntax, escape_output};
 pub use query::{QueryError, QueryKind, ResourceMatches, find_resources};
 pub(crate) use query::{Relation, ResourceMatch};

@@ -154,11 +154,22 @@ pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>)
     let Some(state) = stack.state.as_ref().or(stack.absent_state.as_ref()) else {
         return String::new();
     };
+    let serial = state.file.serial.map(|it| format!(", serial {it}"));
+    serial.unwrap_or_default() + &describe_state_age(stack, settings)
+}
+
+/// Like [`describe_state`], without the serial.
+pub(crate) fn describe_state_age(
+    stack: &StackDefinition,
+    settings: Option<&StateSettings>,
+) -> String {
+    let Some(state) = stack.state.as_ref().or(stack.absent_state.as_ref()) else {
+        return String::new();
+    };
     let now = SystemTime::now();
     // Only a stored state has an age. The time of any other file may be the time of the clone.
     let cached_at = state.file.cached_at;
     let age = cached_at.and_then(|time| now.duration_since(time).ok());
-    let serial = state.file.serial.map(|it| format!(", serial {it}"));
     let verb = match stack.published {
         Some(_) => "published",
         None if state.file.is_absent => "checked",
@@ -168,10 +179,7 @@ pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>)
     let max_days = settings.and_then(|it| it.is_old(stack, now));
     let old = max_days.map(|days| format!(", older than {}", count_noun(days as usize, "day")));
     let outdated = state.file.is_outdated.then(|| ", outdated".to_owned());
-    [serial, cached, old, outdated]
-        .into_iter()
-        .flatten()
-        .collect()
+    [cached, old, outdated].into_iter().flatten().collect()
 }
 
 /// Says which arguments keep a backend or a block from locating a state.

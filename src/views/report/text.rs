@@ -175,7 +175,7 @@ impl ReportPrinter<'_> {
         let provider = explanation.provider_source.as_deref();
         self.write_field("provider", provider.unwrap_or("unknown"));
         if let Some(endpoint) = &explanation.endpoint {
-            self.write_field("endpoint", &endpoint.describe(str::to_owned));
+            self.write_field("endpoint", &endpoint.describe(Markup::Plain));
         }
         self.write_declaration(explanation);
         self.write_state(explanation);

@@ -7,7 +7,9 @@ use gantrycd_analysis::{
     ChangeReach, Coverage, EditObstacle, Gap, Snapshot, count_reviewed_coverage,
     count_stack_coverage,
 };
-use gantrycd_base::text::{capitalize, count_noun, describe_stacks, join_briefly, join_first};
+use gantrycd_base::text::{
+    capitalize, count_noun, describe_counted_stacks, describe_stacks, join_briefly, join_first,
+};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
@@ -183,9 +185,8 @@ impl CoverageReport {
                 .count();
         let shown = (self.gaps.iter().enumerate()).filter(|(at, gap)| *at < room || is_open(gap));
         let mut lines: Vec<_> = shown.map(|(_, gap)| describe(gap).clone()).collect();
-        if let omitted @ 1.. = self.gaps.len() - lines.len() {
-            let reasons = count_noun(omitted, "more reason");
-            lines.push(format!("`gantrycd-ls status` lists {reasons}"));
+        if lines.len() < self.gaps.len() {
+            lines.push("Run `gantrycd-ls status` to see what else wasn't checked".to_owned());
         }
         lines
     }
@@ -249,8 +250,18 @@ impl GapReport {
 
 /// The size of a gap with its main causes, or else with its main stacks.
 pub(super) fn describe_extent(gap: &Gap) -> String {
-    let mut text = describe_size(gap);
     let causes = &gap.main_causes;
+    if gap.reason == GapReason::NoState
+        && gap.extent.resources == 0
+        && causes.is_empty()
+        && !gap.main_stacks.is_empty()
+    {
+        let names = gap.main_stacks.iter().map(|stack| stack.name());
+        let stacks = capitalize(&describe_counted_stacks(gap.stacks.len(), names));
+        let verb = if gap.stacks.len() == 1 { "has" } else { "have" };
+        return format!("{stacks} {verb} no state, so some resources may have been missed");
+    }
+    let mut text = describe_size(gap);
     if !causes.is_empty() {
         text += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
     } else if !gap.stacks.is_empty() {

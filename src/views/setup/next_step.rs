@@ -311,7 +311,7 @@ impl NextStep {
             (Self::Refresh, _) | (Self::Import, None) if stack.state.is_some() => {
                 "the cached state is outdated".to_owned()
             }
-            (Self::Refresh, _) => "its state hasn't been fetched".to_owned(),
+            (Self::Refresh, _) => "nothing has been fetched from its backend yet".to_owned(),
             (Self::Init | Self::Import, Some(gap)) => gap,
             (Self::Init, None) => "its `-backend-config` options aren't in gantrycd.hcl".to_owned(),
             (Self::Import, None) => {

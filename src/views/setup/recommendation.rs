@@ -26,6 +26,8 @@ pub struct Recommendation {
 struct SetupStep {
     /// A clause in the imperative.
     advice: String,
+    /// The gap that it closes, if the advice needs that context. Shown instead of the gain.
+    reason: Option<String>,
     /// The kind of the remedy that it repeats.
     remedy: Option<Discriminant<GapRemedy>>,
     /// The lines to paste into `gantrycd.hcl`.
@@ -106,23 +108,23 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
     let advice = advisor.advise(gap)?;
     let resources = gap.extent.resources;
     let remedy = advice.largest();
-    // For a remedy that says "it" or "them". The summary may leave out the line of its gap.
-    let with_subject = |gain| SetupStep {
-        advice: format!("{}: {remedy}", describe_extent(gap)),
-        ..SetupStep::new(remedy, gain)
-    };
     Some(match remedy {
         GapRemedy::Plan => return None,
         // There is probably no state to import, so any other step comes first.
         GapRemedy::ImportIfDeployed => SetupStep::new(remedy, 0),
         // A further stack without a state compares nothing, and neither does a deleted one.
-        GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => {
-            with_subject(0)
-        }
+        GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => SetupStep {
+            // The remedy says "it" or "them", and the summary may leave out the line of its gap.
+            advice: format!("{}: {remedy}", describe_extent(gap)),
+            ..SetupStep::new(remedy, 0)
+        },
         GapRemedy::SetEndpoint(_)
         | GapRemedy::SetEndpointInProvider
         | GapRemedy::CorrectSource
-        | GapRemedy::UpgradeState => with_subject(resources),
+        | GapRemedy::UpgradeState => SetupStep {
+            reason: Some(describe_extent(gap)),
+            ..SetupStep::new(remedy, resources)
+        },
         GapRemedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
             Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
             // A weaker block cannot override the one that the stack has.
@@ -171,6 +173,7 @@ impl SetupStep {
     fn pasting(advice: &str, blocks: Vec<String>, gain: usize) -> Self {
         Self {
             advice: advice.to_owned(),
+            reason: None,
             remedy: None,
             blocks,
             gain,
@@ -181,6 +184,7 @@ impl SetupStep {
     fn new(remedy: &GapRemedy, gain: usize) -> Self {
         Self {
             advice: remedy.to_string(),
+            reason: None,
             remedy: Some(discriminant(remedy)),
             blocks: Vec::new(),
             gain,
@@ -189,12 +193,14 @@ impl SetupStep {
     }
 
     fn write(&self, out: &mut fmt::Formatter<'_>, start: &str) -> fmt::Result {
-        write!(out, "{start}")?;
-        if self.gain > 0 {
-            let resources = count_noun(self.gain, "more resource");
-            write!(out, ", to compare about {resources}")?;
+        write!(out, "{start}: {}", escape_control_characters(&self.advice))?;
+        if let Some(reason) = &self.reason {
+            write!(out, ". Reason: {}", escape_control_characters(reason))?;
+        } else if self.gain > 0 {
+            let resources = count_noun(self.gain, "resource");
+            write!(out, " (adds about {resources} to the comparison)")?;
         }
-        writeln!(out, ": {}", escape_control_characters(&self.advice))?;
+        writeln!(out)?;
         for block in &self.blocks {
             writeln!(out, "  {}", escape_control_characters(block))?;
         }

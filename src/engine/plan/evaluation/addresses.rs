@@ -16,6 +16,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use gantrycd_base::text::describe_resource;
 use gantrycd_identity::ProviderBehavior as _;
 use gantrycd_identity::template::{KeyInput, KeyValues, at_path, split_path};
 use gantrycd_identity::{Address, EndpointObject, EndpointSource, Identity};
@@ -170,7 +171,7 @@ pub(super) fn opaque_address(
     let realm = identity.realm.map(|realm| format!(" in realm {realm}"));
     let object = ObjectAddress {
         resource_type: resource.resource_type.to_string(),
-        resource: format!("{resource} in {}", stack.label()),
+        resource: describe_resource(resource, stack.name()),
         scope: format!("{}{}", identity.id, realm.unwrap_or_default()),
     };
     Some(Value::opaque(&serde_json::to_string(&object).ok()?))

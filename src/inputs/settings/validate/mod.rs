@@ -203,6 +203,7 @@ impl<'a> SettingsValidator<'a> {
         let is_check = keys.iter().any(|(_, key)| key.name == CHECK_CODE);
         let title = match holder.name {
             _ if is_check => format!("Unknown check `{name}`"),
+            "" if item.labels().is_some() => format!("Unknown block `{name}`"),
             "" => format!("Unknown setting `{name}`"),
             section => format!("Unknown key `{name}` in `{section}`"),
         };

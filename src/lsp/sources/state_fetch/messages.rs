@@ -83,7 +83,8 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
         ask_for_answer(fetcher, &snapshot.root, message);
     } else if missing > 0 {
         // Neovim waits for a key after a message that is wider than the screen.
-        let message = format!("gantrycd: to find duplicates, use the quick fix \"{FETCH_ACTION}\"");
+        let message =
+            format!("gantrycd needs state: use quick fix \"{FETCH_ACTION}\" on a resource");
         fetcher.session.notify(MessageType::INFO, message);
     }
 }

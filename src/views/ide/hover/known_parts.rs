@@ -1,18 +1,21 @@
 //! The hover of a resource without a known identity: the known part, the missing part, and one remedy.
 
 use gantrycd_base::text::{capitalize, join_names};
-use gantrycd_identity::Address;
+use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ResourceId, StackId};
 use gantrycd_plan::object_noun;
-use gantrycd_plan::predict::{KnownParts, find_known_parts};
+use gantrycd_plan::predict::{KnownParts, MissingPart, find_known_parts};
 
+use super::rows::NO_ID_RULE;
 use super::{HoverPrinter, code, prose, stack_phrase};
 use crate::report::{Markup, describe_missing_identity};
 use crate::setup::{Advisor, NextStep};
 
 /// A block without a row is evaluated for only the first callers of its module.
 pub(super) const MAX_CALLERS: usize = 3;
+
+const STATUS_ADVICE: &str = "Run `gantrycd-ls status` to see how to fix that";
 
 impl HoverPrinter<'_> {
     /// One line for each use of the module with a block.
@@ -48,21 +51,31 @@ impl HoverPrinter<'_> {
             None,
         )?;
         Some(format!(
-            "Named {}. This provider's resources don't have identities.",
-            format_names(&known)?
+            "Named {}. {}.",
+            format_names(&known)?,
+            capitalize(&self.describe_comparison(None, NO_ID_RULE))
         ))
     }
 
-    /// ``Queue `orders` in eu-west-1. Its identity needs the account.``
+    /// ``Queue `orders` in eu-west-1.``, followed by the reason why its identity is unknown.
     pub(super) fn describe_known_parts(
         &self,
         stack: StackId,
         id: ResourceId,
-        instance: Option<&Address>,
+        row: Option<RowRef>,
     ) -> Option<String> {
+        let instance = row.map(|row| self.snapshot.address(row));
         let stack = self.snapshot.stacks.plan(stack);
         let known = find_known_parts(stack, &self.snapshot.registry, id, instance)?;
-        let missing = capitalize(&describe_missing_identity(&known.missing, Markup::Markdown));
+        let reason = describe_missing_identity(&known.missing, Markup::Markdown);
+        let missing = capitalize(&match &known.missing {
+            MissingPart::Identity => self.describe_comparison(row, NO_ID_RULE),
+            MissingPart::Placement(_) => format!("{reason}. {STATUS_ADVICE}"),
+            MissingPart::Arguments(values) if values.iter().any(|it| it.starts_with("var.")) => {
+                format!("{reason}. {STATUS_ADVICE}")
+            }
+            _ => reason,
+        });
         let is_repeated = self.last_missing_part.replace(missing.clone()) == missing;
         let Some(names) = format_names(&known) else {
             return (!is_repeated).then(|| format!("{missing}."));

@@ -168,7 +168,7 @@ impl HoverPrinter<'_> {
     ) -> Option<String> {
         let mut related = objects.related(self.snapshot);
         related.extend(used_by_rows(self.snapshot, &objects.rows));
-        let lines = self.describe_related(related);
+        let lines = self.describe_related(&objects.rows, related);
         join_paragraphs([
             (!known.is_empty()).then(|| self.list_rows(known)),
             (!lines.is_empty()).then(|| lines.join("  \n")),

@@ -5,19 +5,24 @@ use std::collections::HashSet;
 use gantrycd_base::text::{MAX_NAMES, capitalize, join_names};
 use gantrycd_checks::unreached_tag;
 use gantrycd_claims::RowRef;
+use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{
-    Address, Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme,
+    Address, Declaration, IdOrigin, IdSource, Identity, Mode, NoIdentity, Realm, Section, TagScheme,
 };
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
+use gantrycd_plan::overlap_uses_of_row;
 
-use crate::report::markdown::{code, prose};
+use crate::report::markdown::{code, prose, prose_with_names};
 use crate::report::{
     EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, RowRelation,
-    describe_state, group_by_phrase, related_and_used_rows, related_rows,
+    describe_state_age, related_and_used_rows, related_rows,
 };
 
 use super::{HoverPrinter, stack_phrase};
+
+/// Why a resource has no identity if gantrycd has no rule for its type or provider.
+pub(super) const NO_ID_RULE: &str = "gantrycd can't identify resources of this type by ID";
 
 impl HoverPrinter<'_> {
     pub(super) fn row(&self, at: RowRef) -> String {
@@ -39,7 +44,7 @@ impl HoverPrinter<'_> {
                 lines
                     .push("No identity: its entry in the state has no `provider` field".to_owned());
             }
-            status => lines.push(capitalize(&status.describe(Markup::Markdown))),
+            _ => lines.push(capitalize(&self.describe_recorded(&report))),
         }
         if record.is_some_and(|it| it.row.deposed.is_some()) {
             lines.push("This object is deposed, so the next apply destroys it".to_owned());
@@ -52,15 +57,57 @@ impl HoverPrinter<'_> {
         let planned = self.describe_planned(&report);
         lines.extend(planned.map(|it| capitalize(&it)));
         lines.extend(self.endpoint_line(at.stack, self.snapshot.planned_address(at)));
-        lines.extend(self.related_lines(&[at]));
+        lines.extend(self.describe_related(&[at], related_and_used_rows(self.snapshot, &[at])));
         lines.extend(self.missing_owner_lines(&report));
         if record.is_some() {
-            let state = describe_state(stack, Some(&self.states));
+            let state = describe_state_age(stack, Some(&self.states));
             lines.push(format!("In the state of {name}{state}"));
         } else {
             lines.extend(self.describe_absence(at.stack));
         }
         lines.join("  \n")
+    }
+
+    /// The identity in the state, or what its absence means for the comparison.
+    fn describe_recorded(&self, report: &ResourceReport) -> String {
+        let is_managed = self.snapshot.address(report.row).mode == Mode::Managed;
+        let reason = match report.recorded {
+            IdentityStatus::NoIdentity(NoIdentity::UnsupportedProvider) if is_managed => {
+                NO_ID_RULE.to_owned()
+            }
+            IdentityStatus::NoIdentity(
+                reason @ (NoIdentity::NoArn
+                | NoIdentity::NoId
+                | NoIdentity::NoRecordedIdentity
+                | NoIdentity::ForeignArn(_)
+                | NoIdentity::ForeignId(_)
+                | NoIdentity::UnanchoredArn(_)
+                | NoIdentity::UnanchoredId(_)
+                | NoIdentity::UnanchoredIdentity(_)),
+            ) if is_managed => prose(&reason.to_string()),
+            status => return status.describe(Markup::Markdown),
+        };
+        self.describe_comparison(Some(report.row), &reason)
+    }
+
+    /// Says whether a resource that has no identity for `reason` is still compared.
+    pub(super) fn describe_comparison(&self, row: Option<RowRef>, reason: &str) -> String {
+        let claims = &self.snapshot.claims;
+        let row = row.filter(|row| claims.has_stack(row.stack));
+        let is_compared = row.is_some_and(|at| {
+            let uses = overlap_uses_of_row(&claims.facts(at.stack).overlap_uses, at.row);
+            uses.iter().any(|used| {
+                matches!(
+                    used.role(),
+                    OverlapRole::Slot | OverlapRole::List | OverlapRole::Child
+                )
+            })
+        });
+        if is_compared {
+            format!("compared with other stacks by its arguments, because {reason}")
+        } else {
+            format!("not checked for duplicates, because {reason}")
+        }
     }
 
     fn describe_planned(&self, report: &ResourceReport) -> Option<String> {
@@ -72,22 +119,31 @@ impl HoverPrinter<'_> {
             )
         ) && let Some(id) = self.snapshot.row(report.row).resource_id
         {
-            return self.describe_known_parts(
-                report.row.stack,
-                id,
-                Some(self.snapshot.address(report.row)),
-            );
+            return self.describe_known_parts(report.row.stack, id, Some(report.row));
         }
         if let Some(claim) = self.snapshot.row(report.row).tentative_claim() {
             let identity = IdentityStatus::Claims(claim).describe(Markup::Markdown);
             return Some(format!("predicted identity: {identity}"));
         }
-        report.describe_planned(Markup::Markdown)
+        let planned = report.planned?;
+        let status = planned.describe(Markup::Markdown);
+        match (report.recorded, planned) {
+            (IdentityStatus::NotInState, IdentityStatus::Claims(_)) => {
+                Some(format!("predicted identity: {status}"))
+            }
+            (_, IdentityStatus::Claims(_)) => {
+                Some(format!("identity after the next apply: {status}"))
+            }
+            (_, IdentityStatus::UnknownId) => {
+                Some("its ID after the next apply isn't known yet".to_owned())
+            }
+            _ => report.describe_planned(Markup::Markdown),
+        }
     }
 
     pub(super) fn endpoint_line(&self, stack: StackId, address: &Address) -> Option<String> {
         let report = EndpointReport::new(self.snapshot, stack, address)?;
-        Some(format!("Endpoint: {}", report.describe(|it| code(it))))
+        Some(format!("Endpoint: {}", report.describe(Markup::Markdown)))
     }
 
     /// Where the id and the realm come from.
@@ -100,26 +156,26 @@ impl HoverPrinter<'_> {
             None => IdSource::for_type(&address.resource_type, address.mode),
         };
         let id = match identity.origin {
-            IdOrigin::Declared => format!("ID declared in its identity {}", scheme.noun),
-            IdOrigin::Discovered => format!("ID taken from its `{}` in the state", source.name()),
-            IdOrigin::Inventory => "ID taken from cached state".to_owned(),
+            IdOrigin::Declared => format!("Declared in its identity {}", scheme.noun),
+            IdOrigin::Discovered => format!("Read from `{}` in the state", source.name()),
+            IdOrigin::Inventory => "Read from cached state".to_owned(),
         };
         let Some(realm) = &identity.realm else {
-            return format!("{id}, no realm");
+            return format!("{id}. No realm is set.");
         };
         let attributes = record.map(|it| &it.row.attributes);
         let own = attributes.and_then(|it| it.tags.as_deref());
         let all = attributes.and_then(|it| it.tags_all.as_deref());
         let source = match Declaration::overlay(own, all).realm {
-            Some((_, Section::Own)) => format!(" from its own {}s", scheme.noun),
+            Some((_, Section::Own)) => format!(", set in its own {}s", scheme.noun),
             Some((_, Section::Default)) => {
                 let name = scheme.defaults_name();
                 let location = self.default_realm_location(at, realm);
-                format!(" from {}", self.markdown_link(code(name), location))
+                format!(", set in {}", self.markdown_link(code(name), location))
             }
             None => String::new(),
         };
-        format!("{id}, realm {}{source}", code(realm))
+        format!("{id}. Its realm is {}{source}.", code(realm))
     }
 
     /// Where the configuration has the realm that a row got from its default tags.
@@ -136,22 +192,16 @@ impl HoverPrinter<'_> {
 
     fn describe_unreached_tag(&self, at: RowRef) -> Option<String> {
         let unreached = unreached_tag(self.snapshot, at)?;
-        let name = format!("{} from {}", unreached.declaration, unreached.section());
-        let link = self.markdown_link(prose(&name), Some(unreached.location));
+        let declaration = match unreached.declaration.strip_prefix("realm ") {
+            Some(realm) => format!("realm {}", code(realm)),
+            None => prose(&unreached.declaration),
+        };
+        let name = format!(
+            "{declaration} from {}",
+            prose_with_names(unreached.section())
+        );
+        let link = self.markdown_link(name, Some(unreached.location));
         Some(format!("The {link} doesn't apply to this resource type"))
-    }
-
-    /// The rows that are related to `rows`, in one line for each relation.
-    fn related_lines(&self, rows: &[RowRef]) -> Vec<String> {
-        self.describe_related(related_and_used_rows(self.snapshot, rows))
-    }
-
-    pub(super) fn describe_related(&self, mut related: Vec<RelatedRow>) -> Vec<String> {
-        related.sort_by_key(|related| related.end.stack());
-        group_by_phrase(&related)
-            .iter()
-            .map(|(phrase, rows)| format!("{} {}", capitalize(phrase), self.row_links(rows)))
-            .collect()
     }
 
     /// Builds the lines for a data source that reads an object which no stack owns. Other rows get
@@ -187,14 +237,14 @@ impl HoverPrinter<'_> {
             if self.snapshot.knows_all_rows(row.stack)
                 || !matches!(report.recorded, IdentityStatus::NotInState)
             {
-                lines.push(report.recorded.describe(Markup::Markdown));
+                lines.push(self.describe_recorded(&report));
             }
             lines.extend(report.describe_replacement(Markup::Markdown));
             lines.extend(self.describe_planned(&report));
             if names_claimants {
                 let mut others = related_rows(self.snapshot, &[*row]);
                 others.retain(is_claimant);
-                lines.extend(self.describe_related(others));
+                lines.extend(self.describe_related(&[*row], others));
             }
             lines.extend(self.endpoint_line(row.stack, self.snapshot.planned_address(*row)));
             lines.extend(self.missing_owner_lines(&report));
@@ -213,7 +263,7 @@ impl HoverPrinter<'_> {
         if are_instances(&rows) {
             related.retain(|row| !is_claimant(row));
         }
-        match &self.describe_related(related)[..] {
+        match &self.describe_related(&rows, related)[..] {
             [] => list,
             related => format!("{list}\n\n{}", related.join("  \n")),
         }

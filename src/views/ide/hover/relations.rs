@@ -1,0 +1,112 @@
+//! The lines of a hover that name related resources in other stacks.
+
+use std::collections::BTreeMap;
+
+use gantrycd_base::text::{capitalize, join_with};
+use gantrycd_claims::{Grade, RowRef, Timing, overlaps_with_keys_of};
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
+
+use super::HoverPrinter;
+use crate::report::markdown::{code, prose};
+use crate::report::{RelatedRow, RowRelation, group_by_phrase};
+
+impl HoverPrinter<'_> {
+    /// One line for each way in which other resources relate to the hovered rows `own`.
+    pub(super) fn describe_related(
+        &self,
+        own: &[RowRef],
+        mut related: Vec<RelatedRow>,
+    ) -> Vec<String> {
+        related.sort_by_key(|related| related.end.stack());
+        let mut lines = Vec::new();
+        for (_, rows) in group_by_phrase(&related) {
+            match rows[0].relation {
+                RowRelation::Overlapping => lines.extend(self.describe_conflicts(own, &rows)),
+                _ => lines.push(self.describe_relation(own, &rows)),
+            }
+        }
+        lines
+    }
+
+    /// A sentence about `rows`, which all have the same relation and timing.
+    fn describe_relation(&self, own: &[RowRef], rows: &[&RelatedRow]) -> String {
+        let first = rows[0];
+        let (phrase, links) = (first.phrase(), self.row_links(rows));
+        let is_tentative = |row: &RowRef| self.snapshot.row(*row).tentative_claim().is_some();
+        let sentence = match (first.shown_timing(), first.relation) {
+            (Timing::Always, _) => format!("{phrase} {links}"),
+            (Timing::UntilApply, _) => format!("{phrase} {links} until the next apply"),
+            (_, RowRelation::Claimant) if !own.is_empty() && own.iter().all(is_tentative) => {
+                format!("if this stack is deployed, the object will also be managed by {links}")
+            }
+            _ if first.grade.is_possible() => format!("{phrase} {links} after the next apply"),
+            (_, RowRelation::Claimant) => {
+                format!("will also be managed by {links} after the next apply")
+            }
+            (_, RowRelation::Used) => format!("will use {links} after the next apply"),
+            _ => format!("will be {phrase} {links} after the next apply"),
+        };
+        capitalize(&sentence)
+    }
+
+    /// One line for each reason why `rows` overlap with the hovered rows.
+    fn describe_conflicts(&self, own: &[RowRef], rows: &[&RelatedRow]) -> Vec<String> {
+        let mut by_reason: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for related in rows {
+            let other = related.end.row();
+            let reason = other.and_then(|other| self.explain_conflict(own, other));
+            by_reason.entry(reason).or_default().push(*related);
+        }
+        let lines = by_reason.into_iter().map(|(reason, rows)| {
+            let reason = reason.map(|it| format!(": {it}")).unwrap_or_default();
+            format!("Conflicts with {}{reason}", self.row_links(&rows))
+        });
+        lines.collect()
+    }
+
+    fn explain_conflict(&self, own: &[RowRef], other: RowRef) -> Option<String> {
+        let overlap = overlaps_with_keys_of(&self.snapshot.claims, other).find(|overlap| {
+            overlap.causing_row().is_some_and(|cause| {
+                let mut victims = overlap.victim_rows();
+                if cause == other {
+                    victims.any(|victim| own.contains(&victim))
+                } else {
+                    own.contains(&cause) && victims.any(|victim| victim == other)
+                }
+            })
+        })?;
+        let used = overlap.overlap_use()?;
+        let own_noun = self.snapshot.noun(overlap.causing_row()?);
+        let noun = prose(used.rule().noun.unwrap_or(own_noun));
+        let reason = match overlap.relation()? {
+            OverlapRelation::Slot if used.rule().is_range => "their address ranges overlap",
+            OverlapRelation::Slot if used.effect == OverlapEffect::Fails => {
+                &format!("both declare the same {noun}, and there can be only one")
+            }
+            OverlapRelation::Slot => &format!("both manage the same {noun}"),
+            OverlapRelation::List => "one manages a whole list, and the other adds an entry to it",
+            OverlapRelation::Parent => "an apply destroys or renames one, and the other needs it",
+            OverlapRelation::Read => "an apply removes something that one of them reads",
+        };
+        Some(reason.to_owned())
+    }
+}
+
+/// Says which attributes link two resources. Returns `None` unless one of them uses the other.
+pub(super) fn describe_attributes(related: &RelatedRow) -> Option<String> {
+    let verb = match &related.attributes[..] {
+        [] => return None,
+        [only] if related.grade == Grade::Named && only == "name" => {
+            return Some("by name".to_owned());
+        }
+        [_] => "refers",
+        _ => "refer",
+    };
+    let names = join_with("and", related.attributes.iter().map(code));
+    Some(match (related.grade, related.relation) {
+        (Grade::Named, RowRelation::User) => format!("its {names} {verb} to this resource by name"),
+        (Grade::Named, _) => format!("{names} {verb} to it by name"),
+        (_, RowRelation::User) => format!("through its {names}"),
+        _ => format!("through {names}"),
+    })
+}
