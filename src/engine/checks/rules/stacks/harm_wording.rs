@@ -23,8 +23,12 @@ pub(super) const FAILS_IF_DIFFERENT: &str = "if the settings differ, the apply f
 /// The title if other stacks create an object that no state has yet.
 pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) -> String {
     let object = capitalize(object);
-    let result = if fails { "fails" } else { "takes it over" };
-    format!("{object} is also created by {stacks}, so the second apply {result}")
+    let result = if fails {
+        "one apply fails"
+    } else {
+        "both will manage it"
+    };
+    format!("{object} is also created by {stacks}, so {result}")
 }
 
 /// Words the change of a resource, as in

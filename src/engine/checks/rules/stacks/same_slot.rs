@@ -132,7 +132,7 @@ fn range_finding(wording: &OverlapWording) -> Finding {
     } else {
         "second"
     };
-    let title = format!("The {apply} apply fails because this range overlaps one in {stacks}");
+    let title = format!("The {apply} apply fails: this range overlaps one in {stacks}");
     let finding = wording
         .finding(&CHECK, title, "has an overlapping range")
         .with_summary(format!("it overlaps the range of {}", wording.row_names()))
@@ -163,7 +163,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
             )
         }
         (Harm::Fails, true) => {
-            format!("The next apply fails because {stacks} already {manages} {object}")
+            format!("The next apply fails: {stacks} already {manages} {object}")
         }
         (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
         (Harm::Fails | Harm::TakesOver, false) => {

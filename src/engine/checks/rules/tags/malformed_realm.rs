@@ -233,7 +233,7 @@ impl MalformedRealm {
         };
         let error = scheme.parse_realm(&text).err()?;
         let title = match realm {
-            None => "The realm is malformed, whatever its unknown parts evaluate to".to_owned(),
+            None => "The realm is malformed, whatever its unknown parts are".to_owned(),
             // A computed realm does not appear literally in the text.
             Some(_) if origin.is_computed => {
                 format!("The realm evaluates to {text:?}, which is malformed")

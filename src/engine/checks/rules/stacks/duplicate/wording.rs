@@ -6,8 +6,7 @@
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
 use gantrycd_base::text::{
-    capitalize, describe_counted_stacks, describe_stacks, join_briefly, quote, quote_briefly,
-    with_article,
+    capitalize, describe_counted_stacks, join_briefly, quote, quote_briefly, with_article,
 };
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::stand_in::readable_id;
@@ -336,8 +335,10 @@ impl DuplicateWording<'_> {
         if stacks.is_empty() || !self.group.claimants().across_stacks {
             return "the next apply".to_owned();
         }
-        let verb = if stacks.len() == 1 { "is" } else { "are" };
-        format!("{} {verb} applied", describe_stacks(&stacks))
+        match stacks[..] {
+            [only] => format!("{only} is applied"),
+            _ => format!("{} stacks are applied", stacks.len()),
+        }
     }
 
     /// The finding for objects on different servers, which only have the same id.
