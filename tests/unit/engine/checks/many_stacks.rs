@@ -87,7 +87,7 @@ fn each_stack_in_one_slot_names_all_others() {
     assert_eq!(found.len(), COUNT);
     assert_eq!(
         found[1].text.title,
-        "This notification is also managed by stacks `s00`, `s02` and 67 more"
+        "This setting is also managed by stacks `s00`, `s02` and 67 more"
     );
     for finding in &found {
         let victims = finding.listed_victims().unwrap();

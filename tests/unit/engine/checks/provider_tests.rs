@@ -90,7 +90,9 @@ provider "google" {{
     check(&text);
     let hover = hover(&text).unwrap();
     assert!(
-        hover.contains("ID taken from its `id` in the state, realm `blue` from [`default_labels`]"),
+        hover.contains(
+            "Read from `id` in the state. Its realm is `blue`, set in [`default_labels`]"
+        ),
         "{hover}"
     );
 }

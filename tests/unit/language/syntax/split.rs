@@ -576,27 +576,27 @@ fn syntax_errors_have_a_message_and_a_location() {
         ),
         (
             "resource \"a\" \"b\" {\n  x = [",
-            "this bracket is not closed",
+            "this bracket or brace is not closed",
             "[",
         ),
         (
             "resource \"a\" \"b\" {\n  x {",
-            "this bracket is not closed",
+            "this bracket or brace is not closed",
             "{",
         ),
         (
             "resource \"a\" \"b\" {\n  x = 1]",
-            "this bracket has no matching opening bracket",
+            "this bracket or brace was never opened",
             "]",
         ),
         (
             "resource \"a\" \"b\" {\n  }\n  x = 1",
-            "this bracket has no matching opening bracket",
+            "this bracket or brace was never opened",
             "}",
         ),
         (
             "resource \"a\" \"b\" {\n  x = <<E\n",
-            "this heredoc is not closed; its end marker must be alone on a line",
+            "this heredoc has no end marker on a line of its own",
             "<<E",
         ),
         (

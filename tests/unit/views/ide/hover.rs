@@ -51,10 +51,10 @@ fn what_a_resource_is_and_who_reads_it() {
     assert_eq!(
         hover_at("resource \"aws_acm"),
         "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
-         ID taken from its `arn` in the state, realm `live` from \
-         [`default_tags`](account/main.tf:3)  \n\
+         Read from `arn` in the state. Its realm is `live`, set in \
+         [`default_tags`](account/main.tf:3).  \n\
          Read by [`data.aws_acm_certificate.c` in stack `web`](web/main.tf:1)  \n\
-         In the state of stack `account`, serial 1"
+         In the state of stack `account`"
     );
 }
 
@@ -63,10 +63,10 @@ fn why_a_realm_does_not_reach_it() {
     assert_eq!(
         hover_at("resource \"aws_kms_alias"),
         "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
-         ID taken from its `arn` in the state, no realm  \n\
-         The [realm live from default_tags](account/main.tf:3) doesn't apply to this resource \
+         Read from `arn` in the state. No realm is set.  \n\
+         The [realm `live` from `default_tags`](account/main.tf:3) doesn't apply to this resource \
          type  \n\
-         In the state of stack `account`, serial 1"
+         In the state of stack `account`"
     );
 }
 
@@ -75,9 +75,9 @@ fn who_owns_what_a_data_source_reads() {
     assert_eq!(
         hover_at("data \"aws_acm"),
         "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
-         ID taken from its `arn` in the state, realm `live` from its own tags  \n\
+         Read from `arn` in the state. Its realm is `live`, set in its own tags.  \n\
          Owned by [`aws_acm_certificate.c` in stack `account`](account/main.tf:6)  \n\
-         In the state of stack `web`, serial 1"
+         In the state of stack `web`"
     );
     assert!(
         hover_at("data \"aws_iam_role")
@@ -89,10 +89,10 @@ fn who_owns_what_a_data_source_reads() {
 fn a_list_for_many_instances() {
     assert_eq!(
         hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
-        "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  after the next apply: \
-         `arn:aws:s3:::x` in realm `live`  \n  Until the next apply: also managed by \
-         [`aws_s3_bucket.b` in stack `web`](web/main.tf:3)\n\
-         - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  after the next apply: \
+        "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  identity after the next apply: \
+         `arn:aws:s3:::x` in realm `live`  \n  Also managed by [`aws_s3_bucket.b` in stack \
+         `web`](web/main.tf:3) until the next apply\n\
+         - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  identity after the next apply: \
          `arn:aws:s3:::y` in realm `live`"
     );
 }
@@ -101,17 +101,18 @@ fn a_list_for_many_instances() {
 fn the_reason_for_no_identity() {
     let published = hover_at("resource \"aws_iam_policy");
     assert!(
-        published.starts_with("No identity: the ARN "),
+        published.starts_with("Not checked for duplicates, because the ARN "),
         "{published}"
     );
-    assert!(published.ends_with("  \nIn the state of stack `web`, serial 1"));
+    assert!(published.ends_with("  \nIn the state of stack `web`"));
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"new\""),
         "No identity: an ignore comment opts this resource out."
     );
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"newer\""),
-        "Its ID can't be predicted, because a part of it is generated, sensitive or invalid.  \nNot in the state of stack `web` yet"
+        "It can't be compared by ID yet, because a value in its ID is generated at apply time, \
+         sensitive or invalid.  \nNot in the state of stack `web` yet"
     );
 }
 
@@ -168,7 +169,7 @@ fn what_a_data_source_will_read() {
     assert_eq!(
         hover_of_reader("", [OWNERS, data, ""]),
         "After the next apply: reads `LB`  \n\
-         After the next apply: owned by [`aws_lb.web` in stack `net`](net/main.tf:1)  \n\
+         Will be owned by [`aws_lb.web` in stack `net`](net/main.tf:1) after the next apply  \n\
          Stack `web` has no state: run `gantrycd-ls init`"
     );
     assert_eq!(
@@ -182,11 +183,11 @@ fn what_a_data_source_will_read() {
     assert_eq!(
         hover_of_reader("", ["", &edited, "data.aws_lb.web arn=LB"]),
         "Reads `LB`  \n\
-         ID taken from its `arn` in the state, no realm  \n\
+         Read from `arn` in the state. No realm is set.  \n\
          After the next apply: reads `LB-other`  \n\
-         Until the next apply: owned by `aws_lb.web` in stack `net`  \n\
-         After the next apply: owned by `aws_lb.other` in stack `net`  \n\
-         In the state of stack `web`, serial 1"
+         Owned by `aws_lb.web` in stack `net` until the next apply  \n\
+         Will be owned by `aws_lb.other` in stack `net` after the next apply  \n\
+         In the state of stack `web`"
     );
 }
 
@@ -226,9 +227,9 @@ fn who_will_read_a_resource() {
     let data = "data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
-        "Identity `LB`  \nID taken from its `arn` in the state, no realm  \n\
-         After the next apply: read by [`data.aws_lb.web` in stack `web`](web/main.tf:1)  \n\
-         In the state of stack `net`, serial 1"
+        "Identity `LB`  \nRead from `arn` in the state. No realm is set.  \n\
+         Will be read by [`data.aws_lb.web` in stack `web`](web/main.tf:1) after the next apply  \n\
+         In the state of stack `net`"
     );
 }
 

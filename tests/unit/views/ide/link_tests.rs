@@ -43,17 +43,19 @@ fn the_hover_shows_both_ends_with_the_grade() {
         (
             SAME,
             "resource \"aws_db_p",
-            "Used by aws_db_instance.shop in stack b (by name in parameter_group_name)",
+            "Used by aws_db_instance.shop in stack b (its parameter_group_name refers to this \
+             resource by name)",
         ),
         (
             SAME,
             "resource \"aws_db_i",
-            "Uses aws_db_parameter_group.tuned in stack a (by name in",
+            "Uses aws_db_parameter_group.tuned in stack a (parameter_group_name refers to it by \
+             name",
         ),
         (
             "",
             "resource \"aws_db_p",
-            "May be used by aws_db_instance.shop in stack b (in",
+            "May be used by aws_db_instance.shop in stack b (through its",
         ),
     ] {
         let hover = fixture::hover(&with_cursor(account, at)).unwrap();

@@ -53,7 +53,7 @@ fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
         .lines()
         .find(|it| it.starts_with("Used by [`aws_instance.x` in stack `api`]"));
     assert_eq!(
-        line.map(|it| it.matches(" (in `subnet_id`)").count()),
+        line.map(|it| it.matches(" (through its `subnet_id`)").count()),
         Some(2),
         "{text}"
     );

@@ -12,7 +12,7 @@ resource "aws_vpc" "quote" {
 #- b.tf
 resource "aws_vpc" "bracket" {
   tags = {
-         ^ syntax: This bracket is not closed.
+         ^ syntax: This bracket or brace is not closed.
     Name = "x"
 
 resource "aws_vpc" "next" {}
@@ -24,7 +24,7 @@ locals {
 #- d.tf
 locals {
   text = <<EOT
-         ^^^^^ syntax: This heredoc is not closed; its end marker must be alone on a line
+         ^^^^^ syntax: This heredoc has no end marker on a line of its own
     text
 }
 #- e.tf
@@ -39,7 +39,8 @@ resource "aws_vpc" "v" {}
 fn unclosed_block_is_reported_at_its_brace() {
     for rest in ["", "\nresource \"aws_vpc\" \"next\" {}\n"] {
         check(&format!(
-            "#- main.tf\nresource \"aws_vpc\" \"v\" {{\n                       ^ syntax: This bracket is not closed.\n  cidr_block = 1\n{rest}"
+            "#- main.tf\nresource \"aws_vpc\" \"v\" {{\n                       ^ syntax: This \
+             bracket or brace is not closed.\n  cidr_block = 1\n{rest}"
         ));
     }
 }

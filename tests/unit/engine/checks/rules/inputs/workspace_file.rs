@@ -34,11 +34,11 @@ fn keys_that_do_not_exist() {
         r#"
 #- gantrycd.hcl
 state {
-^^^^^ error workspace-file: Unknown setting `state`. Note: it is ignored. Help: did you mean `states`?
+^^^^^ error workspace-file: Unknown block `state`. Note: it is ignored. Help: did you mean `states`?
   max_age_days = 7
 }
 modules {}
-^^^^^^^ workspace-file: Unknown setting `modules`. Note: it is ignored.
+^^^^^^^ workspace-file: Unknown block `modules`. Note: it is ignored.
 codeLens { enable = false }
 ^^^^^^^^ workspace-file: `codeLens` can only be set in your editor's settings. Note: it is ignored.
 varables = {}

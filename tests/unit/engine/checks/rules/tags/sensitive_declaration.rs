@@ -134,7 +134,7 @@ variable "id" {{
   sensitive = true
 }}
 resource "aws_vpc" "v" {{
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: (sensitive value) (aws_vpc, no realm)
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `(sensitive value)` (`aws_vpc`, no realm)
   tags = {{ "gantrycd:resource-identity" = var.id }}
                                           ^^^^^^ sensitive-declaration
 }}
