@@ -33,7 +33,7 @@ export const accidents: Test[] = [
       assert.ok(await editor.edit(text => text.insert(new vscode.Position(0, 0), bucket)));
       await expectDiagnostics(file, ['Error duplicate-identity 1:1-1:31']);
       const [found] = vscode.languages.getDiagnostics(uri(file));
-      assert.match(found?.message ?? '', /The next apply fails because stack `live\/account` already manages this bucket/);
+      assert.match(found?.message ?? '', /The next apply fails: stack `live\/account` already manages this bucket/);
     },
   ],
 ];

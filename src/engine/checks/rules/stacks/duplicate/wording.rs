@@ -183,7 +183,7 @@ impl DuplicateWording<'_> {
         let is_renamed = matches!(change.action, Action::Replace | Action::Rename);
         let title = match owner.map(|owner| self.name(*owner, cause)) {
             Some(owner) if fails => {
-                format!("{apply} fails because {owner} already manages {object}")
+                format!("{apply} fails: {owner} already manages {object}")
             }
             Some(owner) => format!("{apply} takes over {object} from {owner}"),
             None if !self.group.claimants().across_stacks => return self.overwriting(),
@@ -406,7 +406,7 @@ impl DuplicateWording<'_> {
         if cause.stack == self.row.stack {
             "The next apply".to_owned()
         } else {
-            format!("The next apply of {}", cause.stack)
+            format!("Applying {}", cause.stack)
         }
     }
 

@@ -308,7 +308,7 @@ fn a_fix_keeps_the_object() {
 #[test]
 fn a_new_resource_is_compared_before_its_first_apply() {
     let fails = |noun: &str| {
-        format!("error: The next apply fails because stack `owner` already manages this {noun}")
+        format!("error: The next apply fails: stack `owner` already manages this {noun}")
     };
     let adopts =
         |noun: &str| format!("error: The next apply takes over this {noun} from stack `owner`");
