@@ -28,7 +28,7 @@ fn check(input: &[u8]) {
     assert_error_quotes_nothing(input, |mut input| {
         let error = read_whole_plan(&mut input).err()?.to_string();
         // This error names an address.
-        Some(error).filter(|error| !error.contains("unknown action"))
+        Some(error).filter(|error| !error.contains("unrecognized action"))
     });
 }
 

@@ -282,7 +282,7 @@ fn a_file_with_an_error_causes_no_request() {
         run.assert_fails(2, error);
         assert_eq!(run.lines(), [""; 0]);
     };
-    assert_rejected("`items` is missing here, so `github apply` rejects the file.");
+    assert_rejected("The required key `items` is missing, so `github apply` rejects the file.");
     sandbox.checkout.write(YAML, "variables: [");
     assert_rejected("The repository has two settings files");
     sandbox.checkout.remove(HCL);

@@ -176,8 +176,11 @@ fn write_keeps_comments_order_and_spelling_in_yaml() {
 #[test]
 fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
     for (text, error) in [
-        ("variables: [{ name: A }]", "`value` is missing here"),
-        ("labels: []\n---\nvariables: []", "A second YAML document"),
+        (
+            "variables: [{ name: A }]",
+            "The required key `value` is missing",
+        ),
+        ("labels: []\n---\nvariables: []", "Multiple YAML documents"),
         (
             "variables:\n- name: AWS_REGION\n  value: | # why\n    old\n",
             "would delete a comment",
@@ -188,19 +191,19 @@ fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
         ),
         (
             "variables:\n- name: A\n  value: |+\n    a\n\n",
-            "would also change a multi-line text",
+            "would also change a multi-line string",
         ),
         (
             "repository:\n  description: |+\n    a\n\n",
-            "would also change a multi-line text",
+            "would also change a multi-line string",
         ),
         (
             "variables: [{ name: A, value: &x a }, { name: AWS_REGION, value: *x }]",
-            "it has YAML aliases",
+            "it uses YAML aliases",
         ),
         (
             "variables: &all []\nenvironments: [{ name: production, variables: *all }]",
-            "it has YAML aliases",
+            "it uses YAML aliases",
         ),
     ] {
         let sandbox = with_production(YAML, text);

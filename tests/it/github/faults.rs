@@ -153,12 +153,12 @@ fn short_rate_limits_are_awaited() {
         .run("apply --yes");
     assert_eq!(
         (run.code, &*run.err),
-        (0, "GitHub's rate limit is reached. Waiting 1 s.\n")
+        (0, "Reached GitHub's rate limit. Waiting 1 s.\n")
     );
     assert!(run.requests[2].time - run.requests[1].time >= Duration::from_secs(1));
     for (seconds, requests, error) in [
         ("0", 6, "Slow down"),
-        ("301", 1, "allows requests again in 6 min"),
+        ("301", 1, "rate limit resets in 6 min"),
     ] {
         let run = sandbox.inject(move |_, _| Some(limit(seconds))).run("plan");
         run.assert_fails(2, error);
@@ -197,13 +197,13 @@ fn the_token_reaches_no_other_host() {
     let redirect = |status| Response::error(status, "Moved").with("location", &other.url);
     let page = Response::new(200, serde_json::json!({ "variables": [] }));
     for (number, response, code, error) in [
-        (0, redirect(301), 2, "another host"),
-        (0, redirect(307), 2, "another host"),
+        (0, redirect(301), 2, "a different host"),
+        (0, redirect(307), 2, "a different host"),
         (
             0,
             page.with("link", &format!("<{}/2>; rel=\"next\"", other.url)),
             2,
-            "another host",
+            "a different host",
         ),
         (1, redirect(307), 1, "the repository has moved"),
         (1, redirect(308), 1, "GitHub: Moved"),

@@ -32,7 +32,10 @@ fn plan_with_path(sandbox: &Sandbox, path: impl AsRef<std::ffi::OsStr>) -> Run {
 #[test]
 fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
     for (server, error) in [
-        ("github.com", "no token for github.com. Set GH_TOKEN,"),
+        (
+            "github.com",
+            "no token was found for github.com. Set GH_TOKEN,",
+        ),
         ("github-work", "set GITHUB_API_URL"),
     ] {
         let (sandbox, outside) = (Sandbox::new(YAML, "variables: []"), Example::empty());
@@ -75,7 +78,7 @@ fn a_hook_of_another_repository_does_not_choose_the_host() {
             .env(variable, other.path(".git"));
         sandbox
             .run_command(&mut command)
-            .assert_fails(2, "no token for own.test");
+            .assert_fails(2, "no token was found for own.test");
     }
 }
 
@@ -83,6 +86,6 @@ fn a_hook_of_another_repository_does_not_choose_the_host() {
 fn programs_in_the_repository_are_never_run() {
     let sandbox = Sandbox::new(YAML, "variables: []");
     write_programs(&sandbox.checkout, "github.com");
-    plan_with_path(&sandbox, "bin").assert_fails(2, "no token for github.com");
+    plan_with_path(&sandbox, "bin").assert_fails(2, "no token was found for github.com");
     assert!(!sandbox.checkout.path("calls").exists());
 }

@@ -47,7 +47,7 @@ fn a_misspelt_reviewer_fails_the_plan() {
         (
             "user",
             "allows_permissionless_access=true",
-            "check the name, and the permissions of the token\n",
+            "check the name and the token's permissions\n",
         ),
     ] {
         let items = format!("[{{ name: a }}, {{ name: b, reviewers: [{{ {reviewer}: typo }}] }}]");

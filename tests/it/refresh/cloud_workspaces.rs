@@ -145,7 +145,9 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
             let path = world.path(".gantrycd/state/one.json");
             assert!(path.exists());
             let run = service.refresh("one", None);
-            let has_note = run.err.contains("the stored state of one still counts");
+            let has_note = run
+                .err
+                .contains("the cached state of stack `one` is still in use");
             assert_eq!((path.exists(), has_note), (stays, stays), "{run:?}");
         }
     });
@@ -190,7 +192,8 @@ fn without_a_workspaces_block_the_user_names_the_workspace() {
         service.add_stack("a", "cloud", "", "solo");
         let unnamed = |name: &str| {
             format!(
-                "{name}: its `cloud` block names no workspace: run `gantrycd-ls refresh {name}@NAME`"
+                "{name}: its `cloud` block doesn't specify a workspace: run `gantrycd-ls refresh \
+                 {name}@NAME`"
             )
         };
         assert_eq!(service.refresh("a", None).stack_messages(), [unnamed("a")]);

@@ -44,8 +44,8 @@ fn add_gcs_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: 
     world.write("tool.tfrc", "");
 }
 
-const NOT_READ: &str = "the workspace `default` was not read, because that creates its state if it \
-                        has none. If it has one, use `--workspace default`";
+const NOT_READ: &str = "the `default` workspace wasn't read, because reading it creates its state \
+                        if there is none. If it already has state, use `--workspace default`";
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
@@ -67,8 +67,8 @@ fn refresh_initialised(tool: Tool) {
     let fetched = |name: &str| format!("{name}: 1 resource, serial 1");
     let refused = |name: &str| {
         format!(
-            "{name}: {NOT_READ}. Besides default, it has prod: fetch them with `--workspace NAME` \
-             or `--all-workspaces`"
+            "{name}: {NOT_READ}. Besides `default`, the backend has `prod`: fetch them with \
+             `--workspace NAME` or `--all-workspaces`"
         )
     };
     let first = refresh("refresh --all");
@@ -119,15 +119,15 @@ fn refresh_fresh_clone(tool: Tool) {
     let messages = run.stack_messages();
     assert_eq!(messages[1], "net@prod: 1 resource, serial 1");
     let partial = format!(
-        "partial: not initialised: run `{} init` in partial, or set `backend_files`",
+        "partial: not initialized: run `{} init` in partial, or set `backend_files`",
         tool.name()
     );
     assert!(messages[2].starts_with(&partial), "{messages:#?}");
     assert_eq!(
         messages[3],
-        "plain@prd: there is no workspace prd in plain: it has default"
+        "plain@prd: there is no workspace `prd` in plain: the backend has `default`"
     );
-    let note = "note: both: besides the workspace `default`, it has prod";
+    let note = "note: both: besides the `default` workspace, the backend has `prod`";
     assert!(run.err.contains(note), "{run:?}");
 }
 
@@ -165,5 +165,5 @@ fn an_empty_default_state_does_not_hide_other_workspaces() {
     world.run(&["refresh", "a", "--workspace", "default"]);
     let run = world.run(&["refresh", "a"]);
     assert_eq!(run.stack_messages(), ["a: 0 resources, serial 1"]);
-    assert!(run.err.contains("it has dev"), "{run:?}");
+    assert!(run.err.contains("the backend has `dev`"), "{run:?}");
 }

@@ -67,14 +67,14 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = editor.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "Its ID can't be predicted, because a part of it is generated, sensitive or invalid.  \n\
-         Stack `a` has no state: run `gantrycd-ls init`"
+        "It can't be compared by ID yet, because a value in its ID is generated at apply time, \
+         sensitive or invalid.  \nStack `a` has no state: run `gantrycd-ls init`"
     );
 
     let result = refresh(&mut editor, json!({ "stacks": "all" }));
     let token = take_token(&mut editor);
     let messages = take_progress(&mut editor, &token);
-    assert_eq!(messages[0]["title"], "gantrycd: refreshing states");
+    assert_eq!(messages[0]["title"], "gantrycd: fetching state");
     assert_eq!(messages[0]["cancellable"], true);
     assert_eq!(messages[0]["percentage"], 0);
     for it in &messages[1..messages.len() - 1] {
@@ -83,19 +83,19 @@ fn refreshed_states_are_used_immediately() {
             "{it}"
         );
     }
-    let reason = "c: not initialised: run `tofu init` in c, or set `backend_files` or \
-                  `backend_config` in gantrycd.hcl: Error: Backend initialization \
-                  required, please run \"tofu init\"";
-    let summary = "2 of 3 stacks refreshed, 1 failed (1 not initialised)";
+    let reason = "not initialized: run `tofu init` in c, or set `backend_files` or \
+                  `backend_config` in gantrycd.hcl: Error: Backend initialization required, please \
+                  run \"tofu init\"";
+    let summary = "2 of 3 stacks refreshed, 1 failed (1 not initialized)";
     assert_eq!(
         editor.take_notices(),
         [format!(
-            "warning: gantrycd: A state was not fetched. {reason}. {summary}."
+            "warning: gantrycd: Couldn't fetch state for stack `c`. Reason: {reason}. {summary}."
         )]
     );
     assert_eq!(
         editor.take_log(),
-        [format!("warning: refresh: {summary}\n{reason}")]
+        [format!("warning: refresh: {summary}\nc: {reason}")]
     );
     assert_eq!(result["summary"], summary);
     assert_eq!(
@@ -108,10 +108,10 @@ fn refreshed_states_are_used_immediately() {
     let (hover, _) = editor.hover("a/main.tf", 3, 12).unwrap();
     assert!(hover.contains("Identity `arn:aws:s3:::shared`"), "{hover}");
     assert!(
-        hover.contains("Also managed by [`aws_s3_bucket.b` of `b`]"),
+        hover.contains("Also managed by [`aws_s3_bucket.b` in stack `b`]"),
         "{hover}"
     );
-    let recorded = "Recorded in the state of stack `a`, serial 5, stored less than a minute ago";
+    let recorded = "In the state of stack `a`, cached less than a minute ago";
     assert!(hover.contains(recorded), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
         let found = editor.diagnostics(file).to_string();
@@ -160,7 +160,7 @@ fn a_cancelled_refresh_stops_all_its_processes() {
         take_progress(&mut editor, &token);
         assert_eq!(
             editor.take_notices(),
-            ["information: gantrycd: 0 of 3 stacks refreshed, 3 cancelled"]
+            ["information: gantrycd: 0 of 3 stacks refreshed, 3 canceled"]
         );
         let answer = editor.answer(id);
         if cancels_request {
@@ -220,7 +220,7 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     let found = editor.diagnostics("gantrycd.hcl");
     assert_eq!(
         found.list[0]["message"],
-        "`refresh_on_save` can only be set in an editor's settings\nit is ignored"
+        "`refresh_on_save` can only be set in your editor's settings\nit is ignored"
     );
     editor.open("a/main.tf");
     editor.save("a/main.tf");
@@ -282,7 +282,7 @@ fn a_stack_without_a_state_is_recorded_and_its_workspaces_are_named() {
     };
     let (result, stack) = fetch(json!({}));
     let message = result["failed"][0]["message"].as_str().unwrap();
-    assert!(message.contains("it has dev"), "{message}");
+    assert!(message.contains("the backend has `dev`"), "{message}");
     assert!(stack["never_applied"].is_null());
     let (result, stack) = fetch(json!({ "workspaces": "all" }));
     assert_eq!(result["failed"], json!([]));

@@ -13,7 +13,7 @@ use crate::refresh::{World, arn};
 #[test]
 fn each_error_has_its_message_and_affects_one_stack() {
     let failing = [
-        ("deaf", "`tofu` did not finish within 1 s and was stopped"),
+        ("deaf", "`tofu` timed out after 1 s and was stopped"),
         (
             "denied",
             "`tofu` failed (exit status: 1): Error: AccessDenied: Access Denied",
@@ -22,17 +22,18 @@ fn each_error_has_its_message_and_affects_one_stack() {
         ("flood", "`tofu` failed (exit status: 1): Error: flooded"),
         (
             "fork-and-hang",
-            "`tofu` did not finish within 1 s and was stopped",
+            "`tofu` timed out after 1 s and was stopped",
         ),
         (
             "half",
-            "`tofu state pull` printed no state: truncated: the file ends before its JSON does",
+            "`tofu state pull` didn't print valid state: the file is truncated, so its JSON is \
+             incomplete",
         ),
         (
             "half-and-fail",
             "`tofu` failed (exit status: 1): Error: the connection broke",
         ),
-        ("hang", "`tofu` did not finish within 1 s and was stopped"),
+        ("hang", "`tofu` timed out after 1 s and was stopped"),
         (
             "locked",
             "`tofu` failed (exit status: 1): Error: Error acquiring the state lock",
@@ -43,9 +44,9 @@ fn each_error_has_its_message_and_affects_one_stack() {
         ),
         (
             "uninitialised",
-            "not initialised: run `tofu init` in uninitialised, or set `backend_files` or \
-             `backend_config` in gantrycd.hcl: Error: Backend initialization \
-             required, please run \"tofu init\"",
+            "not initialized: run `tofu init` in uninitialised, or set `backend_files` or \
+             `backend_config` in gantrycd.hcl: Error: Backend initialization required, please run \
+             \"tofu init\"",
         ),
     ];
     let well = ["fork", "good", "nothing"];
@@ -83,10 +84,13 @@ fn each_error_has_its_message_and_affects_one_stack() {
     assert_eq!(messages, expected);
     assert_eq!(
         second.out,
-        "2 of 11 stacks refreshed, 1 without a state yet, 8 failed (1 not initialised, 1 \
-         unreadable, 6 other)\n"
+        "2 of 11 stacks refreshed, 1 without state yet, 8 failed (1 not initialized, 1 unreadable, \
+         6 other)\n"
     );
-    assert_eq!(third.out, "0 of 3 stacks refreshed, 3 failed (3 timeout)\n");
+    assert_eq!(
+        third.out,
+        "0 of 3 stacks refreshed, 3 failed (3 timed out)\n"
+    );
     let after: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
     assert!(before == after, "an error changed a stored state");
     assert!(world.cached("nothing").is_some());
@@ -126,7 +130,7 @@ fn only_reading_commands_are_run() {
     assert_eq!(none.code, Some(1));
     assert_eq!(
         none.stack_messages(),
-        ["a@nope: there is no workspace nope in a: it has default, dev"]
+        ["a@nope: there is no workspace `nope` in a: the backend has `default` and `dev`"]
     );
     // `state pull` would have created the workspace
     assert_eq!(
@@ -136,7 +140,10 @@ fn only_reading_commands_are_run() {
     world.outside.write("workspaces", "");
     let none = world.run(&["refresh", "a", "--all-workspaces"]);
     assert_eq!(none.code, Some(1));
-    assert_eq!(none.stack_messages(), ["a: its backend lists no workspace"]);
+    assert_eq!(
+        none.stack_messages(),
+        ["a: its backend lists no workspaces"]
+    );
 }
 
 #[test]
@@ -152,13 +159,13 @@ fn a_missing_tool_is_reported() {
     assert_eq!(
         none.stack_messages(),
         [
-            "a: neither `tofu` nor `terraform` is on the path",
-            "b: `terraform`, which `.terraform-version` asks for, is not on the path",
+            "a: neither `tofu` nor `terraform` is on the PATH",
+            "b: `.terraform-version` requires `terraform`, which is not on the PATH",
         ]
     );
     assert_eq!(
         none.out,
-        "0 of 2 stacks refreshed, 2 failed (2 tool missing)\n"
+        "0 of 2 stacks refreshed, 2 failed (2 missing a required program)\n"
     );
     let system = |name: &str| world.workspace.path(&format!("empty/{name}"));
     for name in ["sh", "cat", "sed", "printf"] {
@@ -205,7 +212,7 @@ fn only_the_user_can_read_cached_states() {
     let refused = world.run(&["refresh", "--all"]);
     assert_eq!(refused.code, Some(1));
     assert!(
-        refused.stack_messages()[0].contains(".gantrycd is no directory"),
+        refused.stack_messages()[0].contains(".gantrycd is not a directory"),
         "{refused:?}"
     );
     assert_eq!(fs::read_dir(&elsewhere).unwrap().count(), 0);
@@ -222,11 +229,12 @@ fn an_older_state_replaces_a_newer_one_only_with_force() {
     assert_eq!(
         older.stack_messages(),
         [
-            "a: the state has serial 6, but the stored state has serial 7: to replace it, use `--force`"
+            "a: this state (serial 6) is older than the cached state (serial 7): use `--force` to \
+             overwrite the cached state"
         ]
     );
     assert!(
-        older.out.contains("1 older than the stored state"),
+        older.out.contains("1 older than the cached state"),
         "{older:?}"
     );
     assert_eq!(
@@ -303,7 +311,7 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
     assert_eq!(unknown.code, Some(2));
     assert_eq!(
         unknown.err,
-        "error: no stack of this workspace is called live/c: did you mean live/a?\n"
+        "error: there is no stack named `live/c` in this workspace: did you mean `live/a`?\n"
     );
     let set = "states {\n  all_workspaces = true\n}\n";
     world.workspace.write("gantrycd.hcl", set);
@@ -324,7 +332,10 @@ fn without_a_selection_only_changed_stacks_are_fetched() {
     assert_eq!(first.stack_messages().len(), 1, "{first:?}");
     assert!(world.cached("b").is_some());
     let second = world.run(&["refresh"]);
-    assert!(second.out.contains("are newer than"), "{second:?}");
+    assert!(
+        second.out.contains("is newer than its configuration"),
+        "{second:?}"
+    );
 }
 
 #[test]
@@ -335,8 +346,9 @@ fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
     world.outside.write("workspaces", "* default\n");
     let run = world.run(&["refresh", "a"]);
     assert!(
-        run.err
-            .ends_with("the stored state of a still counts: to delete it, use `--force`\n"),
+        run.err.ends_with(
+            "the cached state of stack `a` is still in use: pass `--force` to delete it\n"
+        ),
         "{run:?}"
     );
     assert!(world.cached("a").is_some());

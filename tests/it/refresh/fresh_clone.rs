@@ -162,13 +162,14 @@ fn an_initialised_directory_serves_only_its_own_backend_file() {
         world.run(&["refresh", "a"]).stack_messages(),
         [
             "a@dev: 2 resources, serial 1",
-            "a@prod: not initialised: run `tofu init` in a with the backend file a/prod.tfbackend, \
-             or use `gantrycd-ls refresh --init`, which creates the state if it is missing. \
-             If the backend has changed, give `init` the option `-reconfigure`, and migrate no state",
+            "a@prod: not initialized: run `tofu init` in a with the backend file a/prod.tfbackend, \
+             or use `gantrycd-ls refresh --init`, which creates the state if it is missing. If the \
+             backend has changed, pass `-reconfigure` to `init`, and don't migrate the state",
             "a@secret: its backend file a/secret.tfbackend cannot be read",
         ]
     );
-    let misspelt = "error: no stack of this workspace is called a@prd: did you mean a@prod?\n";
+    let misspelt =
+        "error: there is no stack named `a@prd` in this workspace: did you mean `a@prod`?\n";
     assert_eq!(world.run(&["refresh", "a@prd"]).err, misspelt);
 }
 
@@ -200,8 +201,9 @@ fn another_lineage_replaces_a_cached_state_only_by_force() {
     world.state("a", &other);
     let file = world.outside.path("states/a.json");
     let import = |name| world.run(&["import-state", name, file.to_str().unwrap()]);
-    let reason = "the state has another lineage than the stored state, so it may belong to another \
-                  environment: to keep both, import it as a@NAME; to replace it, use `--force`";
+    let reason = "this state has a different lineage from the cached state, so it may belong to \
+                  another environment: import it as a@NAME to keep both, or use `--force` to \
+                  overwrite the cached state";
     assert_eq!(
         world.run(&["refresh", "a"]).stack_messages(),
         [format!("a: {reason}")]

@@ -116,16 +116,17 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
         ("", "the file is empty"),
         (
             &whole[..300],
-            "truncated: the file ends before its JSON does",
+            "the file is truncated, so its JSON is incomplete",
         ),
-        ("no state", "not JSON: a state starts with `{`"),
-        ("{\"a\": b}", "not JSON: "),
+        ("no state", "invalid JSON: a state file must start with `{`"),
+        ("{\"a\": b}", "invalid JSON: "),
         ("{}", "not a state"),
-        ("{\"version\": 3}", "state format 3 is not read"),
+        ("{\"version\": 3}", "state format 3 is too old"),
         (&inventory, "not a state"),
         (
             &bucket(&arn("a"), 2).to_string(),
-            "the state has serial 2, but the stored state has serial 3: to replace it, use `--force`",
+            "this state (serial 2) is older than the cached state (serial 3): use `--force` to \
+             overwrite the cached state",
         ),
     ] {
         let refused = import_from_a_pipe(&world, "a", text);
@@ -136,15 +137,13 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
     }
     let file = world.inventory("a");
     let refused = world.run(&["import-state", "a", file.to_str().unwrap()]);
-    let copy = "this is a stored state of gantrycd-ls: copy it to .gantrycd/state";
+    let copy = "this file is already gantrycd-ls cached state: copy it to .gantrycd/state";
     assert!(refused.err.contains(copy), "{refused:?}");
     let unknown = world.run(&["import-state", "elsewhere", "nowhere"]);
     assert_eq!(unknown.code, Some(2));
-    assert!(
-        unknown
-            .err
-            .contains("is called elsewhere: `gantrycd-ls status` lists them")
-    );
+    assert!(unknown.err.contains(
+        "named `elsewhere` in this workspace: run `gantrycd-ls status` to list the stacks"
+    ));
     let nowhere = world.run(&["import-state", "a", "nowhere"]);
     assert!(nowhere.err.contains("nowhere: No such file"), "{nowhere:?}");
 }
@@ -186,7 +185,8 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
     }
     let raw = world.run(&["check"]);
     assert!(
-        raw.out.contains("Another queue in b has this identity tag"),
+        raw.out
+            .contains("Another queue in stack `b` has the same identity tag"),
         "{}",
         raw.out
     );

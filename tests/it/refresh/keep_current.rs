@@ -86,7 +86,7 @@ impl Day {
     fn answer(&self, title: &str) {
         let mut editor = self.start();
         let question = choose(&mut editor, title);
-        assert!(question.starts_with("gantrycd: 2 states are not fetched."));
+        assert!(question.starts_with("gantrycd: 2 stacks have no cached state."));
         if title.starts_with("Fetch") {
             assert_eq!(
                 take_message(&mut editor),

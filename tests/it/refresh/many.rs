@@ -82,7 +82,7 @@ fn an_interrupted_refresh_does_not_wait_for_its_tools() {
     let mut out = String::new();
     refresh.stdout.unwrap().read_to_string(&mut out).unwrap();
     assert!(
-        out.contains("of 200 stacks refreshed") && out.contains("cancelled"),
+        out.contains("of 200 stacks refreshed") && out.contains("canceled"),
         "{out}"
     );
     assert!(!out.contains("failed"), "{out}");

@@ -32,7 +32,7 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
         git::run(units.workspace.root(), arguments);
     }
     let checked = check();
-    let title = "The next apply of live/web creates its resources again";
+    let title = "The next apply of stack `live/web` creates its resources again";
     assert!(
         checked.code == 1 && checked.stdout.contains(title),
         "{checked:?}"

@@ -24,14 +24,17 @@ fn an_empty_default_workspace_does_not_hide_the_others() {
         assert_eq!(
             run("refresh --all").stack_messages(),
             [
-                "named: the workspace `default` has no state, but it has prod: fetch them with \
-                 `--workspace NAME` or `--all-workspaces`",
+                "named: the `default` workspace has no state, but the backend has `prod`: fetch \
+                 them with `--workspace NAME` or `--all-workspaces`",
                 "new: no state yet",
             ]
         );
         let checked = run("check --require-states");
         assert_eq!(checked.code, Some(2));
-        assert!(checked.err.contains("named has no") && !checked.err.contains("new has no"));
+        assert!(
+            checked.err.contains("stack `named` has no")
+                && !checked.err.contains("stack `new` has no")
+        );
 
         assert_eq!(run("refresh named@prod named").code, Some(0));
         assert_eq!(run("check --require-states").code, Some(0));
@@ -117,7 +120,8 @@ fn a_new_key_without_a_state_needs_force_and_one_with_a_state_does_not() {
     world.outside.write("states/a.json", "");
     let run = world.run(&["refresh", "a"]);
     assert!(
-        run.err.contains("is from s3:b/second: `gantrycd-ls check`"),
+        run.err
+            .contains("came from s3:b/second: run `gantrycd-ls check`"),
         "{run:?}"
     );
     assert_eq!(world.run(&REQUIRE).code, Some(2));
@@ -132,7 +136,10 @@ fn the_copy_of_a_deleted_workspace_is_named_and_deleted_by_force() {
         world.run(&["refresh", "a@dev"]);
         world.outside.write("workspaces", "* default\n");
         let run = world.run(&["refresh", "a", selection]);
-        assert!(run.err.contains("state of a@dev still counts"), "{run:?}");
+        assert!(
+            run.err.contains("state of stack `a@dev` is still in use"),
+            "{run:?}"
+        );
         assert!(world.cached("a@dev").is_some());
         world.run(&["refresh", "a", selection, "--force"]);
         assert_eq!(world.cached("a@dev"), None);

@@ -82,10 +82,10 @@ fn refresh_pg_backend(tool: Tool) {
     let missing = run(&["refresh", "a@nope"], &address);
     assert_eq!(
         missing.stack_messages(),
-        ["a@nope: there is no workspace nope in a: it has default, dev"]
+        ["a@nope: there is no workspace `nope` in a: the backend has `default` and `dev`"]
     );
     let checked = run(&["check"], &address);
-    let duplicate = "b also manages this bucket";
+    let duplicate = "This bucket is also managed by stack `b`";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
     let refused = run(&["refresh", "b"], &login("wrong-password"));
     assert!(

@@ -61,14 +61,15 @@ fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
 
     let own_keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map(|name| (name, "dummy"));
     let note = refresh("", &own_keys);
-    let warning = "the host 127.0.0.1. If the tool runs instead, it uses your login there";
+    let warning = "the host 127.0.0.1 comes from the repository, not from your environment. If \
+                   Terraform or OpenTofu runs instead, it uses your credentials with that host";
     assert!(note.contains(warning), "{note}");
 
     let profile = format!("profile = \"p\"\nshared_config_files = [{config:?}]");
     // The tool starts the process with `sh`.
     let path = format!("{}:/bin", Tool::OpenTofu.search_path().display());
     let note = refresh(&profile, &[("PATH", &path)]);
-    assert!(note.contains("it runs a `credential_process`"), "{note}");
+    assert!(note.contains("it runs any `credential_process`"), "{note}");
     assert!(ran.exists());
 }
 

@@ -82,8 +82,8 @@ fn refresh_local_backend(tool: Tool) {
     assert_eq!(messages[2], "spaces: 1 resource, serial 1");
     assert!(
         messages[1].starts_with(&format!(
-            "new: not initialised: run `{0} init` in new: Error: Backend initialization \
-             required, please run \"{0} init\"",
+            "new: not initialized: run `{0} init` in new: Error: Backend initialization required, \
+             please run \"{0} init\"",
             tool.name()
         )),
         "{messages:#?}"
@@ -106,7 +106,10 @@ fn refresh_local_backend(tool: Tool) {
     let gone = run(tool, &world, &["refresh", "spaces@nope"]);
     assert_eq!(
         gone.stack_messages(),
-        ["spaces@nope: there is no workspace nope in spaces: it has default, dev, prod"]
+        [
+            "spaces@nope: there is no workspace `nope` in spaces: the backend has `default`, `dev` \
+             and `prod`"
+        ]
     );
     assert!(!world.path("spaces/terraform.tfstate.d/nope").exists());
 }
@@ -150,17 +153,17 @@ fn refresh_http_backend(tool: Tool) {
     );
     assert_eq!(
         refreshed.out,
-        "3 of 4 stacks refreshed, 1 without a state yet\n"
+        "3 of 4 stacks refreshed, 1 without state yet\n"
     );
     let asked = server.requests();
     assert!(asked.len() >= 4);
     assert!(asked.iter().all(|it| it.starts_with("GET ")), "{asked:?}");
 
     let checked = run(tool, &world, &["check"]);
-    let duplicate = "b also manages this bucket";
+    let duplicate = "This bucket is also managed by stack `b`";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
     let status = run(tool, &world, &["status"]);
-    let line = "a: .gantrycd/state/a.json, serial 1, stored less than a minute ago";
+    let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";
     assert!(status.out.lines().any(|it| it == line), "{}", status.out);
     assert!(search_secrets(world.root()) > 8);
 
@@ -177,6 +180,6 @@ fn refresh_http_backend(tool: Tool) {
         refused.stack_messages()[0].starts_with("a: no credentials: "),
         "{refused:?}"
     );
-    let out = "0 of 1 stack refreshed, 1 failed (1 no credentials)\n";
+    let out = "0 of 1 stack refreshed, 1 failed (1 without credentials)\n";
     assert_eq!(refused.out, out);
 }

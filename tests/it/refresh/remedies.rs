@@ -194,7 +194,7 @@ fn get_states(user: &mut User) {
     });
 
     user.open(&format!("#- a/main.tf\n{partial}"));
-    user.follow("`-backend-config` of each stack", |user, message| {
+    user.follow("each stack's `-backend-config` options", |user, message| {
         let block = find_code(message, "stack \"a\"");
         user.files
             .write("gantrycd.hcl", block.replace("BUCKET", "states"));
@@ -222,7 +222,7 @@ fn get_states(user: &mut User) {
 
     user.open(&format!("#- a/main.tf\n{REGION}{QUEUE}{network}"));
     user.paste("stack \"a\"");
-    user.follow("): import each state", |user, _| {
+    user.follow("): import each stack's state", |user, _| {
         user.import("a", &logs_state())
     });
 
@@ -254,19 +254,19 @@ fn get_files(user: &mut User) {
          module \"logs\" {{ source = \"./.terraform/modules/lib/bucket\" }}\n"
     ));
     user.run_command("gantrycd-ls refresh --modules");
-    user.follow("`terraform get` in the directory", |user, _| {
+    user.follow("`terraform get` in each stack's directory", |user, _| {
         user.shell("cd a; terraform get || terraform get");
     });
 
     let call = |source| format!("module \"m\" {{ source = \"{source}\" }}\n");
     user.open_stack(&format!("{}#- m/main.tf\n{BUCKET}", call("../n")));
     user.edit(
-        "check the `source`",
+        "verify the module's `source`",
         &format!("#- a/main.tf\n{}", call("../m")),
     );
 
     user.open_stack("resource \"aws_s3_bucket\" \"b\" {\n");
-    user.follow("correct the findings", |user, message| {
+    user.follow("fix the problems", |user, message| {
         let command = find_code(message, "gantrycd-ls check");
         assert!(
             user.shell(&format!("{command} --fail-on never"))
@@ -393,7 +393,7 @@ fn name_scopes(user: &mut User) {
     ));
     let provider = "provider \"kubernetes\" { host = \"https://k8s.example.com\" }\n";
     user.edit(
-        "of the root module",
+        "in the root module",
         &format!("#- a/provider.tf\n{provider}#- m/main.tf\n{NAMESPACE}"),
     );
 }
@@ -425,7 +425,7 @@ fn give_values(user: &mut User) {
 
     user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
     user.import("a", &logs_state());
-    user.follow("(a): check a plan", |user, _| {
+    user.follow("(stack `a`): check a plan", |user, _| {
         let values = json!({ "arn": "arn:aws:s3:::logs", "bucket": "logs" });
         let resource = json!({
             "address": "aws_s3_bucket.b", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
@@ -451,7 +451,10 @@ fn give_values(user: &mut User) {
     };
     let policy = "resource \"aws_iam_role_policy\" \"p\" { policy = var.v }\n";
     open_user(user, "", &logs_state(), policy);
-    user.edit("put the value into", "#- b/terraform.tfvars\nv = \"{}\"\n");
+    user.edit(
+        "set the value in the configuration",
+        "#- b/terraform.tfvars\nv = \"{}\"\n",
+    );
 
     let one_row = |lineage, resource_type, instance| {
         let mut state = empty(lineage);
@@ -488,7 +491,10 @@ fn give_values(user: &mut User) {
         &state,
         &reader,
     );
-    user.edit("compare each use", "#- b/terraform.tfvars\nv = \"kept\"\n");
+    user.edit(
+        "review how the output is used",
+        "#- b/terraform.tfvars\nv = \"kept\"\n",
+    );
 }
 
 /// A pattern for the end of a message with each variant of `GapRemedy`.

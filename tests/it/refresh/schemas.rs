@@ -71,7 +71,7 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
         messages_about_tags.sort();
         messages_about_tags
     };
-    assert_eq!(untaggable(), ["aws_kms_alias takes no tags"]);
+    assert_eq!(untaggable(), ["`aws_kms_alias` doesn't support tags"]);
     let refreshed = world.run(&["refresh", "--all"]);
     assert_eq!(
         (
@@ -80,12 +80,12 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
         ),
         (Some(0), "")
     );
-    let by = "(according to the schema of hashicorp/aws 9.9.9, which is installed)";
+    let by = "(according to the schema of the installed provider hashicorp/aws 9.9.9)";
     assert_eq!(
         untaggable(),
         [
-            format!("aws_iam_role takes no tags {by}"),
-            format!("aws_new_group takes tags as blocks, which gantrycd does not read {by}"),
+            format!("`aws_iam_role` doesn't support tags {by}"),
+            format!("`aws_new_group` defines tags as blocks, which gantrycd doesn't read {by}"),
         ]
     );
     let asked = |world: &World| {
@@ -108,12 +108,12 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
         .write("schemas.json", "{\"provider_schemas\": ");
     let broken = world.run(&["refresh", "aws_iam_role"]);
     assert_eq!(broken.code, Some(0));
-    let note = "note: aws_iam_role: the schemas of its providers could not be read: ";
+    let note = "note: aws_iam_role: its provider schemas couldn't be read: ";
     assert!(broken.err.contains(note), "{}", broken.err);
     assert_eq!(
         untaggable(),
         [format!(
-            "aws_new_group takes tags as blocks, which gantrycd does not read {by}"
+            "`aws_new_group` defines tags as blocks, which gantrycd doesn't read {by}"
         )]
     );
 }

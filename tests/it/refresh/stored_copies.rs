@@ -23,7 +23,7 @@ fn refreshed() -> World {
 #[track_caller]
 fn expect_outdated(world: &World, stack: &str) {
     let checked = world.run(&REQUIRE);
-    let reason = format!("the stored state of {stack} is outdated");
+    let reason = format!("the cached state of stack `{stack}` is outdated");
     assert!(
         checked.code == Some(2) && checked.err.contains(&reason),
         "{checked:?}"
@@ -68,7 +68,7 @@ fn the_copy_of_an_older_release_is_marked_too() {
     expect_outdated(&world, "a");
     let status = world.run(&["status"]).out;
     assert!(
-        status.contains("serial 7, stored ") && status.contains(", outdated;"),
+        status.contains("serial 7, cached ") && status.contains(", outdated;"),
         "{status}"
     );
     let status: Value = world.run(&["status", "--format=json"]).out.parse().unwrap();
@@ -91,7 +91,7 @@ fn a_copy_is_outdated_if_the_newer_state_cannot_be_written() {
         .env("PATH", world.path())
         .env("GANTRYCD_LS_NO_CACHE", "1");
     let run = crate::refresh::run_binary(&mut shell);
-    assert!(run.out.contains("1 not written"), "{run:?}");
+    assert!(run.out.contains("1 not saved"), "{run:?}");
     expect_outdated(&world, "a");
 }
 
@@ -122,7 +122,7 @@ fn a_copy_with_a_wrong_checksum_is_unreadable_and_is_fetched_again() {
         world.workspace.write(COPY, damaged);
         let checked = world.run(&REQUIRE);
         assert!(
-            checked.code == Some(2) && checked.out.contains("does not match its `checksum`"),
+            checked.code == Some(2) && checked.out.contains("its `checksum` doesn't match"),
             "{checked:?}"
         );
         assert_eq!(world.run(&["refresh"]).out, "1 of 1 stack refreshed\n");

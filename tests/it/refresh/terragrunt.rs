@@ -168,7 +168,9 @@ fn a_downloaded_module_counts_until_its_version_changes() {
     assert_eq!(codes(&check()), [""; 0]);
     let text = run_binary(units.gantrycd_ls("").arg("check")).out;
     assert!(
-        text.contains("for about 1 resource: run `gantrycd-ls refresh --modules`"),
+        text.contains(
+            "run `gantrycd-ls refresh --modules` (adds about 1 resource to the comparison)"
+        ),
         "{text}"
     );
 }
@@ -223,7 +225,7 @@ fn only_one_whole_state_in_the_output_counts() {
             "printf '{\"version\": 1}'; cat STATE; echo '}'",
             "1 of 1 stack refreshed",
         ),
-        ("echo '{\"version\": 1}'", "1 without a state yet"),
+        ("echo '{\"version\": 1}'", "1 without state yet"),
         ("head -c 400 STATE", "1 unreadable"),
         ("cat STATE; sed s/of/from/ STATE", "1 unreadable"),
         ("echo 'ERROR run terragrunt init' >&2; exit 1", "1 other"),

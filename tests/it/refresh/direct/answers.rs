@@ -134,10 +134,13 @@ fn a_deleted_workspace_stops_counting_until_it_returns() {
             network.lock().services.has_preview = false;
             if let Some(arguments) = arguments {
                 let run = fetch(clone, arguments);
-                assert!(
-                    run.code == Some(0) && run.err.contains("no longer counts"),
-                    "{run:?}"
-                );
+                let is_dropped = [
+                    "deleted, so it is no longer checked",
+                    "deleted, so it's now ignored",
+                ]
+                .iter()
+                .any(|text| run.err.contains(text));
+                assert!(run.code == Some(0) && is_dropped, "{run:?}");
             } else {
                 editor.advance(UNWATCHED_ROUND);
                 let status = editor.status();

@@ -215,7 +215,7 @@ fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
             "",
             "set AWS_CONFIG_FILE",
         ),
-        ("", "AWS_CONFIG_FILE=config", "no absolute path"),
+        ("", "AWS_CONFIG_FILE=config", "isn't an absolute path"),
         (
             "assume_role_with_web_identity = { web_identity_token_file = 'main.tf' }",
             "",
@@ -226,15 +226,31 @@ fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
             "",
             "`https_proxy`",
         ),
-        ("profile = 'named'", KEYS, "only the tool can choose"),
+        (
+            "profile = 'named'",
+            KEYS,
+            "only Terraform or OpenTofu can choose",
+        ),
         (
             "assume_role = { source_identity = 'ci' }",
             "",
-            "an option of its `assume_role`",
+            "its `assume_role` uses an option",
         ),
-        ("profile = 'sso'", "AWS_ENDPOINT_URL_SSO=", "is uncertain"),
-        ("profile = 'web'", "AWS_ENDPOINT_URL_STS=", "is uncertain"),
-        ("profile = 'over-own'", "", "only the tool can choose"),
+        (
+            "profile = 'sso'",
+            "AWS_ENDPOINT_URL_SSO=",
+            "unclear which endpoint",
+        ),
+        (
+            "profile = 'web'",
+            "AWS_ENDPOINT_URL_STS=",
+            "unclear which endpoint",
+        ),
+        (
+            "profile = 'over-own'",
+            "",
+            "only Terraform or OpenTofu can choose",
+        ),
         (
             "assume_role_with_web_identity = {}",
             WEB,
@@ -247,13 +263,13 @@ fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
         (
             "",
             "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
-            "no key, profile or web identity",
+            "no AWS access key, profile or web identity",
         ),
     ] {
         let (clone, environment) = prepare(&gateway, arguments, &[environment]);
         let run = clone.refresh("a", &variables(&environment));
         assert!(
-            run.err.contains(reason) && run.out.contains("tool missing"),
+            run.err.contains(reason) && run.out.contains("missing a required program"),
             "{reason}: {run:?}"
         );
         assert!(gateway.take_requests().is_empty(), "{reason}");
@@ -266,18 +282,18 @@ fn a_refused_login_for_aws_names_its_cause_and_is_tried_once() {
     for (arguments, cause, requests) in [
         (
             "role_arn = 'ROLE/forbidden'",
-            "could not be assumed: login.cloud.test answered 403 Forbidden (AccessDenied)",
+            "could not be assumed: login.cloud.test returned 403 Forbidden (AccessDenied)",
             1,
         ),
         (
             "forbidden_account_ids = ['111122223333']",
-            "does not allow the AWS account",
+            "an AWS account that its backend doesn't allow",
             1,
         ),
         ("profile = 'sso'", "needs `aws sso login`", 0),
         (
             "profile = 'process'",
-            "`credential_process` gave no keys",
+            "`credential_process` didn't return credentials",
             0,
         ),
     ] {

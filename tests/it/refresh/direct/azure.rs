@@ -137,7 +137,7 @@ fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
     ]
     .concat();
     let run = clone.refresh("--all", &wrong);
-    let refused = "b: login.cloud.test answered 401 Unauthorized (invalid_client): log in again";
+    let refused = "b: login.cloud.test returned 401 Unauthorized (invalid_client): log in again";
     assert_eq!(run.stack_messages()[1], refused);
     assert_eq!(gateway.take_posts(), [LOGIN]);
 }
@@ -147,7 +147,7 @@ fn the_azure_cli_is_asked_once_for_all_stacks() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "");
-    let missing = "a: there is no login for Azure: run `az login`";
+    let missing = "a: no Azure credentials were found: run `az login`";
     assert!(clone.message(&[CLOUD]).starts_with(missing));
     clone.home.write("bin/az", CLI);
     fs::set_permissions(clone.home.path("bin/az"), fs::Permissions::from_mode(0o755)).unwrap();
@@ -161,7 +161,7 @@ fn the_azure_cli_is_asked_once_for_all_stacks() {
     assert_eq!(run.out, "3 of 3 stacks refreshed\n", "{run:?}");
     assert!(
         run.err
-            .contains("note: a: besides the fetched workspaces, it has r&d")
+            .contains("note: a: besides the fetched workspaces, the backend has `r&d`")
     );
     let calls = clone.home.read("calls");
     let mut calls = Vec::from_iter(calls.lines());
@@ -201,20 +201,23 @@ fn a_repository_cannot_redirect_direct_reading_for_azure() {
     for (arguments, reason) in [
         (
             "metadata_host = \"other.cloud.test\"",
-            "only the repository names its `metadata_host`",
+            "its `metadata_host` comes from the repository, not from your environment",
         ),
         (
             "oidc_request_url = \"https://other.cloud.test/\"",
-            "only the repository names its `oidc_request_url`",
+            "its `oidc_request_url` comes from the repository, not from your environment",
         ),
         (
             "oidc_token_file_path = \"~/job\"",
-            "only the repository names its `oidc_token_file_path`",
+            "its `oidc_token_file_path` comes from the repository, not from your environment",
         ),
-        ("use_msi = true", "only the tool supports `use_msi`"),
+        (
+            "use_msi = true",
+            "`use_msi` is only supported through Terraform or OpenTofu",
+        ),
         (
             "client_certificate_path = \"a\"",
-            "only the tool supports `client_certificate_path`",
+            "`client_certificate_path` is only supported through Terraform or OpenTofu",
         ),
         (
             "use_oidc = false;subscription_id = \"@a\"",

@@ -140,7 +140,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         );
     }
     let wrong = clone.refresh("both", &[CLOUD, ("ARM_ACCESS_KEY", "d3Jvbmc=")]);
-    assert!(wrong.err.contains("answered 403 Forbidden"), "{wrong:?}");
+    assert!(wrong.err.contains("returned 403 Forbidden"), "{wrong:?}");
     clone.add_stack("lost", &backend("lost", "a"));
     let lost = clone.refresh("lost --workspace default", WITH_KEY);
     assert!(lost.err.contains("(ContainerNotFound)"), "{lost:?}");
@@ -154,7 +154,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         );
         assert!(
             run.err
-                .contains("not read directly, because the state is encrypted")
+                .contains("the backend wasn't read directly, because the state is encrypted")
         );
     }
     assert_eq!(writes(), writes_before, "{}", azurite.log());

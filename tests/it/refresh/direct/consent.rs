@@ -113,7 +113,7 @@ fn a_refusal_holds_for_the_settings_and_below_an_open_directory() {
     let message = keep_current(&mut clone.start_editor(&[""], LOGGED_IN));
     assert_eq!(
         message,
-        "gantrycd: 1 of 1 stack refreshed; skipped other, which you have refused"
+        "gantrycd: 1 of 1 stack refreshed; skipped other, where you turned off fetching"
     );
     assert_other_is_untouched(&clone);
 }
@@ -161,7 +161,7 @@ fn a_retry_repeats_only_what_has_failed() {
     clone.install_fake_tool();
     clone.add_stack("a/other", HTTP);
     editor.report_files(&["a/other/main.tf"]);
-    assert!(choose(&mut editor, "Retry").contains("Your AWS login has expired."));
+    assert!(choose(&mut editor, "Retry").contains("Your AWS credentials have expired."));
     assert_eq!(
         take_message(&mut editor),
         "gantrycd: 1 of 1 stack refreshed"
@@ -177,7 +177,7 @@ fn a_newer_file_gives_no_consent_and_an_unstored_answer_holds() {
     clone.home.write(&consent_file(&clone, "other"), newer);
     let mut editor = clone.start_editor(&["other"], LOGGED_IN);
     choose(&mut editor, "Not for this repository");
-    assert!(take_message(&mut editor).contains("holds only until the server ends"));
+    assert!(take_message(&mut editor).contains("only applies until the server stops"));
     editor.change_folders(&["own"], &[]);
     assert_eq!(refresh(&mut editor, json!({}))["refreshed"], 1);
     editor.advance(ROUND);

@@ -276,7 +276,9 @@ fn inject_faults(backends: [String; 2]) {
                         && checked.out.contains("2 never applied")
                 }
                 Some(1) => checked.out.contains("error[breaks-reader]"),
-                _ => checked.err.contains("the stored state of a is outdated"),
+                _ => checked
+                    .err
+                    .contains("the cached state of stack `a` is outdated"),
             };
             assert!(is_named, "{case}: {refreshed:?} {checked:?}");
         }

@@ -111,32 +111,35 @@ fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
         counts(&first),
         [
             "both: 1 resource",
-            &format!("net: the workspace `default` has no state, but it has prod: {advice}"),
+            &format!(
+                "net: the `default` workspace has no state, but the backend has `prod`: {advice}"
+            ),
             "new: no state yet",
         ]
     );
-    let note =
-        |names| format!("note: both: besides the fetched workspaces, it has {names}: {advice}");
-    assert!(first.err.contains(&note("dev, prod")), "{first:?}");
+    let note = |names| {
+        format!("note: both: besides the fetched workspaces, the backend has {names}: {advice}")
+    };
+    assert!(first.err.contains(&note("`dev` and `prod`")), "{first:?}");
 
     let named = clone.refresh("both@prod net@prod net@prd", LOGGED_IN);
     assert_eq!(
         counts(&named),
         [
             "both@prod: 1 resource",
-            "net@prd: there is no workspace prd in net: it has prod",
+            "net@prd: there is no workspace `prd` in net: the backend has `prod`",
             "net@prod: 1 resource",
         ]
     );
     let known = clone.refresh("--all", LOGGED_IN);
-    assert!(known.err.contains(&note("dev")), "{known:?}");
+    assert!(known.err.contains(&note("`dev`")), "{known:?}");
     assert_eq!(known.code, Some(0));
 
     // The tool would create the state with each of these options.
     let forced = clone.refresh("net new --init --workspace default", LOGGED_IN);
     assert_eq!(counts(&forced), ["net: no state yet", "new: no state yet"]);
     let all = clone.refresh("--all --all-workspaces", LOGGED_IN);
-    assert_eq!(all.out, "4 of 6 stacks refreshed, 2 without a state yet\n");
+    assert_eq!(all.out, "4 of 6 stacks refreshed, 2 without state yet\n");
     assert!(!all.err.contains("note"), "{all:?}");
     assert_eq!(gateway.take_posts(), [""; 0]);
     assert!(search_secrets(clone.files.root()) > 4);
@@ -174,17 +177,20 @@ fn the_location_comes_from_backend_files_or_from_the_last_init() {
         assert!(inventory.contains(&format!("\"{prefix}default.tfstate\"")));
     }
     for (stack, reason) in [
-        ("edited", "the last `init` had another `prefix`"),
-        ("future", "only the tool supports `future`"),
-        ("partial", "its backend lacks `prefix`"),
-        ("unknown", "`prefix` of its backend is unknown"),
+        ("edited", "the last `init` used a different `prefix`"),
+        (
+            "future",
+            "`future` is only supported through Terraform or OpenTofu",
+        ),
+        ("partial", "its backend doesn't set `prefix`"),
+        ("unknown", "the value of `prefix` in its backend is unknown"),
     ] {
-        let note = format!("note: {stack}: not read directly, because {reason}\n");
+        let note = format!("note: {stack}: the backend wasn't read directly, because {reason}\n");
         assert!(run.err.contains(&note), "{note}{run:?}");
     }
     assert_eq!(
         run.out,
-        "3 of 7 stacks refreshed, 4 failed (4 tool missing)\n"
+        "3 of 7 stacks refreshed, 4 failed (4 missing a required program)\n"
     );
 }
 
@@ -215,7 +221,7 @@ fn each_login_of_google_cloud_gives_a_token() {
     let gateway = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
     let missing =
-        "a: there is no login for Google Cloud: run `gcloud auth application-default login`";
+        "a: no Google Cloud credentials were found: run `gcloud auth application-default login`";
     assert!(clone.message(&[ENDPOINT]).starts_with(missing));
     assert!(gateway.take_requests().is_empty());
 
@@ -227,7 +233,7 @@ fn each_login_of_google_cloud_gives_a_token() {
     clone.home.write(default_file, user("expired").to_string());
     assert_eq!(
         clone.message(&[ENDPOINT]),
-        "a: login.cloud.test answered 400 Bad Request (invalid_grant): log in again"
+        "a: login.cloud.test returned 400 Bad Request (invalid_grant): log in again"
     );
 
     clone.home.write("job", "job\n");
@@ -298,19 +304,20 @@ fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
     let endpoint = format!("storage_custom_endpoint = \"{}\"", ENDPOINT.1);
     let own_token = format!("{endpoint};access_token = \"reader\"");
     let token = ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader");
-    let untrusted = "only the repository names the host storage.cloud.test";
+    let untrusted =
+        "the host storage.cloud.test comes from the repository, not from your environment";
     for (arguments, variable, refusal) in [
         (&*endpoint, token, untrusted),
         (&own_token, ("GOOGLE_ENCRYPTION_KEY", "a2V5"), untrusted),
         (
             "credentials = \"user.json\"",
             ENDPOINT,
-            "`credentials` with the host login.cloud.test",
+            "the host login.cloud.test in `credentials`",
         ),
         (
             "credentials = \"external.json\"",
             ENDPOINT,
-            "`credentials` of an external account",
+            "the external account in `credentials`",
         ),
     ] {
         let clone = clone_with_stack(&gateway, arguments);
@@ -374,11 +381,11 @@ fn a_failure_of_a_service_is_never_an_empty_state() {
     let clone = FreshClone::new(&gateway);
     let expected = [
         "busy: 1 resource",
-        "cut: storage.cloud.test sent no state",
-        "denied: storage.cloud.test answered 403 Forbidden: your login lacks a permission",
-        "missing: storage.cloud.test answered 404 Not Found: check the names in the backend",
-        "moved: storage.cloud.test answered 307 Temporary Redirect: the redirect is not followed",
-        "page: storage.cloud.test sent no state",
+        "cut: the state download from storage.cloud.test was interrupted",
+        "denied: storage.cloud.test returned 403 Forbidden: your credentials lack a permission",
+        "missing: storage.cloud.test returned 404 Not Found: check the names in the backend",
+        "moved: storage.cloud.test returned 307 Temporary Redirect: redirects aren't followed",
+        "page: storage.cloud.test returned a web page instead of state",
         "unlisted: 1 resource",
     ];
     for line in expected {
@@ -418,7 +425,7 @@ fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
 
     let settings = "states {\n  timeout_seconds = 1\n}\n";
     clone.files.write("gantrycd.hcl", settings);
-    let message = "silent: its backend or login did not answer within 1 s";
+    let message = "silent: its backend or credential provider didn't respond within 1 s";
     assert_eq!(clone.message(LOGGED_IN), message);
 }
 
@@ -443,7 +450,7 @@ fn the_tool_runs_for_an_encrypted_state_and_the_note_says_so() {
     );
     assert!(
         run.err
-            .contains("note: a: not read directly, because the state is encrypted")
+            .contains("note: a: the backend wasn't read directly, because the state is encrypted")
     );
     assert_eq!(gateway.take_posts(), [""; 0]);
 }

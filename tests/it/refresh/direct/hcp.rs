@@ -140,9 +140,9 @@ fn hcp_terraform_is_read_without_a_write() {
         clone.refresh("--all --init", &variables).stack_messages(),
         [
             "empty: no state yet",
-            "gone: acme has no workspace gone that your token may see",
-            "hidden: your token may not read the state of the workspace hidden",
-            "none: its backend lists no workspace",
+            "gone: organization `acme` has no workspace `gone`, or your token can't access it",
+            "hidden: your token doesn't have permission to read the state of workspace `hidden`",
+            "none: its backend lists no workspaces",
             "prefix@dev: 1 resource, serial 1",
             "prefix@prod: 1 resource, serial 2",
             "project@app-prod: 1 resource, serial 2",
@@ -157,7 +157,7 @@ fn hcp_terraform_is_read_without_a_write() {
     );
     assert_eq!(
         clone.refresh("values@solo", &variables).stack_messages(),
-        ["values@solo: there is no workspace solo in values: it has my-app-db"]
+        ["values@solo: there is no workspace `solo` in values: the backend has `my-app-db`"]
     );
     assert_eq!(gateway.take_posts(), [""; 0]);
     assert!(crate::refresh::search_secrets(clone.files.root()) > 10);
@@ -199,15 +199,14 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
     }
     let run = clone.refresh("--all", &[TOKEN, ("TF_TOKEN_relay_cloud_test", "relayed")]);
     let messages = counts(&run);
-    assert!(messages[0].starts_with("other: there is no token for other.cloud.test"));
+    assert!(messages[0].starts_with("other: no token was found for other.cloud.test"));
     assert_eq!(
         messages[1],
-        format!("plain: {HOST} leads to an address without `https://`")
+        format!("plain: {HOST} pointed to a URL that doesn't use `https://`")
     );
-    assert!(
-        run.err
-            .contains("relay: not read directly, because its API is on another host")
-    );
+    assert!(run.err.contains(
+        "relay: the backend wasn't read directly, because its API is on a different host"
+    ));
     assert_eq!(messages[3..], ["signed: 1 resource", "solo: 1 resource"]);
     let requests = gateway.take_requests();
     let elsewhere = requests.iter().filter(|it| it.header("host") != HOST);
@@ -254,7 +253,7 @@ fn the_token_comes_from_the_settings_of_the_tools() {
         clone.home.remove(file);
     }
     clone.home.write(".terraformrc", block("old"));
-    let refused = format!("a: {HOST} answered 401 Unauthorized: log in again");
+    let refused = format!("a: {HOST} returned 401 Unauthorized: log in again");
     assert_eq!(clone.message(&[]), refused);
     assert_eq!(clone.message(&[TOKEN]), fetched);
     clone

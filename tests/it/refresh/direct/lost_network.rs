@@ -68,7 +68,7 @@ fn a_round_waits_only_once_for_a_silent_server() {
     gateway.take_requests();
     is_silent.store(true, Ordering::SeqCst);
     let status = start_editor(&clone).status().to_string();
-    assert!(status.contains("did not answer within 15 s"), "{status}");
+    assert!(status.contains("didn't respond within 15 s"), "{status}");
     assert_eq!(gateway.take_requests().len(), 1);
 }
 
@@ -85,7 +85,7 @@ fn a_refusal_cancels_the_running_fetch() {
     editor.release(Hold::Network);
     assert_eq!(
         take_message(&mut editor),
-        "gantrycd: 0 of 2 stacks refreshed, 2 cancelled"
+        "gantrycd: 0 of 2 stacks refreshed, 2 canceled"
     );
     assert!(gateway.take_requests().is_empty());
 }
@@ -94,9 +94,9 @@ fn a_refusal_cancels_the_running_fetch() {
 fn only_a_refusal_of_sso_asks_for_a_login() {
     for (response, cause, needs_login) in [
         (Vec::new(), "the request to login.cloud.test failed", false),
-        (respond("503", ""), "answered 503", false),
-        (respond("200", "<html>"), "malformed answer", false),
-        (respond("401", ""), "answered 401", true),
+        (respond("503", ""), "returned 503", false),
+        (respond("200", "<html>"), "malformed response", false),
+        (respond("401", ""), "returned 401", true),
     ] {
         let gateway = Gateway::start(move |_| response.clone());
         let clone = FreshClone::new(&gateway);
@@ -116,7 +116,7 @@ fn only_a_refusal_of_sso_asks_for_a_login() {
             .write(&format!(".aws/sso/cache/{name}.json"), token.to_string());
         let message = keep_current(&mut clone.start_editor(&[""], &SERVERS));
         assert!(message.contains(cause), "{message}");
-        for advice in ["Your AWS login", "aws sso login"] {
+        for advice in ["Your AWS credentials", "aws sso login"] {
             assert_eq!(message.contains(advice), needs_login, "{message}");
         }
     }

@@ -49,8 +49,9 @@ fn a_denied_list_deletes_no_copy_with_the_tool_either() {
     let run = clone.refresh("a --all-workspaces --force", &variables);
     let messages = run.stack_messages();
     assert!(
-        messages[0].contains("`default` has no state, and your login may not list")
-            && messages[1].starts_with("a@prod: your login may not list"),
+        messages[0].contains(
+            "`default` workspace has no state, and your credentials don't have permission to list"
+        ) && messages[1].starts_with("a@prod: your credentials don't have permission to list"),
         "{run:?}"
     );
     assert_eq!((run.code, copies()), (Some(1), before));
@@ -79,7 +80,7 @@ fn a_state_without_resources_does_not_hide_other_workspaces() {
     let empty = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [] });
     bucket.lock().faults = vec![respond("200", empty)];
     let run = clone.refresh("--all", LOGGED_IN);
-    let note = "note: a: besides the fetched workspaces, it has prod";
+    let note = "note: a: besides the fetched workspaces, the backend has `prod`";
     assert!(run.code == Some(0) && run.err.contains(note), "{run:?}");
 }
 
@@ -96,12 +97,15 @@ fn a_blank_body_is_a_damaged_state() {
         assert_eq!(clone.refresh("a", LOGGED_IN).code, Some(0));
         bucket.lock().faults = vec![blank; 3];
         let message = clone.message(LOGGED_IN);
-        assert!(message.contains("sent a blank state"), "{message}");
+        assert!(
+            message.contains("returned an empty state file"),
+            "{message}"
+        );
         assert!(
             clone
                 .require_states()
                 .err
-                .contains("stored state of a is outdated")
+                .contains("cached state of stack `a` is outdated")
         );
     }
     // The state is unchanged, so only the header of its copy is written.
@@ -131,8 +135,8 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
         ("TF_CLI_ARGS_init", "-var-file=../prod.values"),
     ] {
         let expected = format!(
-            "a: its files put its state at s3:states/dev/a, but with {} of your environment it is \
-             s3:states/prod/a:",
+            "a: its configuration stores state at s3:states/dev/a, but with {} from your \
+             environment the location is s3:states/prod/a:",
             moving.0
         );
         let message = message(moving);
@@ -183,11 +187,11 @@ fn only_one_stack_of_a_silent_server_waits_for_the_tool() {
     let run = clone.refresh("--all", LOGGED_IN);
     assert_eq!(
         run.out,
-        "0 of 10 stacks refreshed, 10 failed (10 timeout)\n"
+        "0 of 10 stacks refreshed, 10 failed (10 timed out)\n"
     );
     let count = |text| run.err.matches(text).count();
     assert_eq!(
-        [count("`tofu` did not finish"), count("for another stack")],
+        [count("`tofu` timed out"), count("for another stack")],
         [2, 8],
         "{run:?}"
     );

@@ -44,7 +44,7 @@ fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: 
     );
     let (hover, _) = editor.hover(TOPIC, 0, 12).unwrap();
     assert!(
-        hover.contains(reason) && hover.contains("The stored state of a is "),
+        hover.contains(reason) && hover.contains("The cached state of stack `a` is "),
         "{hover}"
     );
     assert_eq!(
@@ -82,7 +82,11 @@ fn a_login_is_kept_until_it_expires() {
         1
     );
     drop(editor);
-    assert_not_kept_current(&clone, &mut start(&clone, &SERVERS), "runs a program");
+    assert_not_kept_current(
+        &clone,
+        &mut start(&clone, &SERVERS),
+        "would run `credential_process`",
+    );
 
     clone.add_s3_stack("a", "");
     use_process(&clone, "2001-01-01T00:00:00Z");
@@ -91,7 +95,7 @@ fn a_login_is_kept_until_it_expires() {
     refresh(&mut editor, json!({}));
     take_message(&mut editor);
     assert_eq!(clone.take_calls(), ["login"]);
-    assert_not_kept_current(&clone, &mut editor, "runs a program");
+    assert_not_kept_current(&clone, &mut editor, "would run `credential_process`");
 }
 
 #[test]
@@ -100,15 +104,15 @@ fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
     for (block, reason) in [
         (
             HTTP.to_owned(),
-            "only OpenTofu or Terraform can read its backend",
+            "only Terraform or OpenTofu can read its backend",
         ),
         (
             backend("a", "endpoints = { s3 = \"https://own.cloud.test\" }"),
-            "only the repository names",
+            "comes from the repository, not from your environment",
         ),
         (
             backend("a", "profile = \"default\""),
-            "only the tool can choose",
+            "only Terraform or OpenTofu can choose",
         ),
     ] {
         let clone = FreshClone::new(&gateway);
@@ -118,7 +122,7 @@ fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
         let mut editor = start(&clone, LOGGED_IN);
         let message = keep_current(&mut editor);
         assert!(
-            message.starts_with("gantrycd: 1 stack cannot be kept current."),
+            message.starts_with("gantrycd: State for 1 stack can't be kept current."),
             "{message}"
         );
         refresh(&mut editor, json!({}));
@@ -166,7 +170,7 @@ fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
 
     clone.home.write(&file, token(2001));
     let mut editor = start(&clone, &SERVERS);
-    assert_not_kept_current(&clone, &mut editor, "its token for AWS SSO has expired");
+    assert_not_kept_current(&clone, &mut editor, "its AWS SSO token has expired");
     assert_eq!(clone.home.read(&file), token(2001));
 
     // An apply in a terminal renews it too.
@@ -201,15 +205,18 @@ fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
         assert_eq!(read_all(), before, "{problem}");
         assert_eq!(clone.require_states().code, Some(2));
     };
-    assert_unchanged(&SERVERS, "no key, profile or web identity");
+    assert_unchanged(&SERVERS, "no AWS access key, profile or web identity");
     use_process(&clone, "2099-01-01T00:00:00Z");
-    assert_unchanged(&SERVERS, "runs a program");
+    assert_unchanged(&SERVERS, "would run `credential_process`");
     bucket.lock().refuses_lists = true;
     for (fault, problem) in [
-        (aws::error("403", "AccessDenied"), "lacks a permission"),
-        (aws::error("400", "ExpiredToken"), "login has expired"),
+        (aws::error("403", "AccessDenied"), "lack a permission"),
+        (
+            aws::error("400", "ExpiredToken"),
+            "credentials have expired. Log in",
+        ),
         (aws::error("404", "NoSuchBucket"), "check the names"),
-        (respond("501", ""), "answered 501"),
+        (respond("501", ""), "returned 501"),
     ] {
         bucket.lock().faults = vec![fault; 10_000];
         assert_unchanged(LOGGED_IN, problem);

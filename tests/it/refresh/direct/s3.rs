@@ -36,7 +36,7 @@ fn many_stacks_share_one_login_and_one_list() {
         "26 of 26 stacks refreshed",
         [1, 1, 26],
     );
-    assert!(log.starts_with("listed the workspaces of 25 of 25 stacks\n"));
+    assert!(log.starts_with("listed workspaces for 25 of 25 stacks\n"));
     bucket.lock().serials.insert("live/7".into(), 2);
     let log = expect(
         "--all",
@@ -108,16 +108,20 @@ fn temporary_errors_are_retried_and_others_keep_the_copy() {
         (error("404", "NoSuchBucket"), "404 Not Found (NoSuchBucket)"),
         (
             respond("307\nLocation: https://other.cloud.test/", ""),
-            "the redirect is not followed",
+            "redirects aren't followed",
         ),
-        (respond("200", &stored), "sent no state"),
-        (cut_off, "the download was cut off"),
+        (respond("200", &stored), "didn't return valid state"),
+        (
+            cut_off,
+            "the state download from states.blob.cloud.test was interrupted",
+        ),
     ] {
         bucket.lock().faults = vec![fault; 3];
         let message = clone.message(LOGGED_IN);
         assert!(message.contains(cause), "{message}");
         // S3 sends a body only if the state has changed.
-        let is_outdated = cause == "sent no state" || cause.ends_with("cut off");
+        let is_outdated =
+            cause == "didn't return valid state" || cause.ends_with("was interrupted");
         let mark = format!("\"outdated\":{is_outdated:<5}");
         assert_eq!(
             clone.files.read(INVENTORY),
@@ -152,7 +156,7 @@ fn a_missing_object_does_not_hide_other_workspaces() {
     assert!(
         clone
             .message(LOGGED_IN)
-            .contains("has no state, but it has prod")
+            .contains("has no state, but the backend has `prod`")
     );
     assert!(
         clone
@@ -238,7 +242,7 @@ fn a_unit_needs_terragrunt_only_for_a_login_of_its_own() {
         ("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false"),
     ]);
     assert!(
-        run.err.contains(FETCHED) && run.err.contains("not read directly"),
+        run.err.contains(FETCHED) && run.err.contains("wasn't read directly"),
         "{run:?}"
     );
 

@@ -86,7 +86,7 @@ fn the_download_of_a_release_matches_its_hash() {
         write_files(shop.workspace.root(), files);
         let stored = Example::copy_of(&released(&format!("{release}/modules/stored")));
         stored.copy_to(&shop.workspace.path(".gantrycd"));
-        shop.refresh("0 module packages downloaded, 1 already stored");
+        shop.refresh("0 module packages downloaded, 1 already cached");
     }
 }
 

@@ -19,7 +19,7 @@ fn start(file_events: FileEvents) -> (Shop, TestEditor) {
         .start();
     editor.open("a/main.tf");
     editor.advance(FIRST_ROUND);
-    assert!(take_message(&mut editor).starts_with("gantrycd: to find duplicates"));
+    assert!(take_message(&mut editor).starts_with("gantrycd needs state: use quick fix"));
     assert!(!has_duplicate(&mut editor));
     (shop, editor)
 }
@@ -36,7 +36,7 @@ fn has_duplicate(editor: &mut TestEditor) -> bool {
 fn the_refresh_of_an_editor_downloads_modules() {
     let (_shop, mut editor) = start(FileEvents::Manual);
     let result = editor.execute("gantrycd.refresh", json!([])).unwrap();
-    let summary = "0 of 2 stacks refreshed, 2 without a state yet; 1 module package downloaded";
+    let summary = "0 of 2 stacks refreshed, 2 without state yet; 1 module package downloaded";
     assert_eq!(result["summary"], summary);
     assert_eq!(result["modules"], json!({ "downloaded": 1, "failed": [] }));
     assert_eq!(take_message(&mut editor), format!("gantrycd: {summary}"));

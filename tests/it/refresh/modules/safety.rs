@@ -66,7 +66,7 @@ fn no_link_and_no_path_of_a_package_leaves_the_store() {
         shop.stack(name, &source, "name = \"x\"");
     }
     let run = shop.run("refresh --modules");
-    assert!(run.err.contains("has no directory ../../../a"), "{run:?}");
+    assert!(run.err.contains("has no directory `../../../a`"), "{run:?}");
     let store = shop.workspace.path(".gantrycd");
     search_secrets(&store);
     let mut find = shop.command("find", &store);
@@ -86,7 +86,7 @@ fn no_link_and_no_path_of_a_package_leaves_the_store() {
     fs::remove_dir_all(store.join("modules")).unwrap();
     symlink(shop.outside.path("private"), store.join("modules")).unwrap();
     let run = shop.run("refresh --modules");
-    assert!(run.err.contains("modules is no directory"), "{run:?}");
+    assert!(run.err.contains("modules is not a directory"), "{run:?}");
     assert_eq!(
         fs::read_dir(shop.outside.path("private")).unwrap().count(),
         1

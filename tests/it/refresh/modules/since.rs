@@ -75,7 +75,7 @@ fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
     let advice = "run `gantrycd-ls refresh --modules --since HEAD`";
     assert!(shop.run("check --since HEAD").out.contains(advice));
     let run = shop.run("refresh --modules --since HEAD");
-    assert_eq!(run.out, "1 module package downloaded, 1 already stored\n");
+    assert_eq!(run.out, "1 module package downloaded, 1 already cached\n");
     assert!(!shop.run("check --since HEAD").out.contains(advice));
     assert_breaks_billing(&shop, false);
 

@@ -51,7 +51,7 @@ fn each_package_is_downloaded_once_and_compared() {
         assert_eq!(shop.stacks_with_gap(NOT_INSTALLED), [""; 0]);
         assert!(!shop.workspace.path("a/.terraform").exists());
 
-        shop.refresh("0 module packages downloaded, 3 already stored");
+        shop.refresh("0 module packages downloaded, 3 already cached");
         assert_eq!(shop.server.take_downloads(), [""; 0]);
     });
 }
@@ -75,9 +75,9 @@ fn a_failed_download_is_a_reason_and_the_others_continue() {
         assert_eq!(run.code, Some(1), "{run:?}");
         assert_eq!(run.out, "1 module package downloaded, 3 failed\n");
         for part in [
-            "github.com/acme/good?ref=v9 (for b): `",
+            "github.com/acme/good?ref=v9 (for stack `b`): `",
             "unexpected EOF",
-            "(for d): the package has no directory gone",
+            "(for stack `d`): the package has no directory `gone`",
         ] {
             assert!(run.err.contains(part), "{}", run.err);
         }

@@ -98,9 +98,9 @@ fn the_action_downloads_both_versions_and_no_state() {
     git::run(shop.workspace.root(), "remote remove origin");
     let status = shop.run("status");
     assert!(
-        status
-            .err
-            .ends_with("run `gantrycd-ls refresh --modules`\n"),
+        status.err.ends_with(
+            "run `gantrycd-ls refresh --modules` (adds about 2 resources to the comparison)\n"
+        ),
         "{status:?}"
     );
 
@@ -151,7 +151,7 @@ fn a_failed_login_does_not_prevent_the_download() {
     let run = shop.run("refresh --all --modules");
     assert!(
         run.out
-            .ends_with("(1 no credentials)\n1 module package downloaded\n"),
+            .ends_with("(1 without credentials)\n1 module package downloaded\n"),
         "{run:?}"
     );
     let result = refresh(&mut start(&shop, true), json!({ "force": true }));

@@ -60,7 +60,7 @@ fn a_range_is_downloaded_by_each_run_and_stored_once() {
         "m-1.1.0",
         &[("main.tf", &BUCKET.replace("var.name", "\"y\""))],
     );
-    shop.refresh("1 module package downloaded, 1 already stored");
+    shop.refresh("1 module package downloaded, 1 already cached");
     assert_eq!(shop.stored_packages(), ["m", "m"]);
     assert_eq!(shop.findings(), [""; 0]);
 
@@ -89,7 +89,8 @@ fn version_1_of_the_store_is_read_and_another_version_is_named() {
     for text in [&*record.replace(":1,", ":2,"), "{"] {
         shop.workspace.write(path, text);
         assert_eq!(shop.stacks_with_gap("module-not-installed"), ["a"]);
-        let warning = format!("{path}: it is damaged or from a newer gantrycd-ls");
+        let warning =
+            format!("{path}: ignored, because it is corrupt or was written by a newer gantrycd-ls");
         assert!(shop.run("check").err.contains(&warning));
     }
 }
