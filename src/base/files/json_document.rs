@@ -114,8 +114,14 @@ mod tests {
         let trailing = DocumentError::TrailingText.to_string();
         for (text, expected) in [
             (" \r\n\n", "the file is empty"),
-            ("secret\n", "no line starts with `{`"),
-            ("STDOUT tofu: {\"a\":1}\n", "no line starts with `{`"),
+            (
+                "secret\n",
+                "expected a JSON object, but no line starts with `{`",
+            ),
+            (
+                "STDOUT tofu: {\"a\":1}\n",
+                "expected a JSON object, but no line starts with `{`",
+            ),
             ("{\"a\":1} secret\n", &trailing),
             ("{\"a\":1}{\"a\":2}", &trailing),
             ("<<<<<<<\n{\"a\":1}\n=======\n{\"a\":2}\n", &trailing),
