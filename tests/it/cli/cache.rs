@@ -262,7 +262,7 @@ fn no_value_and_no_key_of_an_output_is_stored() {
     );
     wait_until_cacheable();
     let report = workspace.run(&[]);
-    assert!(report.contains("it changes the output team"), "{report}");
+    assert!(report.contains("by changing the output `team`"), "{report}");
     assert_eq!(workspace.run(&[]), report);
     super::run(
         &workspace.path(""),

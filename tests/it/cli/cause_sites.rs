@@ -21,7 +21,7 @@ fn a_copied_module_call_gets_the_annotation() {
         "{github}"
     );
     assert!(
-        github.contains("creates 2 buckets that a already has"),
+        github.contains("creates 2 buckets that stack `a` already has"),
         "{github}"
     );
     assert_eq!(json(&check("gitlab"))[0]["location"]["path"], "b/store.tf");

@@ -50,9 +50,9 @@ fn required_states_must_exist_be_readable_and_be_recent() {
     assert_eq!(done.code, Some(2));
     assert!(done.out.contains("[bare-null]"), "{done:?}");
     for reason in [
-        "the state of account is older than 7 days",
-        "legacy has no readable state",
-        "web has no readable state",
+        "the state of stack `account` is older than 7 days",
+        "stack `legacy` has no readable state",
+        "stack `web` has no readable state",
     ] {
         assert!(done.err.contains(reason), "{done:?}");
     }

@@ -226,7 +226,7 @@ fn the_text_explains_resources_of_the_example() {
         output += "\n";
     }
     // the time of the state depends on when the repository was cloned
-    let lines = output.lines().map(|it| match it.split_once(", stored ") {
+    let lines = output.lines().map(|it| match it.split_once(", cached ") {
         Some((before, _)) => before,
         None => it,
     });
@@ -265,7 +265,10 @@ fn json_contains_the_same_explanation() {
     );
     let bob = &queues["resources"][1];
     assert_eq!(deciding_step(bob), "realm: malformed-realm");
-    assert_eq!(bob["no_identity"]["detail"], "it has the character `/`");
+    assert_eq!(
+        bob["no_identity"]["detail"],
+        "it contains the character `/`"
+    );
     let not_reached = json!([
         "declared-id",
         "terraform-identity",
@@ -461,9 +464,9 @@ fn the_text_gives_the_reason() {
             &[
                 "  identity   r/1",
                 "  realm      blue",
-                "         tags       gantrycd:resource-identity = \"r/1\"   <- counts",
-                "         tags_all   gantrycd:resource-identity-realm = \"blue\"   <- counts",
-                "       => it is identified by the id in its tag, in realm blue",
+                "         tags       gantrycd:resource-identity = \"r/1\"   <- takes effect",
+                "         tags_all   gantrycd:resource-identity-realm = \"blue\"   <- takes effect",
+                "       => it is identified by the ID in its tag, in realm blue",
                 "       not reached: terraform-identity, foreign-arn, other-catalog, arn-attribute, queue-url,",
             ][..],
         ),
@@ -480,25 +483,29 @@ fn the_text_gives_the_reason() {
             "aws_iam_role.hidden",
             &[
                 "  identity   (sensitive value)",
-                "         tags       gantrycd:resource-identity = \"(sensitive value)\"   <- counts",
+                "         tags       gantrycd:resource-identity = \"(sensitive value)\"   <- \
+                 takes effect",
             ],
         ),
         (
             "aws_iam_role.deposed",
-            &["aws_iam_role.deposed (deposed abcd1234) of a"],
+            &["`aws_iam_role.deposed` in stack `a` (deposed abcd1234)"],
         ),
         (
             "aws_kms_alias.untaggable",
             &[
                 "  realm      none",
-                "                   the realm blue at a/main.tf:3:52 does not reach it",
-                "    after apply    the same: its type has no tags_all, so no tag reaches the state",
+                "                   the realm blue at a/main.tf:3:52 doesn't apply to this \
+                 resource",
+                "    after apply    unchanged: its type has no `tags_all` attribute, so tags \
+                 never reach the",
+                "                   state",
                 "    information[declaration-does-not-reach] a/main.tf:11:1",
             ],
         ),
         (
             "aws_cloudwatch_event_target.foreign",
-            &["    8  Does its arn belong to another object?          yes"],
+            &["    8  Does its ARN belong to another object?          yes"],
         ),
         (
             "aws_glue_catalog_database.elsewhere",
@@ -517,10 +524,10 @@ fn the_text_gives_the_reason() {
                 "  reads      arn:aws:iam::111122223333:role/r",
                 "       => it reads this arn, in realm green",
                 "    after apply    unknown: every plan reads the data source again",
-                "    no stack of this workspace owns it",
-                "    the same id in another realm",
-                "      aws_iam_role.discovered of a manages it in realm blue",
-                "      aws_iam_role.deposed of a manages it without a realm",
+                "    no stack in this workspace manages it",
+                "    same ID in another realm",
+                "      `aws_iam_role.discovered` in stack `a` manages it in realm blue",
+                "      `aws_iam_role.deposed` in stack `a` manages it without a realm",
             ],
         ),
     ] {
@@ -671,45 +678,49 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
         (
             "aws_vpc.main",
             &[
-                "    tags           gantrycd:resource-identity = \"net/main\"   <- counts",
+                "    tags           gantrycd:resource-identity = \"net/main\"   <- takes effect",
                 "                   written at net/main.tf:4:44",
                 "                   through local.tags at net/main.tf:8:10",
-                "    default_tags   no gantrycd tag (its provider has no block)",
-                "    after apply    net/main: from its configured tags",
+                "    default_tags   no gantrycd tag (there is no provider block)",
+                "    after apply    net/main: based on the tags in its configuration",
                 "    read by",
-                "      data.aws_vpc.main of old",
+                "      `data.aws_vpc.main` in stack `old`",
             ][..],
         ),
         (
             "aws_vpc.unknown",
             &[
                 "    tags           gantrycd:resource-identity-realm is unknown",
-                "                   var.team has no default, and no .tfvars file or gantrycd.hcl gives a value",
-                "    after apply    probably the same: its configured tags are unknown before the apply, so the",
+                "                   var.team has no default and isn't set in a `.tfvars` file or \
+                 `gantrycd.hcl`",
+                "    after apply    probably unchanged: its configured tags are unknown until the \
+                 apply, so the",
             ],
         ),
         (
             "aws_vpc.frozen",
             &[
-                "    ignore_changes covers its tags, or may do so (net/main.tf:37:22)",
-                "    after apply    the same: ignore_changes keeps recorded tags",
+                "    ignore_changes may apply to its tags (net/main.tf:37:22)",
+                "    after apply    unchanged: `ignore_changes` keeps the tags that are in the \
+                 state",
             ],
         ),
         (
             "aws_s3_bucket.imported",
             &[
                 "  identity   none yet: it is not in the state",
-                "  state      net/terraform.tfstate does not have it",
-                "    after apply    arn:aws:s3:::imported in realm blue: an import block names its id",
+                "  state      net/terraform.tfstate doesn't contain this resource",
+                "    after apply    arn:aws:s3:::imported in realm blue: an `import` block \
+                 specifies its ID",
                 "    after the next apply: also managed by",
-                "      aws_s3_bucket.b of old",
+                "      `aws_s3_bucket.b` in stack `old`",
             ],
         ),
         (
             "aws_vpc.gone",
             &[
                 "  declared   only in the `removed` block at net/main.tf:18:1",
-                "    after apply    not in the state: a `removed` block covers it",
+                "    after apply    not in the state: a `removed` block targets it",
             ],
         ),
     ] {
@@ -770,7 +781,7 @@ fn an_address_without_a_key_explains_all_instances() {
     assert_eq!((resource_names(&all).len(), &all["more"]), (10, &json!(2)));
     let output = text(example.root(), &["aws_sqs_queue.q"]);
     assert!(
-        output.contains("\n  and 2 more: add a key or --stack to see them\n"),
+        output.contains("\n  and 2 more: narrow the search with an instance key or `--stack`\n"),
         "{output}"
     );
     let explain_one = document(example.root(), &["aws_sqs_queue.q[11]"]);
@@ -860,8 +871,8 @@ fn an_id_explains_owners_readers_and_duplicates() {
     let declared = declared.filter(|it| it["relation"] == "records").count();
     assert!(declared > 0, "rows with that arn and another identity");
     let output = text(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
-    let lines =
-        "\n  aws_iam_role.declared of a\n      has this arn in its state: r/1 in realm blue\n";
+    let lines = "\n  `aws_iam_role.declared` in stack `a`\n      has this ARN in its \
+                 state: r/1 in realm blue\n";
     assert!(output.contains(lines), "{output}");
 }
 
@@ -875,27 +886,28 @@ fn an_unknown_address_is_an_error_with_a_suggestion() {
     for (subject, expected) in [
         (
             "aws_s3_bucket.b",
-            r#"aws_s3_bucket.b was not found; did you mean module.m["x"].aws_s3_bucket.b?"#,
+            r#"`aws_s3_bucket.b` was not found; did you mean `module.m["x"].aws_s3_bucket.b`?"#,
         ),
         (
             "aws_sqs_queue.p",
-            "aws_sqs_queue.p was not found; did you mean aws_sqs_queue.q?",
+            "`aws_sqs_queue.p` was not found; did you mean `aws_sqs_queue.q`?",
         ),
         (
             "a/aws_sqs_queue.qq",
-            "a/aws_sqs_queue.qq was not found; did you mean a/aws_sqs_queue.q?",
+            "`a/aws_sqs_queue.qq` was not found; did you mean `a/aws_sqs_queue.q`?",
         ),
         (
             "module.m[x].aws_s3_bucket.b",
-            r#"module.m[x].aws_s3_bucket.b was not found; did you mean module.m["x"].aws_s3_bucket.b?"#,
+            "`module.m[x].aws_s3_bucket.b` was not found; did you mean \
+             `module.m[\"x\"].aws_s3_bucket.b`?",
         ),
         (
             "arn:aws:s3:::w",
-            "arn:aws:s3:::w was not found; did you mean arn:aws:s3:::x?",
+            "`arn:aws:s3:::w` was not found; did you mean `arn:aws:s3:::x`?",
         ),
         (
             "something else entirely, of no use",
-            "something else entirely, of no use was not found",
+            "`something else entirely, of no use` was not found",
         ),
         (r"C:\x.tf:3", r"C:\x.tf is not in this workspace"),
         ("m/nothing.tf:3:1", "m/nothing.tf is not in this workspace"),
@@ -904,9 +916,9 @@ fn an_unknown_address_is_an_error_with_a_suggestion() {
             "m/main.tf:1 is in a `variable` block; only resources can be explained",
         ),
         ("m/main.tf:2", "there is no block at m/main.tf:2"),
-        ("m/main.tf:99", "m/main.tf has 6 lines"),
-        ("m/main.tf:0", "lines and columns count from 1"),
-        ("m/main.tf:3:0", "lines and columns count from 1"),
+        ("m/main.tf:99", "m/main.tf ends at line 6"),
+        ("m/main.tf:0", "line and column numbers start at 1"),
+        ("m/main.tf:3:0", "line and column numbers start at 1"),
     ] {
         let found = run(example.root(), &[subject]);
         assert_eq!(found.code, Some(1), "{found:?}");
@@ -925,7 +937,10 @@ fn an_unknown_address_is_an_error_with_a_suggestion() {
     }
     let found = run(example.root(), &["aws_sqs_queue.q", "--stack", "aa"]);
     assert_eq!(found.code, Some(1));
-    assert_eq!(found.err, "there is no stack aa; did you mean a?\n");
+    assert_eq!(
+        found.err,
+        "there is no stack named `aa`; did you mean `a`?\n"
+    );
 }
 
 #[test]
@@ -933,10 +948,7 @@ fn invalid_arguments_are_errors() {
     let example = shared();
     let gone = run(example.root(), &["aws_sqs_queue.q", "no/such/place"]);
     assert_eq!((gone.code, gone.out.as_str()), (Some(2), ""));
-    assert_eq!(
-        gone.err,
-        "error: no/such/place: No such file or directory (os error 2)\n"
-    );
+    assert_eq!(gone.err, "error: the path `no/such/place` doesn't exist\n");
     assert_eq!(run(example.root(), &[]).code, Some(2), "no subject");
 }
 
@@ -972,15 +984,15 @@ resource "aws_sqs_queue" "ignored" {}
 resource "oracle_x" "x" {}
 "#,
     );
-    let not_known = "    default_tags   unknown: it may have gantrycd tags or not";
+    let not_known = "    default_tags   unknown, so it may include gantrycd tags";
     for (address, lines) in [
         (
             "aws_sqs_queue.of_nobody",
             &[
-                "  identity   unknown without the state of the stack",
+                "  identity   unknown, because the stack has no state",
                 "  state      this stack has no state",
                 not_known,
-                "                   of an unknown provider block",
+                "                   from an unknown provider block",
                 "    after apply    unknown: its identity depends on a provider configuration that is unknown",
             ][..],
         ),
@@ -988,8 +1000,9 @@ resource "oracle_x" "x" {}
             "aws_sqs_queue.x",
             &[
                 not_known,
-                "                   var.tags has no default, and no .tfvars file or gantrycd.hcl gives a value",
-                "                   of provider \"aws\" at a/main.tf:7:1",
+                "                   var.tags has no default and isn't set in a `.tfvars` file or \
+                 `gantrycd.hcl`",
+                "                   from provider \"aws\" at a/main.tf:7:1",
             ],
         ),
         (
@@ -1010,13 +1023,13 @@ fn an_unreadable_state_is_reported() {
     let example = shared();
     example.write("b/terraform.tfstate", "{ \"version\": 4,");
     let output = run(example.root(), &["b/module.m.aws_s3_bucket.b"]);
-    let problem = "truncated: the file ends before its JSON does";
+    let problem = "the file is truncated, so its JSON is incomplete";
     assert_eq!(output.code, Some(0));
     assert_eq!(
         output.err,
         format!("warning: b/terraform.tfstate: {problem}\n")
     );
-    let line = format!("  state      b/terraform.tfstate cannot be read: {problem}");
+    let line = format!("  state      b/terraform.tfstate can't be read: {problem}");
     expect_lines(&output.out, &[&line]);
 }
 
@@ -1038,7 +1051,7 @@ fn values_cannot_send_escape_codes_to_the_terminal() {
         "{output}"
     );
     let output = text(example.root(), &[id]);
-    assert!(output.contains("aws_vpc.v of the root stack"), "{output}");
+    assert!(output.contains("`aws_vpc.v` in the root stack"), "{output}");
 }
 
 #[cfg(unix)]
@@ -1053,7 +1066,10 @@ fn directory_names_cannot_send_escape_codes_to_the_terminal() {
         );
     }
     let output = text(example.root(), &["aws_vpc.v"]);
-    assert!(output.contains(r"aws_vpc.v of a\u{1b}[31m"), "{output}");
+    assert!(
+        output.contains(r"`aws_vpc.v` in stack `a\u{1b}[31m`"),
+        "{output}"
+    );
     assert!(
         output.contains(r"b\u{1b}[31m/terraform.tfstate"),
         "{output}"

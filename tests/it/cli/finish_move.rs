@@ -59,7 +59,7 @@ fn list_removals(repository: &Repository) -> Vec<&'static str> {
 fn an_unsound_state_of_either_stack_stops_the_command_and_the_fix() {
     for (changes, cause) in [
         (json!({ "outdated": true }), "is outdated"),
-        (json!({ "malformed_resources": 1 }), "cannot be read"),
+        (json!({ "malformed_resources": 1 }), "can't be read"),
     ] {
         for stack in ["shop", "orders"] {
             let repository = paste();
@@ -94,19 +94,17 @@ fn an_unsound_state_that_hides_the_move_is_no_success() {
         "shop",
         &json!({ "outdated": true, "resources": [], "resource_count": 0 }),
     );
+    let warning = "a move may be missed, because the cached state of stack `shop` is outdated";
     for (path, code) in [(".", 1), ("shop/main.tf", 1), ("orders", 0)] {
         let done = run(repository.root(), &["finish-move", path]);
         assert_eq!(done.code, Some(code), "{done:?}");
-        assert!(
-            done.err
-                .contains("a move may be missed, because the stored state of shop is outdated")
-        );
+        assert!(done.err.contains(warning));
     }
 }
 
 #[test]
 fn an_old_copy_gets_a_warning() {
-    let warning = "warning: the state of shop is older than 7 days";
+    let warning = "warning: the state of stack `shop` is older than 7 days";
     for is_old in [false, true] {
         let repository = paste();
         repository.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
@@ -160,7 +158,7 @@ fn without_a_lasting_file_the_refusal_asks_for_one() {
     assert!(
         refused
             .err
-            .contains("Create an empty file such as moves.tf"),
+            .contains("Create an empty file such as `moves.tf`"),
         "{refused:?}"
     );
     assert!(!repository.read("orders/main.tf").contains("import"));

@@ -119,10 +119,7 @@ fn stacks_without_a_state_are_counted() {
     example.write("a/main.tf", "terraform {}\n");
     for (which, why) in [
         ("--all", "no stack has a remote backend"),
-        (
-            "--changed",
-            "the stored states of all remote stacks are newer",
-        ),
+        ("--changed", "every remote stack's cached state is newer"),
     ] {
         let done = run(example.root(), &["refresh", which]);
         assert_eq!(done.code, Some(0));
@@ -141,7 +138,7 @@ fn an_external_state_without_a_file_is_reported() {
         ("../b/*.tfstate", ""),
         (
             "../bb/*.tfstate",
-            "warning: gantrycd.hcl: the path of external \"b\" matches no file\n",
+            "warning: gantrycd.hcl: the `path` in `external \"b\"` doesn't match any files\n",
         ),
     ] {
         example.write("shop/gantrycd.hcl", external(path));
@@ -192,14 +189,14 @@ fn a_path_in_another_workspace_is_an_error() {
     assert_eq!(
         refused(&["live/web", "live/orders"]),
         format!(
-            "error: live/orders is not in the workspace of live/web, whose root is {}. Check them \
-             one by one, or create a gantrycd.hcl in a directory above both\n",
+            "error: live/orders is not in the same workspace as live/web (rooted at {}). Check \
+             them separately, or create a gantrycd.hcl in a directory that contains both\n",
             root.display()
         )
     );
     assert_eq!(
         refused(&["live/web", "live/ordres"]),
-        "error: live/ordres: No such file or directory (os error 2)\n"
+        "error: the path `live/ordres` doesn't exist\n"
     );
     // paths below the root of the first one are in the same workspace
     let done = run(example.root(), &["check", "live", "live/orders"]);
@@ -252,7 +249,7 @@ fn quiet_prints_only_the_summary() {
     assert_eq!((clean.code, clean.out.as_str()), (Some(0), ""));
     for format in ["json", "sarif", "github", "junit"] {
         let done = run_in_repository(&["check", "tests/example", "-q", "--format", format]);
-        let format_finding = "error: --quiet works only with --format text\n";
+        let format_finding = "error: --quiet only works with --format text\n";
         assert_eq!((done.code, done.err.as_str()), (Some(2), format_finding));
         assert_eq!(done.out, "");
     }

@@ -291,7 +291,7 @@ fn sarif_regions_equal_the_ranges_of_json() {
     let related = &queue["relatedLocations"][0];
     assert_eq!(
         related["message"]["text"],
-        "aws_sqs_queue.é of two manages the same object"
+        "`aws_sqs_queue.é` in stack `two` manages the same object"
     );
     assert_eq!(
         path(&related["physicalLocation"]["artifactLocation"]),
@@ -439,8 +439,8 @@ fn github_gets_a_command_for_each_finding() {
     let annotations = checked(&tricky(), "github");
     let lines: Vec<_> = annotations.lines().collect();
     assert_eq!(lines.len(), 7);
-    let near_miss = "This comment has no effect%0Athe key is `gantrycd:resource-identity`, not \
-                     `gantrycd.resource-identity`%0Ahelp: write `gantrycd:resource-identity: \
+    let near_miss = "This comment has no effect%0Athe key must be `gantrycd:resource-identity`, \
+                     not `gantrycd.resource-identity`%0Ahelp: write `gantrycd:resource-identity: \
                      ignore=true`";
     assert_eq!(
         lines[0],
@@ -450,12 +450,14 @@ fn github_gets_a_command_for_each_finding() {
         )
     );
     let state = "::warning file=infra/broken/terraform.tfstate,line=1,endLine=1,col=1,endColumn=1,\
-                 title=unreadable-state::The state broken/terraform.tfstate of broken cannot be read";
+                 title=unreadable-state::The state file `broken/terraform.tfstate` for stack \
+                 `broken` cannot be read";
     assert!(lines[3].starts_with(state), "{}", lines[3]);
     let queue = "::error file=infra/one/main.tf,line=1,endLine=1,col=1,endColumn=29,\
-                 title=duplicate-identity::two also manages this queue%0A";
+                 title=duplicate-identity::This queue is also managed by stack `two`%0A";
     assert!(lines[5].starts_with(queue), "{}", lines[5]);
-    let related = "%0Ainfra/two/main.tf:1: aws_sqs_queue.é of two manages the same object";
+    let related =
+        "%0Ainfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages the same object";
     assert!(lines[5].ends_with(related), "{}", lines[5]);
 
     let notes = run_in_repository(&["check", "tests/example", "--format", "github"]).out;
@@ -524,9 +526,9 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_finding() {
     };
     assert_eq!(ty.as_deref(), Some("duplicate-identity"));
     let description = description.as_deref().unwrap();
-    let first = "infra/one/main.tf:1:1: error: two also manages this queue. Note: ";
+    let first = "infra/one/main.tf:1:1: error: This queue is also managed by stack `two`. Note: ";
     assert!(description.starts_with(first), "{description}");
-    let last = "\ninfra/two/main.tf:1: aws_sqs_queue.é of two manages the same object";
+    let last = "\ninfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages the same object";
     assert!(description.ends_with(last), "{description}");
 }
 

@@ -57,13 +57,16 @@ fn reasons(workspace: &Example) -> Vec<String> {
 fn all_outputs_print_one_value() {
     let workspace = fresh_clone();
     let output = |arguments: &[&str]| run(workspace.root(), arguments);
-    let modules = "2 resources are in 2 modules that are not installed (a and b): run `gantrycd-ls refresh --modules`";
-    let states = "More resources may be in 2 stacks without a state (a and b): run `gantrycd-ls refresh --all`";
+    let modules = "2 resources are in 2 modules that are not installed (stacks `a` and `b`): run \
+        `gantrycd-ls refresh --modules`";
+    let states = "Stacks `a` and `b` have no state, so some resources may have been missed: run \
+        `gantrycd-ls refresh --all`";
     assert_eq!(
         output(&["check"]).out,
         format!(
             "0 errors, 0 warnings, 0 notes in 2 stacks, 2 without a state. Compared 1 of 3 \
-             resources.\n  {}\n  {}\nNext step, for about 2 resources: run `gantrycd-ls refresh --modules`\n",
+             resources.\n  {}\n  {}\nNext step: run `gantrycd-ls refresh --modules` (adds about \
+             2 resources to the comparison)\n",
             modules.split_once(':').unwrap().0,
             states.split_once(':').unwrap().0
         )
@@ -101,10 +104,10 @@ fn all_outputs_print_one_value() {
     );
     assert_eq!(
         output(&["explain", "b/module.x"]).err,
-        "module.x of b was not read, because its module is not installed\n"
+        "`module.x` in stack `b` wasn't analyzed, because its module is not installed\n"
     );
     let page = output(&["graph", "--format", "html"]).out;
-    assert!(page.contains("2 stacks (2 without a state)"));
+    assert!(page.contains("2 stacks (2 without state)"));
     assert!(page.contains("Compared 1 of 3 resources"));
 }
 
@@ -118,7 +121,8 @@ fn no_problems_needs_everything_compared() {
     };
     // One state does not end the advice for the others.
     let text = run(workspace.root(), &["check"]).out;
-    assert!(text.contains("1 stack without a state (b)\n"), "{text}");
+    let gap = "Stack `b` has no state, so some resources may have been missed\n";
+    assert!(text.contains(gap), "{text}");
 
     import_state(&workspace, "b", Some("module.x"), &["shop-uploads"]);
     assert_eq!(
@@ -155,11 +159,11 @@ fn the_summary_has_three_reasons_and_always_the_missing_states() {
     let text = run(workspace.root(), &["check"]).out;
     let starts = [
         "0 errors",
-        "  5 resources have a provider",
+        "  5 resources have an unsupported provider",
         "  4 resources are in an unknown account",
-        "  More resources may be in 3 stacks",
-        "  `gantrycd-ls status` lists 1 more reason",
-        "Next step, for about 4 resources: run `gantrycd-ls refresh --all`",
+        "  Stacks `a`, `b` and `c` have no state",
+        "  Run `gantrycd-ls status` to see what else wasn't checked",
+        "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)",
         "Without credentials",
     ];
     assert_eq!(text.lines().count(), starts.len(), "{text}");
@@ -183,9 +187,7 @@ fn the_graph_counts_readers_without_an_owner() {
         config = { bucket = \"st\", key = \"other\" }\n}\n";
     write_s3_stack(&workspace, "a", reader);
     let page = run(workspace.root(), &["graph", "--format", "html"]).out;
-    assert!(
-        page.contains("1 stack (1 without a state), 0 dependencies (1 reader without an owner)")
-    );
+    assert!(page.contains("1 stack (1 without state), 0 dependencies (plus 1 unresolved)"));
 }
 
 #[test]
@@ -237,7 +239,7 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
     assert!(
         run(workspace.root(), &["init"])
             .out
-            .contains("Not decided: stacks/a and stacks/b")
+            .contains("Needs your input: stacks/a and stacks/b")
     );
 
     for stack in ["a", "b"] {
@@ -255,7 +257,7 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
     assert!(
         run(workspace.root(), &["status"])
             .err
-            .contains("nothing calls them: modules/unused")
+            .contains("no stack calls them: modules/unused")
     );
 
     run(workspace.root(), &["init"]);
@@ -288,7 +290,7 @@ fn an_unreadable_variable_file_is_no_unset_value() {
     assert!(
         checked
             .out
-            .contains("The values in 1 file cannot be read (a/prod.tfvars)"),
+            .contains("The values in 1 file can't be read (a/prod.tfvars)"),
         "{checked:?}"
     );
     assert!(!checked.out.contains("var_files"), "{checked:?}");

@@ -130,16 +130,16 @@ fn the_graph_can_be_limited_to_a_stack_and_its_neighbours() {
 fn invalid_arguments_are_errors() {
     let missing = graph(&["--format", "dot", "--stack", "live/missing"]);
     assert_eq!((missing.code, missing.out.as_str()), (Some(1), ""));
-    assert_eq!(missing.err, "no stack is called live/missing\n");
+    assert_eq!(missing.err, "no stack matches `live/missing`\n");
     let nothing = graph(&["--format", "dot", "--realm", "localstack-eve"]);
     assert_eq!((nothing.code, nothing.out.as_str()), (Some(1), ""));
-    assert_eq!(nothing.err, "nothing is in a realm \"localstack-eve\"\n");
+    assert_eq!(nothing.err, "no resource is in realm \"localstack-eve\"\n");
     let no_glob = graph(&["--format", "dot", "--stack", "live/[a"]);
     assert_eq!((no_glob.code, no_glob.out.as_str()), (Some(2), ""));
     assert!(
         no_glob
             .err
-            .starts_with("error: live/[a is not a valid glob: "),
+            .starts_with("error: `live/[a` is not a valid glob: "),
         "{}",
         no_glob.err
     );
@@ -149,7 +149,7 @@ fn invalid_arguments_are_errors() {
     let links = "https://forge.example/{realtive}#L{line}";
     let no_name = graph(&["--format", "html", "--links", links]);
     assert_eq!((no_name.code, no_name.out.as_str()), (Some(2), ""));
-    let message = "there is no {realtive}, only {path}, {relative}, {line} and {column}";
+    let message = "unknown placeholder {realtive}; expected {path}, {relative}, {line} or {column}";
     assert!(no_name.err.contains(message), "{}", no_name.err);
     let nothing = Example::empty();
     let nothing = run(nothing.root(), &["graph", "--format", "dot"]);

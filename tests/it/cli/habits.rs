@@ -44,8 +44,8 @@ fn bash_completes_commands_and_codes() {
 fn a_code_is_explained_without_a_workspace() {
     let directory = Example::empty();
     let page = include_str!("../../../docs/checks/same-slot.md").replace(
-        "[change that, or accept a finding](../checks.md#accept-a-finding)",
-        "change that, or accept a finding (manual: `docs/checks.md#accept-a-finding`)",
+        "[change that, or suppress a finding](../checks.md#accept-a-finding)",
+        "change that, or suppress a finding (manual: `docs/checks.md#accept-a-finding`)",
     );
     let explained = run(directory.root(), &["explain", "same-slot"]);
     assert_eq!((explained.code, &explained.out), (Some(0), &page));
@@ -68,10 +68,11 @@ fn a_stack_is_explained_with_its_state_dependencies_and_findings() {
     assert_eq!(explained.code, Some(0), "{explained:?}");
     for part in [
         "  state      live/account/terraform.tfstate, serial ",
-        "  Reads from\n    no known stack\n",
+        "  Reads from\n    none found\n",
         "      data.terraform_remote_state.account reads the state\n",
         "      data.aws_acm_certificate.wildcard reads aws_acm_certificate.wildcard\n",
-        "  Findings\n    error[duplicate-identity]: live/legacy also manages this bucket\n",
+        "  Findings\n    error[duplicate-identity]: This bucket is also managed by stack \
+         `live/legacy`\n",
     ] {
         let text = explained.out.replace("after the next apply: ", "");
         assert!(text.contains(part), "{part} in {text}");
@@ -107,7 +108,7 @@ fn a_directory_is_explained_with_all_its_stacks() {
         "a@dev\n",
         "a@prod\n",
         "s3:states/dev",
-        "s3 lacks `bucket`",
+        "s3 is missing `bucket`",
         "-backend-config=a/dev.tfbackend",
     ] {
         assert!(text.contains(part), "{part} in {text}");
@@ -123,7 +124,7 @@ fn a_directory_is_explained_with_all_its_stacks() {
 fn a_misspelt_stack_or_code_gets_a_suggestion() {
     for (written, meant) in [("live/wbe", "live/web"), ("same-slto", "same-slot")] {
         let explained = run_in_repository(&["explain", written, "tests/example"]);
-        let message = format!("{written} was not found; did you mean {meant}?\n");
+        let message = format!("`{written}` was not found; did you mean `{meant}`?\n");
         assert_eq!((explained.code, explained.err), (Some(1), message));
     }
 }
@@ -189,7 +190,7 @@ fn a_directory_in_place_of_an_environment_gets_the_names_of_its_stacks() {
         );
         assert_eq!(refused.code, Some(2));
         assert!(
-            refused.err.ends_with(": choose one of a@dev, a@prod\n"),
+            refused.err.ends_with(": choose one of `a@dev`, `a@prod`\n"),
             "{refused:?}"
         );
     }

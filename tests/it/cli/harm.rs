@@ -79,8 +79,8 @@ fn text_starts_in_the_stack_that_does_the_harm() {
     let workspace = workspace();
     destroy_bucket(&workspace);
     let text = run(workspace.root(), &["check", "--only", "duplicate-identity"]).out;
-    let start =
-        "error[duplicate-identity]: The next apply destroys a bucket of account\n  --> legacy/";
+    let start = "error[duplicate-identity]: The next apply destroys a bucket managed by stack \
+         `account`\n  --> legacy/";
     assert!(text.starts_with(start), "{text}");
 }
 
@@ -144,7 +144,7 @@ fn allow(workspace: &Example, code: &str) {
 fn allow_at_reader(workspace: &Example) {
     let only = ["--only", "breaks-reader"];
     let fixes = findings(workspace, &only)[0]["fixes"].to_string();
-    assert!(!fixes.contains("Allow"), "{fixes}");
+    assert!(!fixes.contains("Suppress"), "{fixes}");
     let comment = "# gantrycd-ls: allow breaks-reader\nlocals {";
     replace(workspace, "live/web/remote.tf", "locals {", comment);
     assert_eq!(harm(workspace, &only), [""; 0]);
@@ -160,7 +160,10 @@ fn the_last_fix_allows_the_finding() {
     assert!(!found.is_empty());
     for finding in found {
         let fix = finding["fixes"].as_array().unwrap().last().unwrap();
-        assert!(fix["title"].as_str().unwrap().starts_with("Allow"), "{fix}");
+        assert!(
+            fix["title"].as_str().unwrap().starts_with("Suppress"),
+            "{fix}"
+        );
         let edit = &fix["edits"][0];
         insert_comment(&workspace, edit, edit["new_text"].as_str().unwrap());
     }

@@ -73,7 +73,7 @@ fn destroys_namespace(workspace: &Example, blocks: &str) -> bool {
     workspace.write("a/main.tf", format!("{AWS}{blocks}"));
     let arguments = ["check", "--only", "destroys-parent", "--format", "json"];
     let findings = cli::json(&run(workspace.root(), &arguments))["findings"].to_string();
-    findings.contains("kubernetes_namespace.shop of b")
+    findings.contains("`kubernetes_namespace.shop` in stack `b`")
 }
 
 fn cluster(label: &str, name: &str) -> String {
@@ -164,7 +164,8 @@ fn a_sensitive_name_of_a_removed_parent_is_a_gap() {
     );
     let block = "resource \"aws_iam_role_policy\" \"p\" { role = sensitive(\"ci\") }\n";
     workspace.write("b/main.tf", format!("{AWS}{block}"));
-    let gap = "whose state hides the name (aws_iam_role_policy.p of b)";
+    let gap = "whose parent's name is marked sensitive in the state (`aws_iam_role_policy.p` in \
+        stack `b`)";
     for (blocks, expected) in [("", true), ("resource \"aws_iam_role\" \"ci\" {}", false)] {
         workspace.write("a/main.tf", format!("{AWS}{blocks}"));
         let checked = run(workspace.root(), &["check"]);

@@ -165,7 +165,7 @@ fn check_prints_findings_as_json() {
     assert_eq!(uploads["stack"], "live/account");
     assert_eq!(uploads["address"], "aws_s3_bucket.uploads");
     assert_eq!(uploads["related"][0]["path"], "live/legacy/main.tf");
-    let title = "Read it here, manage it in live/legacy";
+    let title = "Read it here, manage it in stack `live/legacy`";
     assert_eq!(uploads["fixes"][0]["title"], title);
     let fix = &uploads["fixes"][1];
     assert_eq!(fix["title"], "Ignore aws_s3_bucket.uploads with a comment");
@@ -284,10 +284,10 @@ fn export_is_readable_text_by_default() {
         "  aws_s3_bucket.customer_uploads  arn:aws:s3:::example-shop-uploads-eu-west-1",
         "  aws_cloudwatch_log_group.audit  no identity: an ignore comment opts this resource out",
         "  aws_sqs_queue.orders  arn:aws:sqs:eu-west-1:000000000000:orders in realm localstack-alice",
-        "duplicate arn:aws:s3:::example-shop-uploads-eu-west-1: aws_s3_bucket.uploads of \
-         live/account, aws_s3_bucket.customer_uploads of live/legacy",
-        "data.aws_acm_certificate.wildcard of live/web reads aws_acm_certificate.wildcard of \
-         live/account",
+        "duplicate arn:aws:s3:::example-shop-uploads-eu-west-1: `aws_s3_bucket.uploads` in stack \
+         `live/account`, `aws_s3_bucket.customer_uploads` in stack `live/legacy`",
+        "`data.aws_acm_certificate.wildcard` in stack `live/web` reads \
+         `aws_acm_certificate.wildcard` in stack `live/account`",
     ] {
         assert!(
             exported.out.lines().any(|it| it == format_finding),
@@ -408,7 +408,7 @@ fn expect_error(example: &Example, path: &str, format_finding: &str) {
 
 #[test]
 fn a_missing_path_is_an_error() {
-    let format_finding = "error: no/such/place: No such file or directory (os error 2)\n";
+    let format_finding = "error: the path `no/such/place` doesn't exist\n";
     expect_error(&Example::copy(), "no/such/place", format_finding);
 }
 
@@ -418,9 +418,9 @@ fn a_directory_without_configuration_is_an_error() {
     example.write("docs/README.md", "# Nothing to see here\n");
     example.write("docs/a.tftest.hcl", "run \"a\" {}\n");
     example.write("docs/b.tftest.hcl", b"\xff\0");
-    let format_finding = "error: docs: no configuration and no state found\n";
+    let format_finding = "error: no configuration or state found in `docs`\n";
     expect_error(&example, "docs", format_finding);
-    let format_finding = "error: docs/README.md: no configuration and no state found\n";
+    let format_finding = "error: no configuration or state found in `docs/README.md`\n";
     expect_error(&example, "docs/README.md", format_finding);
 }
 
@@ -430,7 +430,7 @@ fn a_directory_with_only_an_empty_state_is_an_error() {
     example.write("zero/terraform.tfstate", "");
     example.write("directory/terraform.tfstate/README.md", "");
     for path in ["zero", "directory", "zero/terraform.tfstate"] {
-        let format_finding = format!("error: {path}: no configuration and no state found\n");
+        let format_finding = format!("error: no configuration or state found in `{path}`\n");
         expect_error(&example, path, &format_finding);
     }
 }
@@ -442,7 +442,7 @@ fn a_directory_with_only_utf_16_is_an_error() {
     let utf16: Vec<_> = utf16.flat_map(u16::to_le_bytes).collect();
     example.write("a/main.tf", &utf16);
     let format_finding = "warning: main.tf: the file is UTF-16; save it as UTF-8\n\
-                error: a: no file can be read\n";
+                error: none of the files could be read in `a`\n";
     expect_error(&example, "a", format_finding);
 }
 
@@ -483,18 +483,18 @@ fn a_truncated_state_affects_only_its_own_stack() {
         ]
     );
     let checked = run(example.root(), &["check"]);
-    let text = "warning[unreadable-state]: The state live/legacy/terraform.tfstate of live/legacy \
-                cannot be read\n";
+    let text = "warning[unreadable-state]: The state file `live/legacy/terraform.tfstate` for \
+                stack `live/legacy` cannot be read\n";
     assert!(
         checked
             .out
-            .contains("^ truncated: the file ends before its JSON does")
+            .contains("^ the file is truncated, so its JSON is incomplete")
     );
     assert!(checked.out.contains(text), "{}", checked.out);
 
     let exported = run(example.root(), &["export", "--format", "json"]);
-    let text = "warning: live/legacy/terraform.tfstate: truncated: the file ends before its JSON \
-                does\n";
+    let text = "warning: live/legacy/terraform.tfstate: the file is truncated, so its JSON is \
+                incomplete\n";
     assert_eq!((exported.code, exported.err.as_str()), (Some(0), text));
     assert_eq!(json(&exported)["stacks"].as_array().unwrap().len(), 8);
 }
@@ -566,8 +566,8 @@ fn a_file_that_is_not_utf_8_does_not_affect_others() {
     let example = Example::copy();
     example.write(path, [text.as_bytes(), b"# caf\xe9\n"].concat());
     let (code, err, lost) = differences(&example);
-    let format_finding = "warning: live/account/storage.tf: line 45 has a byte that is not UTF-8; the rest of \
-                the file was read\n";
+    let format_finding = "warning: live/account/storage.tf: line 45 contains invalid UTF-8; the \
+                rest of the file was read\n";
     assert_eq!((code, err.as_str()), (Some(1), format_finding));
     assert_eq!(lost, [""; 0]);
 }

@@ -66,12 +66,12 @@ fn assert_reported(workspace: &Example, severity: &str, reason: &str) {
 fn a_reader_that_cannot_be_evaluated_gives_a_warning() {
     let by_variable = READER.replace("\"pages\"", "\"${var.env}pages\"") + "variable \"env\" {}\n";
     for (code, module, reason) in [
-        (REMOTE_CALL, "module.m.", "module.m is not installed"),
-        (&by_variable, "", "the value of var.env is unknown"),
+        (REMOTE_CALL, "module.m.", "`module.m` is not installed"),
+        (&by_variable, "", "the value of `var.env` is unknown"),
         (
             &READER.replace("\"pages\"", "("),
             "",
-            "b/main.tf has a syntax error",
+            "`b/main.tf` has a syntax error",
         ),
     ] {
         let workspace = deleted_topic();
@@ -88,7 +88,11 @@ fn a_reader_in_a_unit_that_is_not_downloaded_gives_a_warning() {
     workspace.remove("b/main.tf");
     let unit = "terraform {\n  source = \"git::https://git.example/m.git?ref=v1\"\n}\n";
     workspace.write("b/terragrunt.hcl", unit);
-    assert_reported(&workspace, "warning", "the remote module is not downloaded");
+    assert_reported(
+        &workspace,
+        "warning",
+        "the remote module hasn't been downloaded",
+    );
 }
 
 #[test]
@@ -97,7 +101,7 @@ fn a_read_of_an_output_in_broken_text_gives_a_warning() {
     let broken = "locals {\n  a = data.terraform_remote_state.a.outputs.old +\n}\n";
     let own = topic("aws_sns_topic.own", "own");
     write_with_state(&workspace, "b", &[STATE_READER, broken].concat(), &[own]);
-    assert_reported(&workspace, "warning", "b/main.tf has a syntax error");
+    assert_reported(&workspace, "warning", "`b/main.tf` has a syntax error");
 }
 
 #[test]
@@ -112,7 +116,7 @@ fn an_attachment_in_a_module_that_is_not_installed_gives_a_warning() {
         json!({ "id": "r-1", "role": "r", "policy_arn": arn }),
     );
     write_with_state(&workspace, "b", REMOTE_CALL, &[attachment]);
-    assert_reported(&workspace, "warning", "module.m is not installed");
+    assert_reported(&workspace, "warning", "`module.m` is not installed");
 }
 
 #[test]
@@ -125,10 +129,14 @@ fn a_teardown_in_the_right_order_passes() {
     for code in [by_id, by_output.concat()] {
         let workspace = deleted_topic();
         write_with_state(&workspace, "b", &code, &[]);
-        assert_reported(&workspace, "information", "the state of b is empty");
+        assert_reported(&workspace, "information", "the state of stack `b` is empty");
         let markdown = run(workspace.root(), &["check", "--format", "markdown"]);
         assert_eq!(markdown.code, Some(0));
-        assert!(!markdown.out.contains("harms"), "{}", markdown.out);
+        assert!(
+            !markdown.out.contains("breaks or conflicts with"),
+            "{}",
+            markdown.out
+        );
 
         write_with_state(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
         assert_reported(&workspace, "error", "The next apply");

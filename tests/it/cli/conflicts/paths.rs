@@ -64,7 +64,7 @@ fn problems_outside_of_the_paths_are_counted() {
     let workspace = renamed_in_module();
     let inside = run(&workspace.path("live/c"), &["check"]);
     assert_eq!(inside.code, Some(0));
-    let note = "Outside of the checked paths: 1 error, 0 warnings, 0 notes.";
+    let note = "Outside the checked paths: 1 error, 0 warnings, 0 notes.";
     assert!(inside.out.contains(note), "{}", inside.out);
     let counts = json!({ "errors": 1, "warnings": 0, "notes": 0 });
     assert_eq!(

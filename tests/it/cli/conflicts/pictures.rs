@@ -36,18 +36,19 @@ fn only_an_apply_that_keeps_the_object_resolves_a_duplicate() {
         let drawn = graph_json(&workspace);
         assert_eq!(drawn["duplicates"][0]["when"], "now");
         let harm = &drawn["harms"][0];
-        assert_eq!(harm["title"], "The next apply destroys a topic of b");
+        assert_eq!(
+            harm["title"],
+            "The next apply destroys a topic managed by stack `b`"
+        );
         assert_eq!(
             [&harm["stack"], &harm["victims"]],
             [&json!("a"), &json!(["b"])]
         );
         let picture = graph(&workspace, "svg");
-        assert!(picture.contains("aria-label=\"Next apply: 1 destruction. 2 stacks"));
+        assert!(picture.contains("aria-label=\"Next apply: 1 deletion. 2 stacks"));
         assert!(!picture.contains("class=\"duplicate until-applied\""));
         for format in ["dot", "mermaid"] {
-            assert!(
-                graph(&workspace, format).contains("next apply: 1 destruction; 1 known object")
-            );
+            assert!(graph(&workspace, format).contains("next apply: 1 deletion; 1 known object"));
         }
     }
     let drawn = graph_json(&duplicate(FORGET));
@@ -88,6 +89,7 @@ fn the_graph_has_the_worst_harm_of_each_incident() {
 fn markdown_names_the_cause_also_if_only_the_victim_is_checked() {
     let arguments = ["check", "b", "--format", "markdown"];
     let markdown = run(duplicate("").root(), &arguments).out;
-    let cause = "a destroys `aws_sns_topic.t`, because its block is gone";
+    let cause =
+        "stack `a` destroys `aws_sns_topic.t`, because it is no longer in the configuration";
     assert_eq!(markdown.matches(cause).count(), 1, "{markdown}");
 }

@@ -104,7 +104,8 @@ fn an_older_baseline_says_that_it_may_hide_victims() {
     let check = || run(workspace.root(), &["check", "--baseline", "base.json"]);
     assert_eq!((check().code, &*check().err), (Some(0), ""));
     write_copy(&workspace, &["x"]);
-    assert!(check().err.contains("may hide further victims"));
+    let warning = "may hide resources that are newly affected";
+    assert!(check().err.contains(warning));
 }
 
 /// Each stack has a notification for one bucket. Newer states record its Terraform identity.
