@@ -240,6 +240,7 @@ impl WorkingDay {
         wait_until("the apply shows up", || !stored().contains("oncall"));
         screen.wait_until_gone(DUPLICATE);
         screen.wait_until_gone("The next apply");
+        screen.wait_until_gone("Applying stack");
         push(&self.own);
     }
 

@@ -309,7 +309,7 @@ fn slots_and_parents_are_compared() {
     assert_eq!(
         check(&(notification("uploads") + zone)),
         [format!(
-            "warning same-slot: The next apply takes over this notification from {ORDERS}"
+            "warning same-slot: The next apply takes over this setting from {ORDERS}"
         )]
     );
     let parent = check("");
@@ -331,13 +331,13 @@ fn slots_and_parents_are_compared() {
     assert_eq!(
         check(&(notification("uploads") + zone)),
         [format!(
-            "information same-slot: This notification is also managed by {ORDERS}"
+            "information same-slot: This setting is also managed by {ORDERS}"
         )]
     );
     assert_eq!(
         check(zone),
         [format!(
-            "warning same-slot: The next apply destroys a notification managed by {ORDERS}"
+            "warning same-slot: The next apply destroys a setting managed by {ORDERS}"
         )]
     );
 }

@@ -217,7 +217,8 @@ fn the_action_needs_no_state_with_since() {
     let mut job = Job::new(&files);
     let code = job.run_action(&json!({ "since": "HEAD^" }));
     assert_gate(&job, code, false);
-    assert!(job.summary().contains("is deployed"), "{}", job.summary());
+    let summary = job.summary();
+    assert!(summary.contains("is what's deployed"), "{summary}");
 }
 
 #[test]

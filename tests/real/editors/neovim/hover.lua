@@ -14,7 +14,7 @@ editor.run(function()
   editor.go(6, 12)
   expect_parts(editor.hover(client), {
     'arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504',
-    'no realm',
+    'No realm is set',
     'Read by [`data.aws_acm_certificate.wildcard` in stack `live/web`]',
     'stack `live/account`',
   })
@@ -25,7 +25,7 @@ editor.run(function()
   editor.go(5, 12)
   expect_parts(editor.hover(client), {
     'arn:aws:kms:eu-west-1:000000000000:alias/app',
-    'The [realm localstack-alice from default_tags]',
+    'The [realm `localstack-alice` from `default_tags`]',
     ") doesn't apply to this resource type",
     'Also managed by [`aws_kms_alias.app` in stack `emulators/bob`]',
   })

@@ -4,12 +4,13 @@ local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 editor.run(function()
   local client = editor.open('remote/a/main.tf')
   editor.becomes(editor.diagnostics, editor.example, 'diagnostics')
-  local function has_advice() return vim.fn.execute('messages'):match('use the quick fix') ~= nil end
+  local function has_advice() return vim.fn.execute('messages'):match('use quick fix') ~= nil end
   editor.becomes(has_advice, true, 'the advice to fetch')
   editor.equal(editor.questions, {}, 'the questions, which would wait for a key')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = "Its ID can't be predicted, because a part of it is generated, sensitive or invalid."
+  local advice = "It can't be compared by ID yet, because a value in its ID is generated at apply time,"
+    .. ' sensitive or invalid.'
     .. '\n\nNot compared with 2 stacks whose state hasn\'t been fetched. Quick fix: "Fetch state"'
   editor.equal(hover, advice, 'the hover before')
 
@@ -32,7 +33,7 @@ editor.run(function()
   for _, part in ipairs({
     'Identity `arn:aws:s3:::shared`',
     'Also managed by [`aws_s3_bucket.b` in stack `remote/b`]',
-    'In the state of stack `remote/a`, serial 1, cached less than a minute ago',
+    'In the state of stack `remote/a`, cached less than a minute ago',
   }) do
     if not hover:find(part, 1, true) then
       error(('missing: %s\nin: %s'):format(part, hover))
