@@ -159,7 +159,7 @@ pub(super) async fn discard_unlisted_workspaces(
             first.add_note(Some(note));
         } else if retire_if_deleted(context, &target, first).await {
             let note = format!(
-                "workspace `{}` has been deleted, so it's now ignored",
+                "workspace `{}` was deleted, so it is no longer checked",
                 stack.workspace
             );
             first.add_note(Some(note));

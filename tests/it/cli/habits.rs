@@ -44,8 +44,8 @@ fn bash_completes_commands_and_codes() {
 fn a_code_is_explained_without_a_workspace() {
     let directory = Example::empty();
     let page = include_str!("../../../docs/checks/same-slot.md").replace(
-        "[change that, or suppress a finding](../checks.md#accept-a-finding)",
-        "change that, or suppress a finding (manual: `docs/checks.md#accept-a-finding`)",
+        "[change that, or suppress a finding](../checks.md#suppress-a-finding)",
+        "change that, or suppress a finding (manual: `docs/checks.md#suppress-a-finding`)",
     );
     let explained = run(directory.root(), &["explain", "same-slot"]);
     assert_eq!((explained.code, &explained.out), (Some(0), &page));

@@ -134,12 +134,7 @@ fn a_deleted_workspace_stops_counting_until_it_returns() {
             network.lock().services.has_preview = false;
             if let Some(arguments) = arguments {
                 let run = fetch(clone, arguments);
-                let is_dropped = [
-                    "deleted, so it is no longer checked",
-                    "deleted, so it's now ignored",
-                ]
-                .iter()
-                .any(|text| run.err.contains(text));
+                let is_dropped = run.err.contains("deleted, so it is no longer checked");
                 assert!(run.code == Some(0) && is_dropped, "{run:?}");
             } else {
                 editor.advance(UNWATCHED_ROUND);

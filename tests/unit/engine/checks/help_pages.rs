@@ -185,7 +185,7 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
     }
     parts.push(format!(
         "Default severity: {}. You can \
-         [change that, or suppress a finding](../checks.md#accept-a-finding).",
+         [change that, or suppress a finding](../checks.md#suppress-a-finding).",
         describe_severity(check)
     ));
     parts.join("\n\n") + "\n"

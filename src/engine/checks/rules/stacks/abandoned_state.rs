@@ -32,7 +32,7 @@
 //!
 //! - The new location is empty, so `state list` shows nothing with the new backend.
 //! - This is the same deployment, with the same account and names. A new deployment needs no
-//!   migration, so [suppress the finding](../checks.md#accept-a-finding) instead.
+//!   migration, so [suppress the finding](../checks.md#suppress-a-finding) instead.
 //! - The stack still declares every resource. Move or delete blocks in a separate change.
 //!
 //! Then [migrate the state](../guide/states.md#move-a-state) before the next apply. If you rename a
