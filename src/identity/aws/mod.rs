@@ -46,7 +46,7 @@ const RULES: &[IdentityRule] = &[
     DECLARED_ID,
     IdentityRule {
         name: "terraform-identity",
-        question: |_| "Is it identified by its Terraform resource identity?".into(),
+        question: |_| "Is Terraform's resource identity used?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![consulted_terraform_identity(input)],
         apply: identity_from_terraform_identity,
@@ -77,7 +77,7 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "arn-attribute",
-        question: |_| "Is it identified by an ARN in another attribute?".into(),
+        question: |_| "Is its ARN in another attribute?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, has_arn_attribute(input)),
         apply: |input| has_arn_attribute(input).then(|| identity_from_arn(input)),

@@ -522,7 +522,7 @@ fn the_text_gives_the_reason() {
             "data.aws_iam_role.read",
             &[
                 "  reads      arn:aws:iam::111122223333:role/r",
-                "       => it reads this arn, in realm green",
+                "       => it reads this `arn`, in realm green",
                 "    after apply    unknown: every plan reads the data source again",
                 "    no stack in this workspace manages it",
                 "    same ID in another realm",

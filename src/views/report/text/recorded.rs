@@ -112,7 +112,7 @@ impl ReportPrinter<'_> {
                 };
                 let id = match identity.origin {
                     IdOrigin::Declared => format!("the ID in its {}", explanation.scheme().noun),
-                    IdOrigin::Discovered => format!("this {}", source.name()),
+                    IdOrigin::Discovered => format!("this `{}`", source.name()),
                     IdOrigin::Inventory => "the ID in the cached state".to_owned(),
                 };
                 let verb = match explanation.address.mode {
