@@ -55,7 +55,7 @@ fn other_commands_point_to_it_until_it_has_run() {
     let status = run(workspace.root(), &["status"]);
     assert_eq!(
         status.out,
-        "net: no state; the backend lacks `bucket` and `key`: run `gantrycd-ls init`\n"
+        "net: no state; the backend is missing `bucket` and `key`: run `gantrycd-ls init`\n"
     );
     assert!(status.err.contains(BLOCK), "{status:?}");
 
@@ -66,7 +66,7 @@ fn other_commands_point_to_it_until_it_has_run() {
     assert_eq!(done.out, tried.out.replace("Would write", "Wrote"));
     for part in [
         BLOCK,
-        "Not decided: net\n  No file gives these variables a value: token.",
+        "Needs your input: net\n  No file sets these variables: `token`.",
         "2 stacks: 2 with",
     ] {
         assert!(done.out.contains(part), "{done:?}");
@@ -117,7 +117,7 @@ fn it_leaves_settings_alone_that_it_cannot_read() {
         workspace.write("gantrycd.hcl", old);
         let done = run(workspace.root(), &["init"]);
         assert_eq!(done.code, Some(2));
-        assert!(done.err.contains("so it was not changed"), "{done:?}");
+        assert!(done.err.contains("so it wasn't changed"), "{done:?}");
         assert_eq!(std::fs::read(workspace.path("gantrycd.hcl")).unwrap(), old);
     }
 }

@@ -73,7 +73,8 @@ fn the_note_is_at_the_expression_and_does_not_fail_the_check() {
     let example = named("file of 9 MiB");
     let checked = run(example.root(), &["check", "c"]);
     assert_eq!(checked.code, Some(0));
-    let start = "information[analysis-limit]: A part of c is too large to be analysed\n --> c/main.tf:5:17\n";
+    let start = "information[analysis-limit]: Part of stack `c` is too large to analyze\n \
+                 --> c/main.tf:5:17\n";
     assert!(checked.out.starts_with(start), "{}", checked.out);
 }
 
@@ -158,7 +159,7 @@ fn too_deep_files_name_the_limit() {
             example.write("gantrycd.hcl", "");
             example.write(path, text);
             let out = run(example.root(), &["check", "--format", "json"]).out;
-            let message = "too many levels to be analysed: the limit is 150 levels of nesting";
+            let message = "nested too deeply to analyze: the limit is 150 levels of nesting";
             assert!(out.contains(message), "{path}, {levels}: {out}");
         }
     }

@@ -33,7 +33,7 @@ fn text_has_one_report_for_an_object() {
     let (report, summary) = out.split_once("\n\n").unwrap();
     assert_eq!(
         report,
-        r#"error[duplicate-identity]: logs01 also manages this bucket
+        r#"error[duplicate-identity]: This bucket is also managed by stack `logs01`
  --> logs00/main.tf:1:1
   |
 1 | resource "aws_s3_bucket" "b" {}
@@ -42,10 +42,10 @@ fn text_has_one_report_for_an_object() {
  --> logs01/main.tf:1:1
   |
 1 | resource "aws_s3_bucket" "b" {}
-  | ---------------------------- aws_s3_bucket.b of logs01 manages the same object
-  = note: the shared id is arn:aws:s3:::logs (aws_s3_bucket, no realm)
-  = note: their applies overwrite each other
-  = help: copy missing settings to stack `logs01`, then swap the resource in stack `logs00` and any duplicated attachment for a `removed` block with `lifecycle { destroy = false }`"#
+  | ---------------------------- `aws_s3_bucket.b` in stack `logs01` manages the same object
+  = note: the shared ID is `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm)
+  = note: applying either stack overwrites the other's changes
+  = help: merge settings into stack `logs01`, then replace the block in stack `logs00` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`"#
     );
     assert!(
         summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),
@@ -79,7 +79,7 @@ fn text_names_the_stacks_that_share_a_block() {
     example.write("logs00/terraform.tfstate.d/blue/terraform.tfstate", state);
     let out = run(example.root(), &["check"]).out;
     assert!(
-        out.contains("= note: in the stacks logs00, logs00@blue\n"),
+        out.contains("= note: this block is shared by stacks `logs00` and `logs00@blue`\n"),
         "{out}"
     );
 }

@@ -127,8 +127,8 @@ fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
     assert_eq!(coverage["gaps"][0]["reason"], "unknown-uses");
     assert_eq!(
         coverage["gaps"][0]["message"],
-        "Uses are unknown in 1 stack that an older gantrycd-ls stored (web): \
-         run `gantrycd-ls refresh --changed`"
+        "Dependencies may be missed because an older gantrycd-ls cached the state of 1 stack \
+         (`web`): run `gantrycd-ls refresh --changed`"
     );
     assert!(is_refreshed());
 }

@@ -374,7 +374,7 @@ fn names_stay_text_in_the_editor() {
         "malformed",
         "ordinary comment",
         "Workflows",
-        "Hidden in",
+        "Not reported in",
     ] {
         assert!(hovers.iter().any(|hover| hover.contains(kind)), "{kind}");
     }

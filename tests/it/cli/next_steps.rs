@@ -52,7 +52,7 @@ terraform {{
         backend("k")
     ));
     let status = run(workspace.root(), &["status"]).out;
-    assert!(status.contains("--all-workspaces`\n  likewise 1 more stack:\n    tagged\n"));
+    assert!(status.contains("--all-workspaces`\n  same for 1 more stack:\n    tagged\n"));
     let steps = status
         .lines()
         .filter(|line| !line.starts_with(' '))
@@ -60,16 +60,22 @@ terraform {{
     assert_eq!(
         Vec::from_iter(steps),
         [
-            Some("it was not fetched: run `gantrycd-ls refresh complete`"),
+            Some(
+                "nothing has been fetched from its backend yet: \
+                 run `gantrycd-ls refresh complete`"
+            ),
             None,
             Some(
-                "it may be in other Terraform workspaces: run `gantrycd-ls refresh envs --all-workspaces`"
+                "its state may be in other Terraform workspaces: \
+                 run `gantrycd-ls refresh envs --all-workspaces`"
             ),
             Some(
                 "it has no remote backend and no readable state file: run `gantrycd-ls import-state \"it's local\" FILE`"
             ),
             Some(
-                r#"the backend lacks `bucket`, and has an unknown `key`: in gantrycd.hcl, add `stack "partial" { backend_config = { bucket = "BUCKET", key = "KEY" } }`"#
+                "the backend is missing `bucket`, and has an unknown value for `key`: \
+                 in gantrycd.hcl, add \
+                 `stack \"partial\" { backend_config = { bucket = \"BUCKET\", key = \"KEY\" } }`"
             ),
         ]
     );
@@ -124,14 +130,18 @@ resource "aws_vpc" "v" {}
     ] {
         let done = run(workspace.root(), command);
         let text = done.out + &done.err;
-        let advice = "files of Atmos are not read, so import each state with `gantrycd-ls import-state`, or check a plan with `--plan`";
+        let advice = "Atmos files aren't supported, so import each stack's state with \
+                      `gantrycd-ls import-state`, or check a plan with `--plan`";
         assert!(
             text.contains(advice) && !text.contains("refresh --all"),
             "{text}"
         );
     }
     let affected = run(workspace.root(), &["affected", "stacks/dev.yaml"]);
-    assert!(affected.err.contains("the files of Atmos"), "{affected:?}");
+    assert!(
+        affected.err.contains("doesn't read Atmos files"),
+        "{affected:?}"
+    );
 
     assert!(
         run(workspace.root(), &["status"])
@@ -149,7 +159,7 @@ resource "aws_vpc" "v" {}
     assert!(
         !run(workspace.root(), &["check"])
             .out
-            .contains("No states are known")
+            .contains("there is no state for")
     );
 }
 
@@ -205,11 +215,11 @@ fn a_reader_without_an_owner_says_why() {
     for (name, reason) in [
         (
             "net",
-            "no owner: the block has an unknown `key`: var.env has no default",
+            "unresolved: the block has an unknown value for `key`: `var.env` has no default",
         ),
         (
             "db",
-            "no owner: no stack of this workspace has the state s3:b/db",
+            "unresolved: no stack in this workspace owns the state s3:b/db",
         ),
     ] {
         let address = format!("app/data.terraform_remote_state.{name}");
@@ -221,7 +231,9 @@ fn a_reader_without_an_owner_says_why() {
     }
     let drawn = run(workspace.root(), &["graph", "--format", "dot"]);
     assert!(
-        drawn.err.contains("lacks the owner for 2 readers"),
+        drawn
+            .err
+            .contains("omits 2 remote state references whose upstream stack wasn't found"),
         "{drawn:?}"
     );
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
@@ -252,7 +264,7 @@ fn a_group_of_stacks_in_a_cycle_is_one_report_in_the_text() {
         "{text}"
     );
     for part in [
-        "6 data sources are on cycles between a, b, c\n",
+        "6 data sources form dependency cycles between stacks `a`, `b` and `c`\n",
         "0 errors, 2 warnings",
     ] {
         assert!(text.contains(part), "{text}");

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{Run, json, run};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
-const TITLE: &str = "Apply web first: it still uses this zone";
+const TITLE: &str = "Apply stack `web` first: it still uses this zone";
 const READER: &str = r#"
 data "terraform_remote_state" "dns" {
   backend = "local"
@@ -121,14 +121,16 @@ fn waves_follow_the_dependencies_unless_a_stack_must_wait() {
     assert_eq!(waves, json!([["api", 3], ["dns", 2], ["web", 1]]));
     let summary = expect(&workspace, "check --format markdown", 0).out;
     assert!(
-        summary.contains("### Order of applies\n\n1. `web`\n2. `dns`\n"),
+        summary.contains("### Apply order\n\n1. `web`\n2. `dns`\n"),
         "{summary}"
     );
 
     let alone = expect(&workspace, "affected --order dns", 0);
     assert_eq!(alone.out, "dns\n");
     assert!(
-        alone.err.starts_with("warning: dns must wait for web"),
+        alone
+            .err
+            .starts_with("warning: stack `dns` must wait for stack `web`"),
         "{alone:#?}"
     );
 
@@ -140,7 +142,7 @@ fn waves_follow_the_dependencies_unless_a_stack_must_wait() {
     assert!(
         !expect(&workspace, "check --format markdown", 0)
             .out
-            .contains("Order")
+            .contains("Apply order")
     );
 }
 
@@ -163,7 +165,8 @@ fn a_change_that_needs_both_orders_has_no_safe_waves() {
     workspace.write("dns/main.tf", "output \"new\" { value = 1 }\n");
     let read = "output \"new\" { value = data.terraform_remote_state.dns.outputs.new }\n";
     workspace.write("web/main.tf", format!("{READER}{read}"));
-    let advice = "dns and web must wait for each other, so no order is safe; make two changes";
+    let advice = "stacks `dns` and `web` must wait for each other, so no apply order is safe; \
+                  make two changes";
     assert!(
         expect(&workspace, "affected --order .", 1)
             .err

@@ -84,7 +84,7 @@ fn run_in(disk: &Example, arguments: &[&str]) -> Run {
 fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
     let summary = run_in(disk, &["check"]).out;
     let compared = if is_read { count } else { 0 };
-    let cause = format!("({reader} reads a file outside of the repository)");
+    let cause = format!("({reader} reads a file outside the repository)");
     assert!(
         summary.contains(&format!("Compared {compared} of {count} "))
             && summary.contains(&cause) != is_read,

@@ -98,7 +98,7 @@ fn real_plans_give_the_expected_findings_with_and_without_a_stored_state() {
 fn a_dropped_index_has_a_note_although_the_other_one_is_partly_unknown() {
     let example = case("wildcard-and-index");
     let has_note = || {
-        let title = "of a table that live/a uses".into();
+        let title = "of a table that stack `live/a` uses".into();
         findings(&example).iter().any(|it| contains(it, &title))
     };
     assert!(has_note());

@@ -71,7 +71,7 @@ fn a_stored_state_without_an_attribute_gives_no_key() {
     assert!(!output(&workspace, "check").contains("[same-slot]"));
     let status = output(&workspace, "status");
     assert!(
-        status.contains("other rules for providers") && status.contains("gantrycd-ls refresh"),
+        status.contains("different provider rules") && status.contains("gantrycd-ls refresh"),
         "{status}"
     );
 }
@@ -87,10 +87,10 @@ fn a_missing_or_unreadable_file_is_a_finding() {
     };
     assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
     workspace.write(RULES, b"\0GITCRYPT\0");
-    expect_failure("The provider file rules/flags.json cannot be read");
+    expect_failure("The provider file `rules/flags.json` cannot be read");
     workspace.remove(RULES);
     expect_failure("There is no provider file \"rules/*.json\"");
-    assert!(output(&workspace, "status").contains("there is no provider file"));
+    assert!(output(&workspace, "status").contains("no provider file matches"));
 }
 
 #[test]

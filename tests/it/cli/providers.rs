@@ -101,7 +101,7 @@ fn explain_finds_an_id_of_azure_as_the_portal_writes_it() {
     let id = "/subscriptions/11111111-2222-3333-4444-555555555555/resourceGroups/RG-Office";
     let text = run(&example::original(), &["explain", id]).out;
     assert!(
-        text.contains("azurerm_resource_group.office of other-clouds/azure  manages it"),
+        text.contains("`azurerm_resource_group.office` in stack `other-clouds/azure`  manages it"),
         "{text}"
     );
 }

@@ -26,7 +26,7 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
     workspace.write("new/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     let markdown = check(&workspace, "markdown");
     assert!(
-        markdown.starts_with("## gantrycd-ls: the next apply harms 1 stack\n"),
+        markdown.starts_with("## gantrycd-ls: the next apply breaks or conflicts with 1 stack\n"),
         "{markdown}"
     );
     let position = |text| {
@@ -35,10 +35,11 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
             .unwrap_or_else(|| panic!("{text} in {markdown}"))
     };
     let positions = [
-        "- **error** `duplicate-identity`: The next apply destroys a bucket of account",
+        "- **error** `duplicate-identity`: The next apply destroys a bucket \
+         managed by stack `account`",
         "`bare-null`",
         "### Not compared\n\n",
-        "in 1 stack without a state (new)",
+        "Stack `new` has no state",
     ]
     .map(position);
     assert!(positions.is_sorted(), "{markdown}");
@@ -54,7 +55,8 @@ fn markdown_announces_the_harm_of_each_incident() {
         let harmful: Vec<_> = findings.filter(|it| !it["harm"].is_null()).collect();
         codes.extend(harmful.iter().map(|it| it["code"].to_string()));
         let markdown = check(&workspace, "markdown");
-        let is_harmful = markdown.starts_with("## gantrycd-ls: the next apply harms ");
+        let is_harmful =
+            markdown.starts_with("## gantrycd-ls: the next apply breaks or conflicts with ");
         assert_eq!(is_harmful, !harmful.is_empty(), "{name}: {markdown}");
         for stack in harmful.iter().filter_map(|it| it["stack"].as_str()) {
             assert!(markdown.contains(stack), "{name}: {stack} in {markdown}");
@@ -69,7 +71,9 @@ fn markdown_without_states_does_not_look_clean() {
     let headline = "## gantrycd-ls: no findings, but not everything was compared\n";
     assert!(markdown.starts_with(headline), "{markdown}");
     assert!(
-        markdown.contains("- At least 1 resource is not compared in 1 stack without a state"),
+        markdown.contains(
+            "- At least 1 resource wasn't compared because there is no state for 1 stack"
+        ),
         "{markdown}"
     );
 }
@@ -93,7 +97,7 @@ fn long_markdown_fits_into_a_comment_and_keeps_the_harm() {
         "{}",
         markdown.len()
     );
-    assert!(markdown.contains("The next apply destroys a bucket of account"));
+    assert!(markdown.contains("The next apply destroys a bucket managed by stack `account`"));
     assert!(markdown.contains("### Not compared"));
     let (problems, rest) = markdown.split_once("\nAnd ").unwrap();
     let omitted: usize = rest.split(' ').next().unwrap().parse().unwrap();
@@ -181,9 +185,9 @@ fn a_report_file_equals_the_output_of_its_format() {
 fn a_report_that_cannot_be_written_is_an_error() {
     let workspace = workspace();
     for (option, message) in [
-        ("sarif", "name the format and the file"),
-        ("sarif=", "name the format and the file"),
-        ("xml=a", "Use one of text, concise, json"),
+        ("sarif", "expected FORMAT=FILE"),
+        ("sarif=", "expected FORMAT=FILE"),
+        ("xml=a", "use one of text, concise, json"),
         ("sarif=missing/a", "cannot write the report missing/a"),
     ] {
         let checked = run(

@@ -67,8 +67,9 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
     let step = find_step(&workspace);
     assert_eq!(
         step,
-        "Next step, for about 4 resources: run `gantrycd-ls refresh --all`\n\
-         Without credentials, for about 4 resources: add this to gantrycd.hcl, with the ids of your accounts\n  \
+        "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)\n\
+         Without credentials: add this to gantrycd.hcl, filling in your account IDs \
+         (adds about 4 resources to the comparison)\n  \
          stack \"dev/*\" { scopes = { aws = \"ID_OF_ST_DEV\" } }\n  \
          stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
     );
@@ -104,9 +105,12 @@ fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
         workspace.write(&path, text.replace("{ region = \"eu-west-1\" }", "{}"));
     }
     let step = find_step(&workspace);
-    assert!(step.contains("Without credentials: add this"), "{step}");
+    let advice = "Without credentials: add this to gantrycd.hcl, filling in your account IDs\n";
+    assert!(step.contains(advice), "{step}");
     assert_eq!(paste(&workspace, &step), [1, 0]);
-    assert!(find_step(&workspace).contains("for about 4 resources: write the `region`"));
+    let advice = "set the `region` that you deploy to in the provider block \
+                  (adds about 4 resources";
+    assert!(find_step(&workspace).contains(advice));
 }
 
 #[test]
@@ -142,7 +146,8 @@ fn new_backend_arguments_reach_no_stack_that_has_its_address() {
     workspace.write("gantrycd.hcl", settings);
     assert_eq!(
         find_backend_advice(&workspace),
-        "add `backend_config = { key = \"{directory}/KEY-{environment}\" }` to the block `stack \"live/*\"`"
+        "add `backend_config = { key = \"{directory}/KEY-{environment}\" }` \
+         to the `stack \"live/*\"` block"
     );
 
     workspace.write("live/a/dev.backend", "key = \"a\"\n");
@@ -150,8 +155,8 @@ fn new_backend_arguments_reach_no_stack_that_has_its_address() {
     workspace.write("gantrycd.hcl", settings);
     assert_eq!(
         find_backend_advice(&workspace),
-        "add `stack \"live/b\" { backend_config = { key = \"KEY\" } }`, and repeat in it what it needs \
-         of `stack \"live/*\"`"
+        "add `stack \"live/b\" { backend_config = { key = \"KEY\" } }`, and copy over any settings \
+         it needs from `stack \"live/*\"`, which it overrides"
     );
 }
 
@@ -187,7 +192,8 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
     let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
     workspace.write("gantrycd.hcl", settings);
     let step = find_step(&workspace);
-    let (_, block) = step.split_once("or like this\n").expect(&step);
+    let advice_end = "or like this (adds about 1 resource to the comparison)\n";
+    let (_, block) = step.split_once(advice_end).expect(&step);
     workspace.write("gantrycd.hcl", format!("{settings}{block}"));
     assert_eq!(paste(&workspace, ""), [1, 0]);
 }
@@ -199,7 +205,9 @@ fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
     workspace.write("loose/main.tf", loose);
     let report = run(workspace.root(), &["check"]).out;
     assert!(
-        report.contains("Next step, for about 4 resources: run `gantrycd-ls refresh --all`"),
+        report.contains(
+            "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)"
+        ),
         "{report}"
     );
 
@@ -219,9 +227,10 @@ fn status_prints_equal_advice_once() {
     assert_eq!(summary.matches("refresh --all").count(), 1, "{summary}");
     workspace.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     let status = run(workspace.root(), &["status"]).out;
-    let start = "dev/api: no state; it was not fetched: run `gantrycd-ls refresh dev/api`\n  \
-                 likewise 3 more stacks:\n    dev/web\n    prod/api\n    prod/web\n\
-                 partial: no state; the backend lacks ";
+    let start = "dev/api: no state; nothing has been fetched from its backend yet: \
+                 run `gantrycd-ls refresh dev/api`\n  \
+                 same for 3 more stacks:\n    dev/web\n    prod/api\n    prod/web\n\
+                 partial: no state; the backend is missing ";
     assert!(status.starts_with(start), "{status}");
     let status = json(&run(workspace.root(), &["status", "--format=json"]));
     assert_eq!(

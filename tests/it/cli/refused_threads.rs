@@ -32,7 +32,7 @@ fn assert_refusal(output: &Output) {
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{error}");
     assert!(
-        error.starts_with("error: the system refused a thread"),
+        error.starts_with("error: couldn't start a thread"),
         "{error}"
     );
     assert_eq!(error.lines().count(), 1, "{error}");
@@ -58,7 +58,7 @@ fn run_server(example: &Example, count: usize) {
     let mut texts = BufReader::new(server.stdout.as_mut().unwrap()).split(b'"');
     let has_result = texts.any(|text| {
         let text = String::from_utf8(text.unwrap()).unwrap();
-        text == "malformed-realm" || text.contains("refused a thread")
+        text == "malformed-realm" || text.contains("couldn't start a thread")
     });
     let output = server.wait_with_output().unwrap();
     if !has_result {

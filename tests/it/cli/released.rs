@@ -11,6 +11,21 @@ pub(crate) fn workspace() -> Example {
     Example::copy_of(&released("workspace"))
 }
 
+/// Descriptions that were reworded after the release, as the field, the released text and the
+/// current text. Scripts read the boolean `takes_tags.takes` instead.
+const REWORDED: [[&str; 3]; 2] = [
+    [
+        "explain.resources.takes_tags.how",
+        "takes tags",
+        "supports tags",
+    ],
+    [
+        "explain.resources.takes_tags.evidence",
+        "as aws_s3_bucket.customer_uploads in this stack's state shows",
+        "judging by `aws_s3_bucket.customer_uploads` in this stack's state",
+    ],
+];
+
 /// Asserts that `new` has every field and value of `old`. Only sentences may change.
 fn assert_extends(new: &Value, old: &Value, path: &str) {
     const SENTENCES: [&str; 3] = [".message", ".title", ".question"];
@@ -29,6 +44,8 @@ fn assert_extends(new: &Value, old: &Value, path: &str) {
         }
         (Value::String(_), Value::String(_)) if SENTENCES.iter().any(|key| path.ends_with(key)) => {
         }
+        (Value::String(new), Value::String(old))
+            if REWORDED.contains(&[path, old.as_str(), new.as_str()]) => {}
         _ => assert_eq!(new, old, "{path}"),
     }
 }

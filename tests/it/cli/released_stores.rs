@@ -168,13 +168,14 @@ fn older_inventories_ask_for_a_refresh() {
         assert!(
             checked
                 .out
-                .contains("in 1 stack without a current state (b)"),
+                .contains("in 1 stack with outdated or incomplete state (`b`)"),
             "{checked:?}"
         );
         assert!(
-            checked
-                .err
-                .contains("stored the state of b; run `gantrycd-ls refresh b`\n"),
+            checked.err.contains(
+                "the state of stack `b` was cached by an older version of gantrycd-ls; \
+                 run `gantrycd-ls refresh b`\n"
+            ),
             "{checked:?}"
         );
         let status = run(workspace.root(), &["status"]).out;

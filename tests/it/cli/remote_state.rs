@@ -31,16 +31,16 @@ fn graph_and_explain_show_the_state_that_is_read() {
     for (arguments, expected) in [
         (
             &["graph", "--format", "svg"][..],
-            "live/web reads the state and 3 objects and uses 4 objects of live/account",
+            "live/web depends on live/account: reads the state and 3 objects and uses 4 objects",
         ),
         (&["graph", "--format", "json"], r#""kind": "remote-state""#),
         (
             &["explain", READER],
-            "    after the next apply: reads the state of live/account\n",
+            "    after the next apply: reads the state of stack `live/account`\n",
         ),
         (
             &["export"],
-            "account of live/web reads the state of live/account\n",
+            "account` in stack `live/web` reads the state of stack `live/account`\n",
         ),
     ] {
         let out = run(example.root(), arguments).out;

@@ -180,7 +180,9 @@ fn an_id_joins_the_accounts_of_two_repositories_but_a_label_does_not() {
         let checked = run(parent.root(), &["check"]);
         assert_eq!(checked.code, Some(code), "{checked:?}");
         assert_eq!(
-            checked.err.contains("only in its own repository"),
+            checked
+                .err
+                .contains("only applies within its own repository"),
             code == 0
         );
     }
@@ -209,7 +211,7 @@ fn the_edits_of_a_clone_inside_of_a_repository_count() {
     );
     let checked = run(parent.root(), &["check", "--since=outer"]);
     assert!(
-        checked.code == Some(0) && checked.out.contains("not compared: platform"),
+        checked.code == Some(0) && checked.out.contains("not checked: platform"),
         "{checked:?}"
     );
 }
@@ -221,7 +223,7 @@ fn one_repository_turns_off_no_provider_for_another() {
     add_stack(&parent, "platform/second", "second", TOPIC);
     let checked = run(parent.root(), &["check"]);
     assert!(
-        checked.code == Some(1) && checked.err.contains("`identity` counts only"),
+        checked.code == Some(1) && checked.err.contains("`identity` only takes effect"),
         "{checked:?}"
     );
 }
@@ -318,7 +320,7 @@ fn an_ignored_directory_needs_a_state_of_its_own_or_a_name() {
     assert!(
         run(parent.root(), &["check", "platform/out/plain"])
             .err
-            .contains("skipped as a copy: out/plain")
+            .contains("Git-ignored copy: out/plain")
     );
 
     for (label, count) in [("**", 2), ("out/*", 3), ("out/plain", 3)] {

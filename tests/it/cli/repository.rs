@@ -38,8 +38,11 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     );
     assert_eq!(
         run(workspace.root(), &["check"]).out,
-        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n  \
-         More resources may be in 1 stack without a state (the root stack)\nNext step: run `gantrycd-ls refresh --all`\n"
+        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n\
+         Only this directory was checked. To compare it with other stacks, \
+         run `gantrycd-ls check` in their parent directory.\n  \
+         The root stack has no state, so some resources may have been missed\n\
+         Next step: run `gantrycd-ls refresh --all`\n"
     );
 }
 
@@ -55,7 +58,7 @@ fn check_ends_with_missing_states_and_encrypted_files() {
         checked.out,
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n\
          No resource could be compared, so duplicates between stacks may go unnoticed.\n  \
-         At least 1 resource is not compared in 1 stack without a state (a)\n  \
+         At least 1 resource wasn't compared because there is no state for 1 stack (`a`)\n  \
          More resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars)\n\
          Next step: run `git-crypt unlock`\n"
     );
@@ -77,7 +80,7 @@ fn a_path_in_the_settings_that_matches_no_file_gets_a_warning() {
     workspace.write("a/prod.tfvars", "");
     let settings = "stack \"a\" {\n  var_files = [\"prod.tfvars\", \"prd.tfvars\"]\n}\n";
     workspace.write("gantrycd.hcl", settings);
-    let warning = "warning: gantrycd.hcl: no stack has a file \"prd.tfvars\"\n";
+    let warning = "warning: gantrycd.hcl: no stack has a file that matches \"prd.tfvars\"\n";
     assert_eq!(run(workspace.root(), &["check"]).err, warning);
 }
 
@@ -98,7 +101,7 @@ fn a_passed_file_that_is_a_broken_link_fails_the_check() {
         assert!(
             checked
                 .out
-                .contains("[unreadable-file]: The file a/prod.tfvars"),
+                .contains("[unreadable-file]: The file `a/prod.tfvars`"),
             "{checked:?}"
         );
         workspace.write("secrets/prod.tfvars", "");

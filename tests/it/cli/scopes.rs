@@ -103,7 +103,7 @@ fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
     let added = "\nstack \"deployed\" {\n  scopes = { aws = \"444455556666\" }\n}\n\n\
                  stack \"team/*\" {\n  scopes = { aws = \"team\" }\n}\n";
     assert_eq!(workspace.read("gantrycd.hcl"), [old, added].concat());
-    assert!(out.contains("Not decided: matrix and prod\n"), "{out}");
+    assert!(out.contains("Needs your input: matrix and prod\n"), "{out}");
 }
 
 #[test]
@@ -153,7 +153,9 @@ fn the_job_that_plans_can_name_its_account() {
     let contradicted = with_scope("aws=444455556666");
     assert_eq!(codes(&contradicted), "duplicate-identity");
     assert!(
-        contradicted.err.contains("--scope aws is not used for b"),
+        contradicted
+            .err
+            .contains("--scope aws is ignored for stack `b`"),
         "{contradicted:?}"
     );
     for wrong in ["aws", "aws=", "awz=1"] {
@@ -249,7 +251,7 @@ fn no_message_shows_the_stand_in_of_a_label() {
     workspace.write("gantrycd.hcl", "scopes = { aws = \"live/a\" }\n");
     let out = check(&workspace, &[]).out;
     assert!(
-        out.contains("uploads (aws_iam_policy") && !out.contains('‹'),
+        out.contains("uploads` (`aws_iam_policy`") && !out.contains('‹'),
         "{out}"
     );
 }

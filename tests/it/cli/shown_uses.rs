@@ -53,19 +53,19 @@ fn explain_shows_both_sides_of_a_use() {
     for (subject, expected) in [
         (
             "aws_subnet.x",
-            "used by\n      aws_instance.x of web (web/main.tf:1:1) in subnet_id\n",
+            "used by\n      `aws_instance.x` in stack `web` (web/main.tf:1:1) in `subnet_id`\n",
         ),
         (
             "aws_instance.x",
-            "uses\n      aws_subnet.x of net (net/main.tf:1:1) in subnet_id\n",
+            "uses\n      `aws_subnet.x` in stack `net` (net/main.tf:1:1) in `subnet_id`\n",
         ),
         (
             "net",
-            "Is used by\n    web\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
+            "Used by\n    web\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
         ),
         (
             "web",
-            "Uses objects of\n    net\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
+            "Uses objects in\n    net\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
         ),
     ] {
         let text = print(&workspace, &format!("explain {subject}"));
@@ -94,7 +94,7 @@ fn each_format_of_the_graph_has_the_use_outside_of_any_cycle() {
     for (format, expected) in [
         ("dot", "\"web\" -> \"net\" [label=\"1 use\""),
         ("mermaid", "n1 --o|1 use| n0"),
-        ("svg", "<title>web uses 1 object of net</title>"),
+        ("svg", "<title>web depends on net: uses 1 object</title>"),
         ("html", "\"attribute\":\"subnet_id\""),
     ] {
         let text = print(&workspace, &format!("graph --format {format}"));

@@ -76,13 +76,14 @@ fn check_and_status_say_what_is_unknown() {
     let workspace = workspace();
     let text = run(workspace.root(), &["check"]).out;
     assert!(
-        text.contains("1 module that is not installed (prod/vpc)\n")
-            && text.contains("for about 1 resource: run `gantrycd-ls refresh --modules`"),
+        text.contains("1 module that is not installed (stack `prod/vpc`)\n")
+            && text.contains("run `gantrycd-ls refresh --modules` (adds about 1 resource"),
         "{text}"
     );
     assert!(
         text.contains(
-            "unread units of 1 stack file with an error, or with a remote or unknown source (more/"
+            "units that couldn't be read from 1 Terragrunt stack file, \
+             because of an error or a remote or unknown source (more/"
         ),
         "{text}"
     );
@@ -171,7 +172,7 @@ dependencies { paths = ["../vpc", run_cmd("pwd")] }
     );
     assert_eq!(
         readers[0]["reasons"][0]["message"],
-        "prod/db is no unit of this workspace"
+        "prod/db isn't a Terragrunt unit in this workspace"
     );
 }
 

@@ -33,7 +33,8 @@ fn explain_prints_a_value_and_its_source() {
         |subject, format| run(workspace.root(), &["explain", subject, "--format", format]);
     assert_eq!(
         explain("live/a/module.m.local.name", "text").out,
-        "local.name\n\"shop-prod\" in live/a, from env in terraform.tfvars (live/a/terraform.tfvars:1)\n"
+        "local.name\n\"shop-prod\" in `live/a`, from env in terraform.tfvars \
+         (live/a/terraform.tfvars:1)\n"
     );
     for (subject, value) in [
         ("live/a/var.env", "\"prod\""),

@@ -106,9 +106,15 @@ fn a_plan_that_does_not_fit_leaves_the_predicted_error() {
     stacks.configure("a", "a", &[]);
     let other_topic = resource("aws_sns_topic.t", "other");
     for (plan, reason) in [
-        (plan(&[], &[], 2999), "it was made without a state"),
-        (plan(&[], &[queue()], 2999), "it lacks most objects"),
-        (plan(&[], &[other_topic], 2999), "it lacks most objects"),
+        (plan(&[], &[], 2999), "it was created without state"),
+        (
+            plan(&[], &[queue()], 2999),
+            "most objects in this stack's state are missing",
+        ),
+        (
+            plan(&[], &[other_topic], 2999),
+            "most objects in this stack's state are missing",
+        ),
         (
             plan(&["aws_sns_topic.t"], &[topic()], 2999),
             "most of its blocks",
@@ -139,7 +145,7 @@ fn an_old_plan_is_refused_and_a_newer_one_passes() {
         &[TOPIC, &own_queue],
         plan(&both[1..], &objects[1..], 2999),
         2,
-        "it lacks aws_sqs_queue.q",
+        "which didn't have `aws_sqs_queue.q`",
     );
 
     stacks.import("a", &shown(&objects));
@@ -147,7 +153,7 @@ fn an_old_plan_is_refused_and_a_newer_one_passes() {
         &[&own_queue],
         plan(&both, &objects, 2999),
         2,
-        "it still has aws_sns_topic.t",
+        "which still had `aws_sns_topic.t`",
     );
     check(
         &[&own_queue],
@@ -167,7 +173,7 @@ fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
     plan["configuration"]["root_module"]["outputs"] = json!({ "arn": {} });
     stacks.0.write("plan", plan.to_string());
     let command = "check --plan a=plan --require-states";
-    stacks.expect(command, 2, "it still has output.arn");
+    stacks.expect(command, 2, "which still had `output.arn`");
     stacks.configure("a", "a", &[TOPIC, "output \"arn\" { value = 1 }\n"]);
     stacks.expect(command, 0, "");
 }
@@ -185,11 +191,11 @@ fn the_first_plan_of_a_stack_passes() {
 fn a_stored_state_does_not_hide_a_changed_key() {
     let stacks = TwoStacks::new();
     stacks.configure("b", "a", &[QUEUE]);
-    stacks.expect("check", 1, "destroys 1 resource of a");
+    stacks.expect("check", 1, "destroys 1 resource managed by stack `a`");
     stacks.expect(
         REQUIRE,
         2,
-        "the backend of b has changed: its stored state is from s3:b/b",
+        "the backend of stack `b` has changed, and its cached state is from the old address s3:b/b",
     );
     stacks.expect("status", 0, "is from s3:b/b: run `gantrycd-ls refresh b`");
 
@@ -207,7 +213,7 @@ fn a_stored_state_does_not_hide_a_changed_key() {
         "terraform {\n  backend \"local\" {}\n}\n".to_owned(),
     ] {
         stacks.0.write("b/main.tf", text + READER + QUEUE);
-        stacks.expect(REQUIRE, 2, "the backend of b has changed");
+        stacks.expect(REQUIRE, 2, "the backend of stack `b` has changed");
     }
 }
 
@@ -254,7 +260,7 @@ fn the_query_of_an_address_is_stored_nowhere() {
     configure("env=1&private_token=new");
     stacks.expect(&required, 0, "");
     configure("env=2&private_token=new");
-    stacks.expect(&required, 2, "the backend of a has changed");
+    stacks.expect(&required, 2, "the backend of stack `a` has changed");
 }
 
 fn read_all(directory: &std::path::Path) -> String {
@@ -273,7 +279,7 @@ fn an_import_that_loses_most_objects_needs_force() {
         let refused = stacks.import("b", state);
         assert_eq!(refused.code, Some(2));
         assert!(
-            refused.err.contains("lacks 1 of 1 known resource"),
+            refused.err.contains("is missing 1 of 1 known resource"),
             "{refused:?}"
         );
         assert_eq!(stacks.0.read(".gantrycd/state/b.json"), before);
@@ -313,8 +319,16 @@ fn a_left_over_file_is_no_current_state() {
         stacks.0.write(file, content.to_string());
         stacks.expect(REQUIRE, 0, "");
         stacks.0.remove(".gantrycd/state/b.json");
-        stacks.expect(REQUIRE, 2, &format!("b has only {file}"));
-        stacks.expect("status", 0, "its backend: run `gantrycd-ls refresh b`");
+        stacks.expect(
+            REQUIRE,
+            2,
+            &format!("the only state for stack `b` is `{file}`"),
+        );
+        stacks.expect(
+            "status",
+            0,
+            "the stack's backend: run `gantrycd-ls refresh b`",
+        );
     }
 }
 
@@ -323,8 +337,8 @@ fn an_external_path_must_match_a_file() {
     let stacks = TwoStacks::new();
     let settings = "states {\n  external \"x\" { path = \"other/*.txt\" }\n}\n";
     stacks.0.write("gantrycd.hcl", settings);
-    stacks.expect("check", 0, "matches no file");
-    stacks.expect(REQUIRE, 2, "matches no file");
+    stacks.expect("check", 0, "doesn't match any files");
+    stacks.expect(REQUIRE, 2, "doesn't match any files");
     stacks.0.write("other/x.txt", shown(&[]).to_string());
     stacks.expect(REQUIRE, 0, "");
 }
@@ -336,7 +350,7 @@ fn the_copy_of_a_deleted_stack_is_named_and_can_be_deleted() {
     std::fs::remove_dir_all(stacks.0.path("b")).unwrap();
     stacks.0.write("a/main.tf", "provider \"aws\" {}\n");
     let command = "`gantrycd-ls refresh --force b`";
-    stacks.expect("check", 1, "the directory of b is gone");
+    stacks.expect("check", 1, "the directory of stack `b` no longer exists");
     for (asked, code) in [
         ("check", 1),
         ("status", 0),

@@ -198,9 +198,9 @@ fn check_fails_if_it_may_not_read_something() {
         (
             "b/main.tf",
             1,
-            "warning[unreadable-file]: The file b/main.tf",
+            "warning[unreadable-file]: The file `b/main.tf`",
         ),
-        ("b", 1, "warning[unreadable-file]: The directory b"),
+        ("b", 1, "warning[unreadable-file]: The directory `b`"),
     ] {
         let (found, output) = check_without_access(&workspace, closed);
         assert!(output.contains(text), "{closed}: {output}");

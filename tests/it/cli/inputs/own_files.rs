@@ -115,7 +115,7 @@ fn a_damaged_cache_of_schemas_or_variables_is_named() {
     workspace.write(".gantrycd/schemas/x.json", "{");
     let warnings = run(workspace.root(), &["check"]).err;
     assert_eq!(
-        warnings.matches("so it is not used").count(),
+        warnings.matches("ignored, because it is corrupt").count(),
         2,
         "{warnings}"
     );

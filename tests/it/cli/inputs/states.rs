@@ -79,12 +79,12 @@ fn a_damaged_state_is_a_finding() {
         (
             "b/state.json",
             format!("12:00 STDOUT tofu: {shown}").into(),
-            "a state starts with",
+            "a state file must start with",
         ),
         (
             "b/state.json",
             shown.replace("1.0", "9.0").into(),
-            "is newer",
+            "is too new",
         ),
         (
             "b/terraform.tfstate",
@@ -122,7 +122,7 @@ fn an_unreadable_state_outside_of_the_checked_path_is_named() {
     assert!(
         checked
             .err
-            .starts_with("warning: b/terraform.tfstate: truncated"),
+            .starts_with("warning: b/terraform.tfstate: the file is truncated"),
         "{checked:?}"
     );
     assert_eq!(run(workspace.root(), &["check", "b"]).err, "");
@@ -279,7 +279,7 @@ fn import_state_takes_the_path_of_a_stack() {
     assert!(
         refused
             .err
-            .contains("no stack of this workspace is called nowhere"),
+            .contains("no stack named `nowhere` in this workspace"),
         "{refused:?}"
     );
 }

@@ -127,7 +127,7 @@ fn an_update_renames_only_if_the_new_name_is_known() {
     assert!(
         run_with_plan(&example, "check")
             .err
-            .contains("1 resource with an unknown result: aws_iam_user.x")
+            .contains("1 resource with an unknown result: `aws_iam_user.x`")
     );
 }
 
@@ -282,7 +282,7 @@ fn a_destroyed_resource_without_an_identity_is_named() {
     );
     let note = run_with_plan(&example, "check").err;
     assert!(
-        note.contains("destroys 1 resource without an identity: aws_iam_role_policy.x"),
+        note.contains("destroys 1 resource without an identity: `aws_iam_role_policy.x`"),
         "{note}"
     );
 }

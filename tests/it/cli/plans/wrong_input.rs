@@ -11,17 +11,17 @@ fn a_wrong_file_gets_its_cause_and_the_right_command() {
         ("PK\x03\x04\x14\0not-a-real-secret", "binary plan"),
         (
             "{\"@level\":\"info\",\"type\":\"version\"}\n{\"@level\":\"info\"}\n",
-            "log of `plan -json`",
+            "log output of `plan -json`",
         ),
         (
             &example.read("live/b/terraform.tfstate"),
-            "a state, not a plan",
+            "is state, not a plan",
         ),
         (
             r#"{"format_version":"1.0","values":{}}"#,
-            "a state, not a plan",
+            "is state, not a plan",
         ),
-        (r#"{"format_version":"1.0"}"#, "a state, not a plan"),
+        (r#"{"format_version":"1.0"}"#, "is state, not a plan"),
         (
             r#"{"meta":{},"encrypted_data":"not-a-real-secret"}"#,
             "encrypted",
@@ -31,10 +31,10 @@ fn a_wrong_file_gets_its_cause_and_the_right_command() {
         ("\n", "empty"),
         (
             "Terraform will perform the following actions",
-            "no line of the file starts a JSON object",
+            "none of the file's lines starts a JSON object",
         ),
-        (&plan[..plan.len() - 20], "ends before"),
-        (&plan.repeat(2), "more text after the plan"),
+        (&plan[..plan.len() - 20], "is truncated"),
+        (&plan.repeat(2), "extra text after the plan"),
         (
             &plan.replace("\"errored\":false", "\"errored\":true"),
             "the plan failed",
@@ -74,12 +74,12 @@ fn only_a_new_minor_version_is_read() {
 fn wrong_options_are_refused() {
     let example = case("forget");
     for (options, cause) in [
-        ("plan.json", "name the stack and the file"),
-        ("=plan.json", "name the stack and the file"),
+        ("plan.json", "expected a stack and a file"),
+        ("=plan.json", "expected a stack and a file"),
         ("live/b=missing.json", "live/b=missing.json"),
         ("live/b=live", "live/b=live"),
         ("live/b=-", "empty"),
-        ("lve/b=plan.json", "no such stack. Did you mean live/b?"),
+        ("lve/b=plan.json", "no such stack. Did you mean `live/b`?"),
         ("live/c@prod=plan.json", "no such stack"),
         ("live/b@=plan.json", "no such stack"),
         (
@@ -111,7 +111,7 @@ fn the_plan_of_another_stack_gets_a_note() {
     example.write("plan.json", case("force-new-argument").read("plan.json"));
     let note = run_with_plan(&example, "check").err;
     assert!(
-        note.contains("another stack: it lacks most objects"),
+        note.contains("another stack: most objects in this stack's state are missing"),
         "{note}"
     );
     example.remove("live/b/terraform.tfstate");
