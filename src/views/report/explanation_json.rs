@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Timing;
-use gantrycd_identity::{IdOrigin, IdentityResult, Section, SectionValue, Trace};
+use gantrycd_identity::{IdOrigin, IdentityResult, Section, SectionValue, TagScheme, Trace};
 use gantrycd_inputs::project::TagSupport;
 use gantrycd_inputs::state::{identity_json, merge_objects, no_identity_json};
 use gantrycd_language::eval::Location;
@@ -96,7 +96,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         })),
         "takes_tags": explanation.tag_support.as_ref().map(|(support, evidence)| json!({
             "takes": *support == TagSupport::Map,
-            "how": support.describe(&explanation.address.resource_type),
+            "how": tag_support_value(*support, &explanation.address.resource_type),
             "evidence": evidence.to_string(),
         })),
         "unreached": explanation.unreached_tag.as_ref().map(|tag| json!({
@@ -225,4 +225,16 @@ fn tag_json(snapshot: &Snapshot, configured: &ConfiguredTag) -> Value {
         "through": references.collect::<Vec<_>>(),
         "unknown": unknowns.collect::<Vec<_>>(),
     })
+}
+
+/// The value of `takes_tags.how`. Scripts may compare it, so it keeps its released wording.
+fn tag_support_value(support: TagSupport, resource_type: &str) -> String {
+    let noun = TagScheme::for_type(resource_type).noun;
+    match support {
+        TagSupport::Map => format!("takes {noun}s"),
+        TagSupport::None => format!("takes no {noun}s"),
+        TagSupport::Blocks => format!("takes {noun}s as blocks, which gantrycd does not read"),
+        TagSupport::Selector => format!("uses its {noun}s to select other objects"),
+        TagSupport::Other => format!("has no {noun}s that gantrycd reads"),
+    }
 }

@@ -13,18 +13,11 @@ pub(crate) fn workspace() -> Example {
 
 /// Descriptions that were reworded after the release, as the field, the released text and the
 /// current text. Scripts read the boolean `takes_tags.takes` instead.
-const REWORDED: [[&str; 3]; 2] = [
-    [
-        "explain.resources.takes_tags.how",
-        "takes tags",
-        "supports tags",
-    ],
-    [
-        "explain.resources.takes_tags.evidence",
-        "as aws_s3_bucket.customer_uploads in this stack's state shows",
-        "judging by `aws_s3_bucket.customer_uploads` in this stack's state",
-    ],
-];
+const REWORDED: [[&str; 3]; 1] = [[
+    "explain.resources.takes_tags.evidence",
+    "as aws_s3_bucket.customer_uploads in this stack's state shows",
+    "judging by `aws_s3_bucket.customer_uploads` in this stack's state",
+]];
 
 /// Asserts that `new` has every field and value of `old`. Only sentences may change.
 fn assert_extends(new: &Value, old: &Value, path: &str) {
