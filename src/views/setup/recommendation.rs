@@ -150,7 +150,7 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
 
 const PASTE_SCOPES: &str = "add this to gantrycd.hcl, filling in your account IDs";
 const PASTE_VARIABLES: &str = "in gantrycd.hcl, set the variables that your pipeline passes to \
-    each stack, either with `var_files` or like this";
+    each stack, either with `var_files` or with a block like the one below";
 
 /// Counts the resources that would be compared after a fetch of the states in a gap. A state also
 /// has the ids that the configuration of its stack does not show.

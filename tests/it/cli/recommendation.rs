@@ -192,7 +192,7 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
     let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
     workspace.write("gantrycd.hcl", settings);
     let step = find_step(&workspace);
-    let advice_end = "or like this (adds about 1 resource to the comparison)\n";
+    let advice_end = "like the one below (adds about 1 resource to the comparison)\n";
     let (_, block) = step.split_once(advice_end).expect(&step);
     workspace.write("gantrycd.hcl", format!("{settings}{block}"));
     assert_eq!(paste(&workspace, ""), [1, 0]);

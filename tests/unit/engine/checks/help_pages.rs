@@ -178,7 +178,7 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
     parts.push("## Example".into());
     parts.extend(render_section(&doc.example));
     parts.push(render_message(finding));
-    parts.push("## Repair".into());
+    parts.push("## How to fix".into());
     parts.extend(render_section(&doc.fixed));
     if finding.fixes(&snapshot).into_iter().any(|fix| fix.is_safe) {
         parts.push("`gantrycd-ls check --fix` repairs this example.".into());
