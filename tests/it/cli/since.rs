@@ -243,7 +243,7 @@ fn affected_takes_the_files_from_git_and_lists_deleted_stacks() {
 
     let listed = repository.run("affected --since=HEAD");
     assert_eq!(listed.out, "a\nb\nmoved/c\nnew\n");
-    assert!(listed.err.contains("b was deleted"), "{listed:?}");
+    assert!(listed.err.contains("stack `b` was deleted"), "{listed:?}");
     let report = json(&repository.run("affected --since=HEAD --format=json d/main.tf"));
     let names = report["stacks"].as_array().unwrap().iter();
     let names = Vec::from_iter(names.map(|stack| &stack["name"]));

@@ -63,7 +63,10 @@ fn the_analysis_starts_again_if_a_cached_state_is_lost() {
         assert_eq!(editor.problems("b/main.tf"), ["1 error duplicate-identity"]);
         assert_eq!(
             editor.take_log(),
-            ["warning: The cache is damaged, and a state has changed. All stacks are read again."]
+            [
+                "warning: The cache is damaged and a state file has changed, so all stacks are \
+                 being reloaded."
+            ]
         );
         editor.finish();
     }

@@ -169,7 +169,7 @@ fn an_arn_in_a_file_links_to_the_resource() {
     let link = json!([{
         "range": range([0, 4, 0, 4 + CERTIFICATE.len() as u32]),
         "target": format!("{}#L7", uri(&example.path(OWNER))),
-        "tooltip": "Owned by aws_acm_certificate.wildcard of live/account",
+        "tooltip": "Managed by `aws_acm_certificate.wildcard` in stack `live/account`",
     }]);
     assert_eq!(links, link);
     let answer = request_definition(&mut editor, "live/web/notes.tf", 0, 9);

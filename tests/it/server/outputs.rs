@@ -123,7 +123,7 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
             found["message"]
                 .as_str()
                 .unwrap()
-                .contains("breaks app: it removes the output vpc")
+                .contains("breaks stack `app` by removing the output `vpc`")
         );
         let [in_reader] = expect_diagnostics(&mut editor, READER);
         assert_eq!(in_reader["range"], range([0, 23, 0, 26]));
@@ -131,7 +131,7 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
         let fix = &editor.code_actions(OUTPUTS, [1, 15, 1, 15], None)[0];
         assert_eq!(
             fix["title"],
-            "Update the readers of vpc to network (apply net first)"
+            "Update references from `vpc` to `network` (apply stack `net` first)"
         );
         let edits = json!({
             uri(&example.path(READER)): [{ "range": range([0, 23, 0, 26]), "newText": "network" }],
@@ -173,16 +173,22 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     editor.edit(OUTPUTS, &[([0, 8, 0, 11], "network")]);
     let [found] = expect_diagnostics(&mut editor, OUTPUTS);
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let title = "The applies of 2 stacks remove the output vpc that dev/app and prod/app need";
+    let title = "The next applies in 2 stacks remove the output `vpc` that stacks `dev/app` and \
+                 `prod/app` need";
     assert_eq!((lines[0], lines.len()), (title, 3));
 
     let mut fixes = editor.code_actions(OUTPUTS, [0, 9, 0, 9], None);
     assert_eq!(fixes.pop().unwrap()["title"], "Fetch state");
-    fixes.retain(|fix| !fix["title"].as_str().unwrap().starts_with("Allow"));
+    fixes.retain(|fix| {
+        !fix["title"]
+            .as_str()
+            .unwrap()
+            .starts_with("Suppress missing-output")
+    });
     assert_eq!(fixes.len(), 1);
     assert_eq!(
         fixes[0]["title"],
-        "Update the readers of vpc to network (apply dev/net and prod/net first)"
+        "Update references from `vpc` to `network` (apply stacks `dev/net` and `prod/net` first)"
     );
     assert_eq!(fixes[0]["edit"]["changes"].as_object().unwrap().len(), 2);
 }
@@ -192,7 +198,7 @@ fn check_reports_the_output_of_a_shared_module_once_and_json_keeps_each_finding(
     let example = units_with_one_module("subnet");
     let text = cli::run(example.root(), &["check"]).out;
     assert_eq!(text.matches("[missing-output]").count(), 1, "{text}");
-    assert!(text.contains("with the same module: prod/net"), "{text}");
+    assert!(text.contains("with this root module: `prod/net`"), "{text}");
     assert!(text.contains("prod/app/terragrunt.hcl:2"), "{text}");
     let report = cli::json(&cli::run(example.root(), &["check", "--format", "json"]));
     assert_eq!(report["findings"].as_array().unwrap().len(), 2);
@@ -228,7 +234,7 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     let mut editor = TestEditor::start(example.root());
     let [found] = expect_diagnostics(&mut editor, "net/main.tf");
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let doubt = "it is unknown whether app still needs it";
+    let doubt = "couldn't determine whether stack `app` still needs it";
     assert!(lines.len() == 4 && lines[1].ends_with(doubt), "{lines:?}");
     assert!(
         lines[3].starts_with(&format!("note: {doubt}: ")),

@@ -59,7 +59,7 @@ fn the_status_has_the_number_of_stacks_and_findings() {
     let gaps = status["coverage"]["gaps"].take();
     assert_eq!(
         gaps[0],
-        "3 resources have an invalid gantrycd tag (emulators/bob)"
+        "3 resources have an invalid gantrycd tag (stack `emulators/bob`)"
     );
     assert_eq!(
         status,
@@ -111,17 +111,18 @@ fn the_status_and_the_tree_name_the_harm_first() {
     assert_eq!(editor.status()["errors"], 5);
     editor.open(LEGACY);
     editor.edit(LEGACY, &[([3, 0, 10, 0], "")]);
-    assert_eq!(editor.status()["harm"], "1 destruction");
+    assert_eq!(editor.status()["harm"], "1 deletion");
     let first = &request_tree(&mut editor, None)[0];
     assert_eq!(
         [&first["kind"], &first["description"]],
-        ["harms", "1 destruction"]
+        ["harms", "1 deletion"]
     );
     let harm = &request_tree(&mut editor, Some(&first["id"]))[0];
     assert_eq!(harm["label"], "live/legacy: bucket customer_uploads");
     assert_eq!(
         harm["description"],
-        "The next apply destroys a bucket of live/account (aws_s3_bucket.customer_uploads is deleted)"
+        "The next apply destroys a bucket managed by stack `live/account` \
+         (`aws_s3_bucket.customer_uploads` was deleted)"
     );
 
     let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
@@ -160,8 +161,8 @@ fn the_tree_loads_each_node_on_request() {
             "id": null,
             "label": "aws_s3_bucket.customer_uploads",
             "description": "live/legacy",
-            "tooltip": "aws_s3_bucket.customer_uploads of live/legacy\n\
-                arn:aws:s3:::example-shop-uploads-eu-west-1",
+            "tooltip": "`aws_s3_bucket.customer_uploads` in stack `live/legacy`\n\
+                        arn:aws:s3:::example-shop-uploads-eu-west-1",
             "kind": "duplicate-resource",
             "location": { "uri": uri(&example.path(LEGACY)), "range": range([3, 0, 3, 43]) },
             "hasChildren": false,
@@ -254,7 +255,7 @@ fn explain_accepts_a_position_or_an_address() {
         assert_eq!(answer["root"], uri(example.root()));
         let text = answer["text"].as_str().unwrap();
         assert!(
-            text.starts_with("aws_s3_bucket.customer_uploads of live/legacy\n──"),
+            text.starts_with("`aws_s3_bucket.customer_uploads` in stack `live/legacy`\n──"),
             "{text}"
         );
         assert!(text.contains("live/legacy/main.tf:4:1"), "{text}");
@@ -279,7 +280,7 @@ fn explain_returns_a_reason_if_there_is_no_resource() {
         ),
         (
             json!([{ "subject": "aws_sqs_queue.missing" }]),
-            "aws_sqs_queue.missing was not found; did you mean aws_sqs_queue.orders?",
+            "`aws_sqs_queue.missing` was not found; did you mean `aws_sqs_queue.orders`?",
         ),
     ];
     for (asked, why) in cases {

@@ -10,7 +10,8 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
 use serde_json::json;
 
 const NOTHING: [&str; 0] = [];
-const HARM: &str = "warning breaks-reader: The next apply destroys a topic that shop/orders reads";
+const HARM: &str = "warning breaks-reader: The next apply destroys a topic that stack \
+                    `shop/orders` reads";
 const BROKEN_READER: &str = "2 warning breaks-reader";
 const DUPLICATE: &str = "1 error duplicate-identity";
 const OWNER: &str = "platform/events/main.tf";
@@ -75,7 +76,7 @@ fn findings_within_one_repository_appear_once() {
     let mut editor = start(&parent, &["platform", "shop"]);
     let together = list_problems(&mut editor).into_iter();
     assert_eq!(
-        Vec::from_iter(together.map(|it| it.replace(" shop/", " "))),
+        Vec::from_iter(together.map(|it| it.replace("`shop/", "`"))),
         alone
     );
 

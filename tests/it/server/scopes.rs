@@ -1,8 +1,11 @@
-//! The quick fixes for `unknown-scope`, and edits of `scopes`.
+//! The note `unknown-scope` and its quick fixes, edits of `scopes`, and scratch folders.
 
 use gantrycd_support::example::Example;
+use gantrycd_support::git;
 use gantrycd_support::test_editor::TestEditor;
 use serde_json::json;
+
+use crate::cli;
 
 #[test]
 fn the_fix_creates_the_settings_and_the_server_follows_them() {
@@ -35,7 +38,7 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
     assert_eq!(actions[0]["title"], "Fetch state");
     assert_eq!(
         actions[1]["title"],
-        "Declare that b uses the same account as a"
+        "Declare that stack `b` uses the same account as stack `a`"
     );
     let changes = &actions[1]["edit"]["documentChanges"];
     assert_eq!(changes[0]["kind"], "create");
@@ -84,7 +87,7 @@ fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
         let actions = editor.code_actions("b/main.tf", [0, 3, 0, 3], None);
         let fix = actions
             .iter()
-            .find(|it| it["title"] == format!("Declare that b uses {title} a"));
+            .find(|it| it["title"] == format!("Declare that stack `b` uses {title} stack `a`"));
         let edit = &fix.unwrap()["edit"]["documentChanges"][1]["edits"][0];
         workspace.write("gantrycd.hcl", edit["newText"].as_str().unwrap());
         let after = editor.all_problems().concat();
@@ -226,7 +229,65 @@ fn a_slot_with_a_hidden_name_is_not_called_the_only_one() {
     workspace.write("b/main.tf", PROVIDER);
     let (_, error) = type_block(&workspace, &user.replace('}', "  path = \"/b/\"\n}"));
     assert!(
-        error.contains("only one user can exist with this name in an account"),
+        error.contains("there can be only one user with this name per account"),
         "{error}"
     );
+}
+
+#[test]
+fn a_globally_unique_name_conflicts_in_any_scope() {
+    const UNIQUE: &str = "must be globally unique";
+    for (provider, kind, arguments, wanted, unwanted) in [
+        (
+            "provider \"azurerm\" {\n  features {}\n}\n",
+            "azurerm_storage_account",
+            "name = \"shopfiles\"\nresource_group_name = \"shop\"",
+            UNIQUE,
+            "if both stacks use",
+        ),
+        (
+            PROVIDER,
+            "aws_iam_role",
+            "name = \"shopfiles\"",
+            "if both stacks use the same account",
+            UNIQUE,
+        ),
+    ] {
+        let block = format!("resource {kind:?} \"x\" {{\n{arguments}\n}}\n");
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", format!("{block}{provider}"));
+        workspace.write("b/main.tf", provider);
+        let (_, note) = type_block(&workspace, &block);
+        assert!(note.contains(wanted) && !note.contains(unwanted), "{note}");
+    }
+}
+
+#[test]
+fn only_a_lone_directory_outside_of_git_says_that_nothing_else_is_checked() {
+    for (files, is_repository, is_lone) in [
+        (&["main.tf"][..], false, true),
+        (&["main.tf"], true, false),
+        (&["main.tf", "b/main.tf"], false, false),
+    ] {
+        let workspace = Example::empty();
+        for file in files {
+            workspace.write(file, format!("{QUEUE}{PROVIDER}"));
+        }
+        if is_repository {
+            git::run(workspace.root(), "init --initial-branch=main");
+        }
+        let mut editor = TestEditor::start(workspace.root());
+        let (hover, _) = editor.hover("main.tf", 0, 3).unwrap();
+        assert_eq!(
+            hover.contains("Only this directory is being checked"),
+            is_lone,
+            "{hover}"
+        );
+        let report = cli::run(workspace.root(), &["check"]).out;
+        assert_eq!(
+            report.contains("Only this directory was checked"),
+            is_lone,
+            "{report}"
+        );
+    }
 }

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 const OLD: &str = "split/old/main.tf";
 const NEW: &str = "split/new/main.tf";
 const TABLE: &str = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\" }\n";
-const WARNING: &str =
-    "warning: gantrycd: split/old/main.tf is changed too, but not saved. Save it before any apply.";
+const WARNING: &str = "warning: gantrycd: split/old/main.tf was also changed but not saved. Save \
+                       it before you apply.";
 
 /// The server gives an editor this time to save further files by itself.
 const SAVE_PAUSE: Duration = Duration::from_secs(1);
@@ -156,12 +156,12 @@ fn the_title_warns_of_an_old_copy() {
     workspace.write("gantrycd.hcl", "");
     gantrycd_support::tools::run(import.args(["import-state", "split/old", state]));
     workspace.remove(state);
-    let title = "Finish the move of 1 resource from split/old to split/new";
+    let title = "Finish the move of 1 resource from stack `split/old` to stack `split/new`";
     for (days, warning) in [
         (7, ""),
         (
             0,
-            " (fetch the states first: the state of split/old is older than 0 days)",
+            " (fetch state first: the state of stack `split/old` is older than 0 days)",
         ),
     ] {
         let settings = json!({ "states": { "max_age_days": days } });

@@ -75,7 +75,7 @@ fn one_problem_has_the_proven_and_the_assumed_victims_of_all_repositories() {
         "{shown:#?}"
     );
     assert!(
-        shown[0].contains("platform/logs and shop/orders"),
+        shown[0].contains("stacks `platform/logs` and `shop/orders`"),
         "{shown:#?}"
     );
 }
@@ -146,9 +146,12 @@ fn a_deletion_names_its_block_and_has_its_fix_on_the_whole_line() {
     git::commit_all(&parent.path("platform"));
     let mut editor = open_both(&parent);
     editor.open_with(OWNER, &audit);
-    assert!(editor.all_problems()[0].contains("reads (aws_sns_topic.events is deleted)\n"));
+    assert!(editor.all_problems()[0].contains("reads (`aws_sns_topic.events` was deleted)\n"));
     let at_start = list_titles(&mut editor, OWNER, [0; 4]);
-    assert!(at_start.contains("Fetch state of shop"), "{at_start}");
+    assert!(
+        at_start.contains("Fetch state for repository `shop`"),
+        "{at_start}"
+    );
     assert_eq!(list_titles(&mut editor, OWNER, [0, 14, 0, 14]), at_start);
 }
 
@@ -332,7 +335,7 @@ fn a_client_without_our_plugin_gets_a_message_in_place_of_the_question() {
         editor.advance(Duration::from_millis(500));
         assert_eq!(
             editor.take_notices(),
-            ["information: gantrycd: to find duplicates, take the quick fix \"Fetch state\""]
+            ["information: gantrycd needs state: use quick fix \"Fetch state\" on a resource"]
         );
         assert!(
             editor

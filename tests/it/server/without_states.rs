@@ -41,43 +41,47 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "aws_sqs_queue",
             "name = \"jobs\"",
-            "Queue `jobs` in eu-west-1. Its identity needs the account.",
+            "Queue `jobs` in eu-west-1. It can't be compared by ID yet, because its account is \
+             unknown.",
         ),
         (
             "aws_iam_role",
             "name = \"${var.env}-ci\"",
-            "Role `dev-ci`, with the defaults of its variables. ",
+            "Role `dev-ci`, assuming variable defaults. ",
         ),
         (
             "aws_iam_role",
             "name = lower(join(\"-\", [var.open, \"CI\"]))",
-            "Role `*-ci`. Its identity needs the value of `var.open`",
+            "Role `*-ci`. It can't be compared by ID yet, because that requires the value of \
+             `var.open`",
         ),
         (
             "aws_iam_role",
             "name = format(\"%s-ci\", var.secret)",
-            "Its ID can't be predicted",
+            "It can't be compared by ID yet, because a value in its ID is generated",
         ),
         (
             "fastly_service_vcl",
             "name = upper(\"cdn\")",
-            "Name `CDN`. Its provider has no identities.",
+            "Named `CDN`. Not checked for duplicates, because gantrycd can't identify resources \
+             of this type by ID.",
         ),
         (
             "kubernetes_namespace",
             "metadata {\n name = \"web\"\n}",
-            "Name `web`.",
+            "Named `web`.",
         ),
         ("aws_vpc", "", "Its ID is only known after an apply."),
         (
             "aws_s3_bucket",
             "bucket = \"files\"",
-            "After the next apply: `arn:aws:s3:::files`",
+            "Predicted identity: `arn:aws:s3:::files`",
         ),
         (
             "google_project_iam_member",
             "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
-            "Grant `m`. Its provider gives this type no identity.",
+            "Grant `m`. Compared with other stacks by its arguments, because gantrycd can't \
+             identify resources of this type by ID.",
         ),
     ] {
         editor.open_with(
@@ -96,7 +100,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
     editor.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     let (text, _) = editor.hover("live/a/main.tf", 0, 12).unwrap();
     assert!(
-        text.contains("needs the account and the region")
+        text.contains("its account and region are unknown")
             && text.ends_with("run `gantrycd-ls init`"),
         "{text}"
     );
@@ -119,11 +123,11 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
     let actions = editor.code_actions("live/b/main.tf", [0; 4], None);
     assert_eq!(
         actions[0]["title"],
-        "Declare that live/b uses the same account as live/a"
+        "Declare that stack `live/b` uses the same account as stack `live/a`"
     );
     assert_eq!(
         actions[3]["title"],
-        "Declare one account of aws for 3 stacks: live/*"
+        "Declare that 3 stacks (`live/*`) use the same `aws` account"
     );
     let settings = &actions[3]["edit"]["documentChanges"][1]["edits"][0]["newText"];
     editor.open_with("gantrycd.hcl", settings.as_str().unwrap());
@@ -194,7 +198,8 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
     let mut editor = TestEditor::start(clone.root());
     editor.open_with("live/b/main.tf", &template);
     let shown = editor.all_problems().concat();
-    let expected = "live/b/main.tf:1 error same-slot: This launch template is also created by live/a, so the second apply fails\n";
+    let expected = "live/b/main.tf:1 error same-slot: This launch template is also created by \
+                    stack `live/a`, so one apply fails\n";
     assert!(shown.starts_with(expected), "{shown}");
 }
 
@@ -237,7 +242,11 @@ fn the_hover_of_a_module_names_the_missing_part_once() {
     let (text, _) = TestEditor::start(clone.root())
         .hover("m/main.tf", 0, 12)
         .unwrap();
-    assert_eq!(text.matches("Its identity needs").count(), 1, "{text}");
+    assert_eq!(
+        text.matches("It can't be compared by ID yet").count(),
+        1,
+        "{text}"
+    );
 }
 
 #[test]

@@ -124,7 +124,9 @@ fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
         for diagnostic in &diagnostics.list {
             let range = &diagnostic["range"];
             if diagnostic["code"] == "breaks-reader"
-                || diagnostic.to_string().contains("its block is gone")
+                || diagnostic
+                    .to_string()
+                    .contains("it is no longer in the configuration")
             {
                 deletions.extend(diagnostic["message"].as_str().unwrap().lines().next());
             } else if diagnostic["code"] != "missing-output" || range["start"] != range["end"] {

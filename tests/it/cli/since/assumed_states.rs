@@ -18,8 +18,11 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
         assert_eq!(repository.findings(""), NOTHING);
         assert_eq!(repository.new_findings(), BREAKS, "{content}");
         let text = repository.run("check --since=main").out;
-        assert!(text.contains("a topic that orders reads"), "{text}");
-        assert!(text.contains("assumes that main is deployed"), "{text}");
+        assert!(text.contains("a topic that stack `orders` reads"), "{text}");
+        assert!(
+            text.contains("assumes that revision `main` is what's deployed"),
+            "{text}"
+        );
     }
 }
 
@@ -170,7 +173,7 @@ fn a_recorded_id_of_a_deleted_stack_counts_until_its_block_gives_it_up() {
     assert_eq!(repository.new_findings(), ["warning missing-stack orders"]);
     let text = repository.run("check --since=HEAD").out;
     assert!(
-        text.contains("orders uses a topic of the deleted stack events"),
+        text.contains("Stack `orders` uses a topic from the deleted stack `events`"),
         "{text}"
     );
     repository.write(
@@ -313,7 +316,10 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
     assert_eq!(repository.findings(""), NOTHING);
     assert_eq!(repository.new_findings(), ["warning missing-stack web"]);
     let text = repository.run("check --since=main").out;
-    assert!(text.contains("assumes that main is deployed"), "{text}");
+    assert!(
+        text.contains("assumes that revision `main` is what's deployed"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -330,7 +336,9 @@ fn assumed_rows_are_no_state() {
     let required = repository.run("check --since=HEAD --require-states");
     assert_eq!(required.code, Some(2));
     assert!(
-        required.err.contains("events has no readable state"),
+        required
+            .err
+            .contains("stack `events` has no readable state"),
         "{required:?}"
     );
 

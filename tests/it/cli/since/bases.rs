@@ -31,14 +31,15 @@ fn assert_base(repository: &Repository, revision: &str, commits_behind: usize) {
     editor.open_with("a/main.tf", "\n");
     let problems = editor::list_problems(&mut editor);
     assert!(
-        problems.len() == 1 && problems[0].contains("a topic that b reads"),
+        problems.len() == 1 && problems[0].contains("a topic that stack `b` reads"),
         "{problems:?}"
     );
 }
 
-/// Runs the command in a message.
+/// Runs the Git command that a message suggests.
 pub(super) fn follow_advice(repository: &Repository, message: &str) {
-    let command = message.split('`').nth(1).expect(message);
+    let mut quoted = message.split('`').skip(1).step_by(2);
+    let command = quoted.find(|it| it.starts_with("git ")).expect(message);
     tools::run(
         Command::new("sh")
             .args(["-c", command])
@@ -144,13 +145,13 @@ fn the_remedy_for_an_incomplete_clone_brings_the_warning() {
 fn a_failure_of_git_is_shown_with_its_reason() {
     let repository = Repository::new(&[("a", TOPIC)]);
     let mut editor = with_status(&repository).env("PATH", "").start();
-    assert!(take_gap(&mut editor).contains("not on the path"));
+    assert!(take_gap(&mut editor).contains("not on the PATH"));
     assert!(
         editor
             .hover("a/main.tf", 0, 0)
             .unwrap()
             .0
-            .contains("not on the path")
+            .contains("not on the PATH")
     );
     repository.write(".git/index", "damaged");
     assert!(take_gap(&mut with_status(&repository).start()).contains("index file"));

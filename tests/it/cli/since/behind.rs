@@ -53,7 +53,7 @@ fn a_reader_that_only_the_tip_has_still_reads() {
     assert_eq!(repository.findings(""), NOTHING);
     let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
-        shown.contains("only origin/main has this code in b/main.tf"),
+        shown.contains("code in `b/main.tf` that only exists in origin/main"),
         "{shown}"
     );
     assert_eq!(
@@ -289,7 +289,7 @@ fn a_conflict_is_a_gap_and_no_harm() {
     assert_eq!(repository.findings(SINCE), ["information branch-behind a"]);
     let report = check(&repository, "--format=text").out;
     assert!(
-        report.contains("edits of a/main.tf that conflict with yours"),
+        report.contains("changes to `a/main.tf` in origin/main conflict with yours"),
         "{report}"
     );
     assert_eq!(
@@ -317,7 +317,7 @@ fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
     assert!(
         report["summary"]["since"]["gaps"]
             .to_string()
-            .contains("other versions of modules")
+            .contains("different module versions")
     );
 }
 
@@ -375,7 +375,7 @@ fn a_state_can_be_ahead_of_the_tip() {
     repository.import_state("c", &rows);
     let shown = TestEditor::start(repository.root()).all_problems();
     assert!(
-        shown.len() == 1 && shown[0].contains("help: do not apply"),
+        shown.len() == 1 && shown[0].contains("help: don't apply"),
         "{shown:?}"
     );
 
@@ -390,7 +390,7 @@ fn a_state_can_be_ahead_of_the_tip() {
     );
     let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
-        shown.contains("only the state of b has") && !shown.contains("do not apply"),
+        shown.contains("only in the state of stack `b`") && !shown.contains("don't apply"),
         "{shown}"
     );
 }

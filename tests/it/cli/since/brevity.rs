@@ -27,7 +27,7 @@ fn a_story_has_each_assumption_and_each_address_once() {
     repository.edit("modules/m/main.tf", "shop-", "store-");
     let report = repository.run("check --since=HEAD").out;
     assert_eq!(report.matches("this assumes").count(), 1, "{report}");
-    let loss = "the contents of module.m.aws_s3_bucket.it in a and b are lost";
+    let loss = "the contents of `module.m.aws_s3_bucket.it` in stacks `a` and `b` are lost";
     assert!(report.contains(loss), "{report}");
 }
 
@@ -111,7 +111,7 @@ fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
     let report = repository.run("check --since=HEAD").out;
     assert_eq!(report.matches("help: ").count(), 2, "{report}");
     assert!(
-        report.contains("likewise for module.m.terraform_data.y\n"),
+        report.contains("the same applies to `module.m.terraform_data.y`\n"),
         "{report}"
     );
     let details = repository.run("check --since=HEAD --details").out;
@@ -140,7 +140,7 @@ fn a_renamed_module_call_lacks_a_moved_block() {
     repository.edit("a/main.tf", "module \"m\"", "module \"files\"");
     let mut editor = TestEditor::start(repository.root());
     let problems = editor::list_problems(&mut editor).join("\n");
-    let title = "module.m has a new address, but no `moved` block";
+    let title = "`module.m` has a new address but no `moved` block";
     assert!(problems.contains(title), "{problems}");
 }
 
@@ -151,7 +151,7 @@ fn the_harm_of_one_replacement_can_be_accepted() {
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
     let actions = editor.code_actions("a/main.tf", [0, 0, 99, 0], None);
-    let title = "Accept this harm with a comment";
+    let title = "Suppress this finding with a comment";
     assert!(actions.iter().any(|it| it["title"] == title), "{actions:?}");
 }
 

@@ -25,7 +25,10 @@ fn a_reader_keeps_its_warning_until_it_has_the_new_name() {
     assert_eq!(repository.new_findings(), WARNING);
     assert_eq!(
         editor::list_problems(&mut TestEditor::start(repository.root())),
-        ["a/main.tf:2 warning breaks-reader: a no longer has a topic that b needs"]
+        [
+            "a/main.tf:2 warning breaks-reader: Stack `a` no longer has a topic that stack `b` \
+             needs"
+        ]
     );
     repository.edit("b/main.tf", "= \"sales\"", "= \"orders\"");
     assert_eq!(repository.new_findings(), NOTHING);

@@ -9,8 +9,8 @@ use regex::Regex;
 
 use super::*;
 
-const HARM: &str = "warning breaks-reader: The next apply destroys a topic that orders reads \
-                    (aws_sns_topic.sales is deleted)";
+const HARM: &str = "warning breaks-reader: The next apply destroys a topic that stack `orders` \
+                    reads (`aws_sns_topic.sales` was deleted)";
 
 /// The server checks this often whether a branch has moved.
 pub(super) const BRANCH_POLL: Duration = Duration::from_secs(1);
@@ -141,7 +141,8 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     );
     editor.open_with("events/main.tf", &text);
     assert_eq!(list_problems(&mut editor), harm);
-    let reservation = "this assumes that origin/main is deployed: no state of";
+    let reservation = "this assumes that revision `origin/main` is what's deployed: no state is \
+                       available for";
     assert!(editor.all_problems()[0].contains(reservation));
     let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
     assert_eq!(actions.last().unwrap()["title"], "Fetch state");
@@ -188,7 +189,7 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
     );
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(
-        hover.contains("Not compared with 2 stacks without a state"),
+        hover.contains("Not compared with 2 stacks whose state hasn't been fetched"),
         "{hover}"
     );
     assert!(!hover.contains("gantrycd-ls refresh"), "{hover}");
@@ -200,7 +201,7 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
 fn an_unknown_revision_is_reported() {
     let repository = with_reader();
     let mut editor = start(&repository, json!({ "since": "trunk" }));
-    assert!(take_warning(&mut editor).contains("this clone has no commit trunk"));
+    assert!(take_warning(&mut editor).contains("revision `trunk` isn't in this clone"));
 }
 
 #[test]
@@ -258,12 +259,13 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         shown.contains(&format!("events/main.tf:3 {HARM}")),
         "{shown}"
     );
-    assert!(
-        shown.contains("this assumes that HEAD is deployed: the stored state of events is older")
-    );
+    assert!(shown.contains(
+        "this assumes that revision `HEAD` is what's deployed: the cached state of stack \
+         `events` predates it"
+    ));
     // Only a stack whose code is newer than its state can have a further apply.
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
-    assert!(!hover.contains("older than"), "{hover}");
+    assert!(!hover.contains("predates"), "{hover}");
     let state = std::fs::File::options()
         .write(true)
         .open(repository.path(".gantrycd/state/events.json"));
@@ -273,7 +275,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         .unwrap();
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(
-        hover.contains("The stored state of events is 3 days old, and older than HEAD"),
+        hover.contains("The cached state of stack `events` is 3 days old and predates `HEAD`"),
         "{hover}"
     );
 
@@ -281,7 +283,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
     editor.open_with("events/main.tf", TOPIC);
     let shown = editor.all_problems().concat();
     assert!(
-        shown.contains("the stored state of events is older than HEAD"),
+        shown.contains("the cached state of stack `events` is older than HEAD"),
         "{shown}"
     );
     assert!(!shown.contains("this assumes that"), "{shown}");
@@ -321,7 +323,7 @@ fn a_deleted_output_has_one_warning() {
     editor.open_with("a/main.tf", "\n");
     let mut problems = list_problems(&mut editor);
     problems.retain(|it| it.starts_with("a/"));
-    let title = "The next apply breaks b: it removes the output id";
+    let title = "The next apply breaks stack `b` by removing the output `id`";
     assert_eq!(
         problems,
         [format!("a/main.tf:1 warning breaks-reader: {title}")]

@@ -7,7 +7,7 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use super::*;
 
 const VARIABLES: &str = "a/terraform.tfvars";
-const WARNING: &str = "git stores a/terraform.tfvars through a filter";
+const WARNING: &str = "Git stores `a/terraform.tfvars` through a filter";
 
 fn with_encoded_name() -> Repository {
     let topic = TOPIC.replace("= \"sales\"", "= var.name");

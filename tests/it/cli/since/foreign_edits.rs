@@ -19,7 +19,7 @@ fn the_unedited_block_of_another_environment_is_no_target_of_a_move() {
     repository.use_profile("new", "dev");
     assert_says(
         &repository.actions("dev/main.tf"),
-        "to new (only if both stacks use one account)",
+        "to stack `new` (only if both stacks use the same account)",
         "prod",
     );
 }
@@ -32,12 +32,12 @@ fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
     assert!(repository.actions("b/main.tf").contains("Finish the move"));
     repository.commit();
     let [_, shown] = repository.advice();
-    assert_says(&shown, "do not apply from here yet", "Finish the move");
+    assert_says(&shown, "don't apply from here yet", "Finish the move");
     assert!(!repository.actions("b/main.tf").contains("Finish the move"));
     assert_eq!(repository.findings("")[0], "error unfinished-move a");
     assert_says(
         &repository.run("check --format=json").out,
-        "unless this edit is yours",
+        "unless you made this edit",
         "destroy = false",
     );
 
@@ -52,7 +52,7 @@ fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
     assert_says(
         &repository.run("check --format=json").out,
         "destroy = false",
-        "unless this edit is yours",
+        "unless you made this edit",
     );
 }
 
@@ -69,7 +69,7 @@ fn only_the_own_deletion_is_forgotten_beside_the_object_of_a_colleague() {
     repository.write("a/main.tf", "\n");
     assert_says(
         &(repository.actions("a/main.tf") + &repository.actions("a/setup.tf")),
-        "remove aws_s3_bucket.logs",
+        "remove `aws_s3_bucket.logs`",
         "fines",
     );
 }
@@ -82,13 +82,25 @@ fn the_base_shows_which_block_of_a_duplicate_is_new() {
         assert_says(
             &text,
             "in stack `b` hasn't been applied yet, choose another value for `bucket`",
-            "second apply",
+            "is also created by",
         );
     }
-    assert!(repository.actions("b/main.tf").contains("manage it in a"));
-    assert_says(&repository.actions("a/main.tf"), "Ignore", "manage it in b");
+    assert!(
+        repository
+            .actions("b/main.tf")
+            .contains("manage it in stack `a`")
+    );
+    assert_says(
+        &repository.actions("a/main.tf"),
+        "Ignore",
+        "manage it in stack `b`",
+    );
     repository.commit();
-    assert_says(&repository.actions("b/main.tf"), "Ignore", "manage it in a");
+    assert_says(
+        &repository.actions("b/main.tf"),
+        "Ignore",
+        "manage it in stack `a`",
+    );
 }
 
 #[test]
@@ -149,7 +161,7 @@ fn the_branch_of_an_environment_is_its_own_base() {
     clone.git("push -u origin work");
     assert_says(
         &TestEditor::start(clone.root()).all_problems().concat(),
-        "origin/prod is deployed",
+        "`origin/prod` is what's deployed",
         "abandoned-state",
     );
 }

@@ -56,7 +56,12 @@ fn a_revision_is_never_an_option_and_needs_a_repository() {
     repository.write(".git", "");
     let failed = repository.run("affected --since=main");
     assert_eq!(failed.code, Some(2));
-    assert!(failed.err.contains("needs `git"), "{failed:?}");
+    assert!(
+        failed
+            .err
+            .contains("`git rev-parse` failed while comparing revisions"),
+        "{failed:?}"
+    );
 }
 
 #[test]

@@ -39,15 +39,15 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
     );
     let run = |limits, arguments| run_with_limits(&repository, &cache, limits, arguments).1;
     assert!(!run(FEW_STEPS, "check").contains("limit"));
-    assert!(run(FEW_STEPS, "graph").contains("links of a may be missing"));
+    assert!(run(FEW_STEPS, "graph").contains("dependencies of stack `a` may be missing"));
 
     repository.write("b/main.tf", "");
     let cached = run(FEW_STEPS, "check --since=HEAD");
     assert!(cached.contains("information[analysis-limit]"), "{cached}");
-    assert!(cached.contains("the analysis of a ends"), "{cached}");
+    assert!(cached.contains("the analysis of stack `a` hit"), "{cached}");
     let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
-        details.contains("a ends at 1 limit (500 steps in one stack)"),
+        details.contains("stack `a` hit 1 limit (500 steps in one stack)"),
         "{details}"
     );
 

@@ -80,10 +80,16 @@ fn an_empty_state_at_the_new_address_is_no_move() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.edit("a/setup.tf", KEY, NEW_KEY);
     let text = repository.run("check --since=HEAD").out;
-    assert!(text.contains("of a may create its resources"), "{text}");
+    assert!(
+        text.contains("of stack `a` may create its resources"),
+        "{text}"
+    );
     repository.import_state("a", &[]);
     let text = repository.run("check --since=HEAD").out;
-    assert!(text.contains("of a creates its resources"), "{text}");
+    assert!(
+        text.contains("of stack `a` creates its resources"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -97,7 +103,7 @@ fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
         repository.write("a/setup.tf", &setup);
         repository.commit();
         let check = || repository.run("check --since=HEAD");
-        let advice = "help: rename the workspace old to new";
+        let advice = "help: rename the workspace `old` to `new`";
 
         repository.write("a/setup.tf", setup.replace("old", "new"));
         let renamed = check();
@@ -117,7 +123,10 @@ fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
         repository.write("a/setup.tf", setup.replace("acme", "other"));
         let moved = check();
         assert!(
-            moved.code == Some(1) && moved.out.contains("\"no state yet\" for a, copy the state"),
+            moved.code == Some(1)
+                && moved
+                    .out
+                    .contains("\"no state yet\" for stack `a`, copy the state"),
             "{}",
             moved.out
         );

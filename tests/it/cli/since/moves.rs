@@ -35,7 +35,10 @@ fn a_move_needs_no_state_but_its_fix_does() {
         let repository = paste(blocks);
         assert_eq!(repository.new_findings(), expected, "{blocks}");
         let text = repository.run("check --since=main shop").out;
-        assert!(text.contains("need the state of shop"), "{text}");
+        assert!(
+            text.contains("come from the state of stack `shop`"),
+            "{text}"
+        );
         repository.edit("orders/setup.tf", "111122223333", "444455556666");
         assert_eq!(repository.new_findings(), NOTHING, "{blocks}");
     }
@@ -87,7 +90,7 @@ fn one_refused_move_keeps_all_files_as_they_are() {
     let refused = repository.run("finish-move --write");
     assert_eq!(refused.code, Some(1));
     assert!(
-        refused.err.contains("aws_iam_access_key.ci: "),
+        refused.err.contains("`aws_iam_access_key.ci`: "),
         "{refused:?}"
     );
     assert_eq!(repository.git("status --short"), "");
@@ -101,7 +104,7 @@ fn the_command_names_the_data_that_no_move_keeps() {
     store_states(&repository, &[]);
     let messages = repository.run("finish-move").err;
     assert!(
-        messages.contains("shop still destroys aws_dynamodb_table.orders"),
+        messages.contains("still destroys `aws_dynamodb_table.orders` in stack `shop`"),
         "{messages}"
     );
 }

@@ -56,7 +56,7 @@ fn the_reader_of_a_moved_object_gets_the_help_of_the_move() {
     move_bucket(&repository);
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor.problems("a/main.tf"), ["1 error unfinished-move"]);
-    assert!(editor.all_problems()[0].contains("this also affects c"));
+    assert!(editor.all_problems()[0].contains("this also affects stack `c`"));
 
     let report = json(&repository.run("check --since=HEAD --format=json"));
     let findings = report["findings"].as_array().unwrap();
@@ -83,7 +83,7 @@ fn the_key_of_another_stack_is_restored_and_no_state_is_copied() {
         repository.edit("b/setup.tf", "\"b\"", "\"a\"");
         let shown = TestEditor::start(repository.root()).all_problems().concat();
         for text in [shown, repository.run("check --since=HEAD").out] {
-            assert!(text.contains("restore the `key` of b"), "{text}");
+            assert!(text.contains("restore the `key` of stack `b`"), "{text}");
             assert!(
                 !["abandoned-state", "init", "new state"]
                     .iter()
@@ -163,9 +163,9 @@ fn each_repository_of_a_window_names_its_own_base() {
         shown
     };
     move_bucket(&own);
-    assert!(show().contains("this assumes that HEAD is deployed"));
+    assert!(show().contains("this assumes that revision `HEAD` is what's deployed"));
     apply_bucket(&own);
-    assert!(show().contains("help: to keep the object, take the quick fix"));
+    assert!(show().contains("help: to keep the object, use the \"Finish the move\" quick fix"));
 }
 
 #[test]
@@ -222,7 +222,7 @@ fn applied_harm_hides_no_pending_loss_at_the_same_line() {
     repository.import_state("c", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
     let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
-        shown.contains("a no longer has") && shown.contains("data-loss"),
+        shown.contains("Stack `a` no longer has") && shown.contains("data-loss"),
         "{shown}"
     );
 }

@@ -85,7 +85,7 @@ fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
         assert_eq!(repository.new_findings(), NOTHING);
         let messages = repository.run("check --since=HEAD").out;
         assert!(
-            messages.contains("shop destroys aws_kms_key.main"),
+            messages.contains("stack `shop` destroys `aws_kms_key.main`"),
             "{messages}"
         );
     }
@@ -107,7 +107,7 @@ fn a_block_beside_another_prefix_loses_its_data() {
     assert_eq!(repository.new_findings(), WARNINGS);
     let refused = repository.run("finish-move --since=HEAD --write");
     assert!(
-        refused.err.contains("give it the values in the state"),
+        refused.err.contains("give it the values from the state"),
         "{refused:?}"
     );
     assert_eq!(repository.read("orders/pasted.tf"), TABLE);
@@ -131,7 +131,7 @@ fn equal_blocks_with_new_labels_are_not_mixed_up() {
     );
     assert_eq!(repository.new_findings(), WARNINGS);
     let refused = repository.run("finish-move --since=HEAD");
-    assert!(refused.err.contains("may be mixed up"), "{refused:?}");
+    assert!(refused.err.contains("could get mixed up"), "{refused:?}");
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn a_common_block_moves_only_with_its_user() {
     assert_eq!(repository.new_findings(), WARNINGS);
     let refused = repository.run("finish-move --since=HEAD");
     assert!(
-        refused.err.contains("module.m.random_password.this: "),
+        refused.err.contains("`module.m.random_password.this`: "),
         "{refused:?}"
     );
 }
@@ -318,8 +318,9 @@ fn each_environment_has_its_own_merge() {
     assert_eq!(repository.new_findings().len(), environments.len());
     let text = repository.run("check --since=HEAD").out;
     for name in environments {
-        let title =
-            format!("{name}/new creates this key again, although the deleted stack {name}/old");
+        let title = format!(
+            "`{name}/new` recreates this key, which belongs to the deleted stack `{name}/old`"
+        );
         assert!(text.contains(&title), "{text}");
     }
 }

@@ -52,7 +52,8 @@ fn the_digests_confirm_the_default_of_the_older_revision() {
         assert_eq!(checked.code, Some(0));
         assert!(
             checked.out.contains(
-                "may replace 1 resource that other stacks need (aws_subnet.jobs of network)"
+                "may replace 1 resource that other stacks need (`aws_subnet.jobs` in stack \
+                 `network`)"
             ),
             "{checked:?}"
         );
@@ -147,7 +148,7 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
     ] {
         let report = review_granted_object(resource_type, body, state.clone(), edit);
         assert!(
-            report.contains(&format!("a may replace {resource_type}.x")),
+            report.contains(&format!("stack `a` may replace `{resource_type}.x`")),
             "{report}"
         );
         assert!(report.contains("1 edit not checked"), "{report}");
@@ -158,7 +159,7 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
             ["\"x\" {", "\"x\" {\ndescription = \"new\""],
         );
         assert!(
-            report.contains(&format!("a updates {resource_type}.x")),
+            report.contains(&format!("stack `a` updates `{resource_type}.x`")),
             "{report}"
         );
     }

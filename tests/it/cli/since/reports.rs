@@ -96,7 +96,7 @@ impl Repository {
         let report = self.report("");
         let lines = report
             .lines()
-            .skip_while(|line| !line.starts_with("The change touches"));
+            .skip_while(|line| !line.starts_with("This change affects"));
         let lines = lines.skip(1).take_while(|line| !line.is_empty());
         lines.map(|line| line.trim().to_owned()).collect()
     }
@@ -172,16 +172,17 @@ fn two_edits_are_two_problems_and_a_deleted_block_has_its_old_line() {
 #[test]
 #[ignore = "slow"]
 fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
-    let table = "data updates aws_dynamodb_table.orders, which reports and shop use (edited: read_capacity)";
-    let bucket =
-        "data updates aws_s3_bucket.files, which web uses (edited: aws_s3_bucket_policy.files)";
+    let table = "stack `data` updates `aws_dynamodb_table.orders`, which stacks `reports` and \
+                 `shop` use (edited: `read_capacity`)";
+    let bucket = "stack `data` updates `aws_s3_bucket.files`, which stack `web` uses (edited: \
+                  `aws_s3_bucket_policy.files`)";
     for (old, new, expected) in [
         ("capacity = 5", "capacity = 6", &[table][..]),
         ("s3:GetObject", "s3:ListBucket", &[bucket]),
         (
             "first",
             "second",
-            &["data changes the output id, which web reads"],
+            &["stack `data` changes output `id`, which stack `web` reads"],
         ),
         // A private object, tags, and another spelling of the same value.
         ("capacity = 7", "capacity = 8", &[]),
@@ -246,7 +247,8 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
     );
     let report = repository.report("");
     assert!(
-        report.contains("--> data/main.tf:9\n") && report.contains("assumes that HEAD is deployed"),
+        report.contains("--> data/main.tf:9\n")
+            && report.contains("assumes that revision `HEAD` is what's deployed"),
         "{report}"
     );
 }
@@ -281,7 +283,7 @@ fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
     assert!(markdown.chars().count() < 65_536, "{}", markdown.len());
     assert_eq!(
         markdown
-            .matches("The applies of 500 stacks replace 500 topics")
+            .matches("The next applies in 500 stacks replace 500 topics")
             .count(),
         1,
         "{markdown}"
@@ -369,7 +371,11 @@ fn equal_names_without_an_account_are_one_problem() {
         }
         let [text, details] = ["check", "check --details"].map(|it| repository.run(it).out);
         assert_eq!(text.matches(code).count(), problems, "{text}");
-        assert_eq!(text.contains("likewise in b, c"), findings == 3, "{text}");
+        assert_eq!(
+            text.contains("the same problem occurs in stacks `b`, `c`"),
+            findings == 3,
+            "{text}"
+        );
         assert_eq!(details.matches(code).count(), findings, "{details}");
         assert_eq!(repository.findings("").len(), findings);
     }

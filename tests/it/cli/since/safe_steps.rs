@@ -161,7 +161,7 @@ fn the_help_of_a_problem_covers_each_missing_move() {
         "for_each = toset([\"shop-a\", \"shop-b\"])",
     );
     for text in repository.advice() {
-        assert_says(&text, "and likewise 1 related resource", "`removed`");
+        assert_says(&text, "do the same for 1 related resource", "`removed`");
     }
 }
 
@@ -206,21 +206,25 @@ fn a_stack_with_a_warning_is_not_applied_first() {
     repository.write("app/main.tf", remote_state("net"));
     let held_back = "don't apply stack `net` until its `breaks-reader` finding";
     for text in repository.advice() {
-        assert_says(&text, "Apply net first", held_back);
+        assert_says(&text, "Apply stack `net` first", held_back);
     }
     let before = repository.run("affected --order --since=HEAD");
     assert_eq!(before.err, "");
 
     repository.write("net/main.tf", "\n");
     for text in repository.advice() {
-        assert_says(&text, held_back, "Apply net first");
+        assert_says(&text, held_back, "Apply stack `net` first");
     }
     let after = repository.run("affected --order --since=HEAD");
     assert!(after.err.contains(held_back), "{after:?}");
     assert_eq!((after.code, after.out), (before.code, before.out));
 
     repository.delete_directory(".git");
-    assert_says(&repository.advice()[1], held_back, "Apply net first");
+    assert_says(
+        &repository.advice()[1],
+        held_back,
+        "Apply stack `net` first",
+    );
 }
 
 #[test]

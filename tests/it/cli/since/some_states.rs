@@ -381,7 +381,9 @@ fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
     repository.write("a/main.tf", membership("writers"));
     let report = repository.run("check --since=HEAD");
     assert!(
-        report.out.contains("destroys a membership of b"),
+        report
+            .out
+            .contains("destroys a membership managed by stack `b`"),
         "{report:?}"
     );
 }

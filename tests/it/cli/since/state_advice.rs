@@ -25,8 +25,8 @@ fn a_directory_with_other_inputs_is_another_deployment() {
         for text in replace_directory(code, code).advice() {
             assert_says(
                 &text,
-                "Only if it reports \"no state yet\" for new, copy the state",
-                "may not fit",
+                "Only if it reports \"no state yet\" for stack `new`, copy the state",
+                "may be unsafe",
             );
         }
     }
@@ -42,7 +42,7 @@ fn no_state_is_copied_to_another_account_or_login() {
     repository.use_profile("new", "prod");
     assert_says(
         &repository.advice().concat(),
-        "new uses another login",
+        "stack `new` uses different credentials",
         COPY,
     );
 }
@@ -52,7 +52,7 @@ fn no_state_is_copied_to_a_stack_that_would_destroy_a_part() {
     let repository = replace_directory(&format!("{TOPIC}{BUCKET}"), TOPIC);
     assert_says(
         &repository.advice().concat(),
-        "new lacks aws_s3_bucket.logs",
+        "stack `new` doesn't declare `aws_s3_bucket.logs`",
         COPY,
     );
 }
@@ -62,7 +62,12 @@ fn no_state_is_copied_over_that_of_a_stack_which_moves_too() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
     repository.edit("a/setup.tf", "\"a\"", "\"b\"");
     repository.edit("b/setup.tf", "\"b\"", "\"c\"");
-    assert!(!repository.advice().concat().contains("Only if a has"));
+    assert!(
+        !repository
+            .advice()
+            .concat()
+            .contains("\"no state yet\" for stack `a`")
+    );
 }
 
 #[test]
@@ -95,7 +100,7 @@ fn only_a_new_stack_is_given_another_key() {
     repository.add_stack("b", BUCKET);
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
     for text in repository.advice() {
-        assert_says(&text, "give b its own `key`", "give a its");
+        assert_says(&text, "give stack `b` its own `key`", "give stack `a` its");
     }
     repository.commit();
     assert_says(
@@ -128,7 +133,7 @@ fn swapped_keys_are_restored() {
     repository.edit("a/setup.tf", "= \"a\"", "= \"b\"");
     repository.edit("b/setup.tf", "= \"b\"", "= \"a\"");
     for text in repository.advice() {
-        assert_says(&text, "restore the old address", "the move");
+        assert_says(&text, "restore the old state address", "the move");
     }
 }
 
@@ -139,7 +144,7 @@ fn a_stack_forgets_no_object_of_another_state() {
     repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
     assert_says(
         &repository.run("check --since=HEAD --details").out,
-        "restore the old address",
+        "restore the old state address",
         "`removed`",
     );
 }
@@ -155,7 +160,7 @@ fn an_old_state_is_not_the_origin_of_a_pasted_block() {
     repository.write("c/main.tf", BUCKET);
     assert_says(
         &repository.run("finish-move --since=HEAD").err,
-        "the block comes from b",
+        "the block comes from stack `b`",
         "--write",
     );
 }

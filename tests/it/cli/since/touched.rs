@@ -28,7 +28,8 @@ fn a_content_is_no_part_of_its_container() {
     assert_eq!(
         repository.touched(),
         [
-            "a updates azurerm_network_security_group.x, which b uses (edited: azurerm_network_security_rule.x)"
+            "stack `a` updates `azurerm_network_security_group.x`, which stack `b` uses (edited: \
+             `azurerm_network_security_rule.x`)"
         ]
     );
 }
@@ -53,7 +54,10 @@ fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
     repository.edit("a/main.tf", "old", "new");
     assert_eq!(
         repository.touched(),
-        ["a updates aws_sns_topic.sales, which b uses (edited: display_name)"]
+        [
+            "stack `a` updates `aws_sns_topic.sales`, which stack `b` uses (edited: \
+             `display_name`)"
+        ]
     );
 }
 
@@ -72,7 +76,7 @@ fn only_a_searched_tag_touches_its_reader() {
     repository.edit("a/main.tf", "\"main\"", "timestamp()");
     assert_eq!(
         repository.touched(),
-        ["a updates aws_vpc.v, which b uses (edited: tags)"]
+        ["stack `a` updates `aws_vpc.v`, which stack `b` uses (edited: `tags`)"]
     );
 }
 
@@ -107,7 +111,8 @@ resource "aws_secretsmanager_secret_version" "db" {
     let repository = Repository::new(&[("a", secret), ("b", reader), ("c", &other_reader)]);
     repository.edit("a/main.tf", "endpoint", "url");
     let expected = [
-        "a updates aws_secretsmanager_secret.db, which b uses (edited: aws_secretsmanager_secret_version.db)",
+        "stack `a` updates `aws_secretsmanager_secret.db`, which stack `b` uses (edited: \
+         `aws_secretsmanager_secret_version.db`)",
     ];
     let arn = "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-db-AbCdEf";
     let rows = [

@@ -115,7 +115,8 @@ fn another_region_of_the_provider_is_named_only_by_its_own_change() {
     let setup = repository.read("a/setup.tf");
     repository.write("a/setup.tf", setup.replace("eu-west-1", "eu-west-2"));
     let report = repository.run("check --since=HEAD").out;
-    let touched = "a may replace aws_sns_topic.sales, which b uses (edited: provider)";
+    let touched = "stack `a` may replace `aws_sns_topic.sales`, which stack `b` uses (edited: \
+                   `provider`)";
     assert!(report.contains(touched), "{report}");
     assert!(
         list_unchecked(&repository)
@@ -133,7 +134,7 @@ fn a_removed_block_may_destroy_its_object_if_the_tool_is_unknown() {
     repository.write("a/main.tf", "removed {\n  from = aws_sns_topic.sales\n}\n");
     let report = repository.run("check --since=HEAD").out;
     assert!(
-        report.contains("a may destroy aws_sns_topic.sales"),
+        report.contains("stack `a` may destroy `aws_sns_topic.sales`"),
         "{report}"
     );
 }

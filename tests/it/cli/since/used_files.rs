@@ -81,7 +81,7 @@ fn harm_from_an_ignored_file_is_never_old() {
     assert_eq!(repository.new_findings(), BROKEN);
     let text = repository.run("check --since=HEAD").out;
     assert!(
-        text.contains("no older version of a/terraform.tfvars"),
+        text.contains("no earlier version of `a/terraform.tfvars`"),
         "{text}"
     );
     assert_eq!(repository.run("affected --since=HEAD").out, "");

@@ -42,7 +42,7 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
     assert!((1..=UNITS).contains(&further), "{further}");
     let report = run(with_ignored.root(), &["check", "--since=HEAD"]).out;
     assert!(
-        report.contains("To accept it, use `--write-baseline`"),
+        report.contains("To suppress it, use `--write-baseline`"),
         "{report}"
     );
 }
@@ -130,7 +130,7 @@ resource "aws_dynamodb_table" "t" {
         let plans = count(&repository, "plans");
         let report = repository.run("check --since=HEAD").out;
         assert!(
-            report.contains("warning[breaks-reader]") && report.contains("output prefix"),
+            report.contains("warning[breaks-reader]") && report.contains("output `prefix`"),
             "{report}"
         );
         plans

@@ -54,8 +54,10 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
         let pushed = editor.diagnostics("live/legacy/alerts.tf");
         assert_eq!(
             pushed.list[0]["message"],
-            "The state live/legacy/terraform.tfstate of live/legacy cannot be read\ntruncated: the \
-             file ends before its JSON does; the last state that could be read is used instead"
+            "The state file `live/legacy/terraform.tfstate` for stack `live/legacy` cannot be \
+             read\n\
+             the file is truncated, so its JSON is incomplete; the last state that could be read \
+             is used instead"
         );
         let (text, _) = read_hover(&mut editor, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");

@@ -71,7 +71,7 @@ fn invalid_edits_are_reported_and_the_saved_text_is_used() {
         // from now on, the server uses the saved text
         editor.send_edit(MAIN, 3, [0, 0, 0, 0], "\n\n");
         let text = editor.take_log_line();
-        assert!(text.contains(" do not fit the text "), "{text}");
+        assert!(text.contains(" is out of sync with your edits "), "{text}");
         assert_eq!(editor.diagnostics(MAIN).version, None);
         let (_, at) = editor.hover(MAIN, 5, 0).unwrap();
         assert_eq!(format_range(&at), "5:0-5:30");

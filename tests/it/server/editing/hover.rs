@@ -15,10 +15,11 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
         text,
         format!(
             "Identity `{id}`  \n\
-             discovered from its `arn`, no realm  \n\
-             Read by [`data.aws_acm_certificate.wildcard` of `live/web`]({reader}#L2)  \n\
-             Used by [`aws_lb_listener.https` of `live/web`]({user}#L24) in `certificate_arn`  \n\
-             Recorded in the state of stack `live/account`, serial 41"
+             Read from `arn` in the state. No realm is set.  \n\
+             Read by [`data.aws_acm_certificate.wildcard` in stack `live/web`]({reader}#L2)  \n\
+             Used by [`aws_lb_listener.https` in stack `live/web`]({user}#L24) (through its \
+             `certificate_arn`)  \n\
+             In the state of stack `live/account`"
         )
     );
     assert_eq!(at, "6:0-6:41");
@@ -29,9 +30,9 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
         text,
         format!(
             "Reads `{id}`  \n\
-             discovered from its `arn`, no realm  \n\
-             Owned by [`aws_acm_certificate.wildcard` of `live/account`]({owner}#L7)  \n\
-             Recorded in the state of stack `live/web`, serial 87"
+             Read from `arn` in the state. No realm is set.  \n\
+             Owned by [`aws_acm_certificate.wildcard` in stack `live/account`]({owner}#L7)  \n\
+             In the state of stack `live/web`"
         )
     );
     assert_eq!(at, "1:0-1:37");
@@ -48,17 +49,19 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
         text,
         format!(
             "Identity `arn:aws:kms:eu-west-1:000000000000:alias/app`  \n\
-             discovered from its `arn`, no realm  \n\
-             Without the [realm localstack-alice of default_tags]({realm}#L22)  \n\
-             Also managed by [`aws_kms_alias.app` of `emulators/bob`]({other}#L6)  \n\
-             Recorded in the state of stack `emulators/alice`, serial 9"
+             Read from `arn` in the state. No realm is set.  \n\
+             The [realm `localstack-alice` from `default_tags`]({realm}#L22) doesn't apply to \
+             this resource type  \n\
+             Also managed by [`aws_kms_alias.app` in stack `emulators/bob`]({other}#L6)  \n\
+             In the state of stack `emulators/alice`"
         )
     );
     assert_eq!(at, "5:0-5:30");
 
     // the next resource supports tags
     let (text, _) = read_hover(&mut editor, MAIN, 10, 12);
-    let from = format!("realm `localstack-alice` from [default_tags]({realm}#L22)  \n");
+    let from =
+        format!("Its realm is `localstack-alice`, set in [`default_tags`]({realm}#L22).  \n");
     assert!(text.contains(&from), "{text}");
     editor.finish();
 }
@@ -67,13 +70,14 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
 fn hover_on_a_realm_shows_what_it_applies_to() {
     let (_example, mut editor) = start(modern_capabilities());
     let (text, at) = read_hover(&mut editor, "emulators/alice/providers.tf", 21, 50);
-    let good = "Realm `localstack-alice` of every resource of this provider that has tags  \n\
-                Part of `emulators/alice`";
+    let good = "Sets realm `localstack-alice` for every resource that uses this provider and \
+                supports tags  \n\
+                Used in stack `emulators/alice`";
     assert_eq!((text.as_str(), at.as_str()), (good, "21:44-21:60"));
 
-    let bad = "Realm `localstack/bob` removes the identity of every resource \
-               of this provider that has tags  \n\
-               Part of `emulators/bob`";
+    let bad = "Realm `localstack/bob` is malformed, which removes the identity of every resource \
+               that uses this provider and supports tags  \n\
+               Used in stack `emulators/bob`";
     for (line, character, at) in [
         (21, 44, "21:44-21:58"),
         (21, 8, "21:6-21:40"),
@@ -84,7 +88,9 @@ fn hover_on_a_realm_shows_what_it_applies_to() {
         assert_eq!((text.as_str(), here.as_str()), (bad, at));
     }
     let (text, _) = read_hover(&mut editor, "emulators/bob/main.tf", 10, 0);
-    assert!(text.starts_with("No identity: the realm is malformed: it has the character `/`"));
+    assert!(
+        text.starts_with("No identity: the realm is malformed (it contains the character `/`)")
+    );
     editor.finish();
 }
 
@@ -94,8 +100,9 @@ fn hover_on_an_ignore_comment_shows_what_it_does() {
     let (text, at) = read_hover(&mut editor, "live/legacy/main.tf", 20, 20);
     assert_eq!(
         text,
-        "gantrycd gives `aws_cloudwatch_log_group.audit` no identity, for duplicates and for \
-         dependencies. It covers 1 instance in the states."
+        "This comment opts `aws_cloudwatch_log_group.audit` out of having an identity, so \
+         gantrycd ignores it when looking for duplicates and dependencies. This applies to 1 \
+         instance in the state."
     );
     assert_eq!(at, "20:2-20:41");
     let (text, _) = read_hover(&mut editor, "live/legacy/main.tf", 21, 20);

@@ -71,7 +71,7 @@ fn a_client_can_decline_markdown_and_the_preparation_of_a_rename() {
         let hover = editor.request("textDocument/hover", editor.position_params(MAIN, 5, 12));
         assert_eq!(hover["contents"]["kind"], format);
         let text = hover["contents"]["value"].as_str().unwrap();
-        assert!(text.contains("of `emulators/bob`"), "{text}");
+        assert!(text.contains("in stack `emulators/bob`"), "{text}");
         assert_eq!(text.contains("](file:"), format == "markdown", "{text}");
     }
 }

@@ -117,7 +117,7 @@ fn read_hover(editor: &mut TestEditor, file: &str, line: u32, character: u32) ->
     let (text, at) = editor
         .hover(file, line, character)
         .unwrap_or_else(|| panic!("{file}:{line}:{character} has no hover"));
-    let text = match text.split_once(", stored ") {
+    let text = match text.split_once(", cached ") {
         Some((before, age)) => [before, age.split_once(" ago").unwrap().1].concat(),
         None => text,
     };

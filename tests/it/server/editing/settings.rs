@@ -46,7 +46,8 @@ fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
     assert_eq!(pushed.to_string(), "  error workspace-file 1:2-1:19\n");
     assert_eq!(
         pushed.list[0]["message"],
-        "There is no check `duplicate-identty`\nit is ignored\n\
+        "Unknown check `duplicate-identty`\n\
+         it is ignored\n\
          help: did you mean `duplicate-identity`?"
     );
     let actions = editor.code_actions(SETTINGS, [1, 5, 1, 5], Some(&["quickfix"]));
@@ -67,7 +68,10 @@ fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
     assert!(shown.starts_with(&here), "{shown}");
     assert_eq!(at, "2:2-2:8");
     let (shown, at) = read_hover(&mut editor, SETTINGS, 0, 0);
-    assert!(shown.starts_with("Severity of each check"), "{shown}");
+    assert!(
+        shown.starts_with("Changes the severity of individual checks"),
+        "{shown}"
+    );
     assert_eq!(at, "0:0-0:6");
     assert_eq!(editor.hover(SETTINGS, 1, 5), None);
     editor.finish();
@@ -179,7 +183,8 @@ fn changed_editor_settings_apply() {
     let (shown, _) = read_hover(&mut editor, SETTINGS, 1, 5);
     let here = uri(&example.path(SETTINGS));
     let expected = format!(
-        "Severity `warning`, set by the editor  \nHidden in `live/**`, set [here]({here}#L2)"
+        "Severity `warning`, set in your editor settings  \n\
+         Not reported in `live/**`, set [here]({here}#L2)"
     );
     assert!(shown.starts_with(&expected), "{shown}");
     editor.configure(json!(null));
@@ -200,10 +205,10 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
         editor.configure(json!({ "gantrycd": settings }));
     }
     expect_duplicates(&mut editor, &DUPLICATES, "warning");
-    let notice = "warning: gantrycd settings: There is no check `malformed-relm`: did you mean \
-                  `malformed-realm`? It is ignored. `exclude` has an invalid value: it takes a \
-                  list of globs, as in `[\"sandbox/**\"]`, not \"sandbox\". It is ignored. There \
-                  is no setting `colour`. It is ignored.";
+    let notice = "warning: gantrycd settings: Unknown check `malformed-relm`: did you mean \
+                  `malformed-realm`? It is ignored. `exclude` has an invalid value: expected a \
+                  list of globs, such as `[\"sandbox/**\"]`, but found \"sandbox\". It is \
+                  ignored. Unknown setting `colour`. It is ignored.";
     assert_eq!(editor.take_notices(), [notice]);
     editor.configure(json!({ "gantrycd": "off" }));
     expect_duplicates(&mut editor, &DUPLICATES, "error");
@@ -215,7 +220,7 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
     let mut editor = modern_editor(&example)
         .settings(json!({ "colour": "red" }))
         .start();
-    let notice = "warning: gantrycd settings: There is no setting `colour`. It is ignored.";
+    let notice = "warning: gantrycd settings: Unknown setting `colour`. It is ignored.";
     assert_eq!(editor.take_notices(), [notice]);
     editor.finish();
 }

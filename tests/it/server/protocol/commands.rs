@@ -206,7 +206,7 @@ fn the_client_opens_the_graph_page() {
 
 #[track_caller]
 fn expect_message(editor: &mut TestEditor, path: &str) {
-    let notice = format!("information: The graph of the stacks is in {path}");
+    let notice = format!("information: The stack graph was saved to {path}");
     assert_eq!(editor.take_notices(), [notice]);
 }
 

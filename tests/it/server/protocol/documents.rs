@@ -9,7 +9,7 @@ use super::{DIAGNOSTIC, TEXT, open_main};
 fn send_invalid_edit(editor: &mut TestEditor) {
     open_unsaved_text(editor);
     editor.edit("main.tf", &[([900, 0, 900, 1], "x")]);
-    assert!(editor.take_log_line().contains("do not fit"));
+    assert!(editor.take_log_line().contains("out of sync"));
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, None);
     assert_eq!(pushed.to_string(), DIAGNOSTIC);
@@ -71,7 +71,7 @@ fn after_an_edit_that_cannot_be_decoded_the_saved_text_is_used() {
         editor.connection.send(message.as_bytes());
         let log = editor.take_log();
         assert_eq!(log.len(), log_count, "{log:?}");
-        assert!(log[log_count - 1].contains("do not fit"), "{log:?}");
+        assert!(log[log_count - 1].contains("out of sync"), "{log:?}");
         assert_eq!(editor.diagnostics("main.tf").version, None);
         // this edit is ignored, because the server does not know the client's text
         editor.take_all();

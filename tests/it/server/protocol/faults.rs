@@ -109,7 +109,7 @@ fn after_a_panic_in_an_edit_the_saved_text_is_used() {
     editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
     let [failure, advice]: [String; 2] = editor.take_log().try_into().unwrap();
     assert!(failure.contains("didChange failed"), "{failure}");
-    assert!(advice.contains("do not fit"), "{advice}");
+    assert!(advice.contains("out of sync"), "{advice}");
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, None);
     assert_eq!(pushed.to_string(), DIAGNOSTIC);

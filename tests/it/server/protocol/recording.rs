@@ -63,7 +63,7 @@ fn the_log_contains_methods_and_times_but_no_texts() {
         "received textDocument/didChange",
         "handled textDocument/didChange in ",
         "sent textDocument/publishDiagnostics",
-        "received 21 bytes that are no message",
+        "received 21 bytes that are not a valid message",
         "answered shutdown ",
         "received exit",
     ] {
