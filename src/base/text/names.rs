@@ -49,15 +49,14 @@ fn describe_first_stacks(
     count: usize,
     names: impl IntoIterator<Item: AsRef<str>>,
 ) -> String {
-    let mut names = names.into_iter().peekable();
-    if let (1, Some(only)) = (count, names.peek()) {
-        return describe_stack(only.as_ref());
+    let names: Vec<_> = names.into_iter().take(shown.min(count)).collect();
+    let names = || names.iter().map(|name| name.as_ref());
+    // A stack that is described in words brings its own noun.
+    let is_in_words = |name| name == HIDDEN_STACK || describe_root_stack(name).is_some();
+    if count == 1 || names().any(is_in_words) {
+        return join_first(shown, count, names().map(describe_stack));
     }
-    let names = names.map(|name| match name.as_ref() {
-        HIDDEN_STACK => HIDDEN_STACK.to_owned(),
-        name => quote(name),
-    });
-    format!("stacks {}", join_first(shown, count, names))
+    format!("stacks {}", join_first(shown, count, names().map(quote)))
 }
 
 /// Names a resource in a sentence: `` `aws_s3_bucket.logs` in stack `live/web` ``.
@@ -122,6 +121,7 @@ mod tests {
         let names = ["a", "b", "c", "d"];
         assert_eq!(describe_stacks(["a"]), "stack `a`");
         assert_eq!(describe_stacks(["."]), "the root stack");
+        assert_eq!(describe_stacks([".", "b"]), "the root stack and stack `b`");
         assert_eq!(describe_stacks([HIDDEN_STACK]), HIDDEN_STACK);
         assert_eq!(describe_stacks(&names[..2]), "stacks `a` and `b`");
         assert_eq!(describe_stacks(names), "stacks `a`, `b` and 2 more");
