@@ -455,9 +455,8 @@ impl ResourceType {
     /// Whether only one object in the whole cloud can have a given name, although the ID contains an
     /// account, as with an Azure storage account.
     pub fn has_globally_unique_name(&self) -> bool {
-        self.overlaps
-            .iter()
-            .any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))
+        let mut rules = self.keys.rules.iter().map(|id| id.rule());
+        rules.any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))
     }
 
     /// Whether its id shows that each region has its own objects of this type, or may have.
