@@ -19,7 +19,7 @@ pub(crate) mod own_state;
 mod readiness;
 pub(crate) mod shared_object;
 pub(crate) mod state_copy;
-mod target;
+pub(crate) mod target;
 
 use gantrycd_analysis::Snapshot;
 

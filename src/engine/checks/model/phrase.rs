@@ -53,7 +53,7 @@ impl Command {
     fn describe(&self, medium: Medium) -> String {
         const TAKE_FIX: &str = "use the \"Finish the move\" quick fix";
         match (self, medium) {
-            (Self::Fetch(_), Medium::Editor) => format!("run \"{FETCH_ACTION}\""),
+            (Self::Fetch(_), Medium::Editor) => format!("use the \"{FETCH_ACTION}\" quick fix"),
             (Self::Fetch(arguments), Medium::Report) => {
                 let command = format!("gantrycd-ls refresh {arguments}");
                 format!("run `{}`", command.trim_end())

@@ -85,6 +85,13 @@ impl Effect {
     }
 }
 
+/// Whether every object that the victims lose is deleted along with its parent.
+pub(super) fn loses_only_by_cascade(conflict: &Conflict) -> bool {
+    let mut effects = conflict.victims.iter().map(|it| Effect::find(conflict, it));
+    conflict.relation() == Some(OverlapRelation::Parent) && conflict.harm == Some(Harm::Destroys)
+        || effects.all(|effect| effect != Effect::Loses)
+}
+
 /// Counts different objects by their nouns.
 #[derive(Default)]
 pub(super) struct ObjectList<'a>(BTreeMap<&'a str, BTreeSet<ObjectName<'a>>>);
@@ -243,8 +250,8 @@ impl<'a> StackEffects<'a> {
     }
 
     /// Writes the sentences about the stacks. Stacks with equal effects share a sentence. The worst
-    /// comes first.
-    pub(super) fn describe(&self, changed: &ObjectList) -> Vec<String> {
+    /// comes first. `is_cascade` says that all lost objects are deleted along with their parent.
+    pub(super) fn describe(&self, changed: &ObjectList, is_cascade: bool) -> Vec<String> {
         let mut by_words: BTreeMap<Vec<(Effect, String)>, Vec<StackId>> = BTreeMap::new();
         for (stack, effects) in &self.0 {
             // A possible use adds nothing to the proven harm of the same stack.
@@ -273,6 +280,15 @@ impl<'a> StackEffects<'a> {
                     .to_owned()
             });
             let names = describe_stacks_up_to(MAX_STACKS, stacks);
+            if let [(Effect::Loses, lost), (Effect::Uses, used)] = &words[..]
+                && is_cascade
+                && stacks.len() == 1
+            {
+                sentences.push(format!(
+                    "this also deletes {lost} managed by {names}, which uses {used} too"
+                ));
+                continue;
+            }
             let has_own = matches!(words[0].0, Effect::Loses | Effect::BlocksDeletion);
             let each = if has_own && stacks.len() > 1 {
                 " each"

@@ -18,7 +18,7 @@ use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
-use super::effects::{Effect, ObjectList, StackEffects};
+use super::effects::{Effect, ObjectList, StackEffects, loses_only_by_cascade};
 use super::wide_step::widen_step;
 use crate::evidence::anchors::Anchor;
 use crate::model::causes::{ChangeVerb, Impact, NamedChange};
@@ -109,8 +109,10 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
         }
         return (text, Account::Finding);
     }
+    let mut conflicts = parts.iter().filter_map(|(it, _)| it.conflict.as_deref());
+    let is_cascade = conflicts.all(loses_only_by_cascade);
     let story = Story::new(anchors, parts);
-    let mut effects = story.effects.describe(&story.changed_objects());
+    let mut effects = story.effects.describe(&story.changed_objects(), is_cascade);
     let failures = story.describe_failures();
     let has_result = !failures.is_empty() || loss_note.is_some();
     let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
@@ -233,7 +235,23 @@ impl<'a> Story<'a> {
         } else {
             ""
         };
-        format!("{}{ending}", self.first().verb.infinitive())
+        let verb = match self.first().verb {
+            ChangeVerb::Change if self.leaders_are_parents() => ChangeVerb::Replace,
+            verb => verb,
+        };
+        format!("{}{ending}", verb.infinitive())
+    }
+
+    /// Whether a `destroys-parent` finding shows for each leader that its object is deleted, which
+    /// the planned action alone doesn't always show.
+    fn leaders_are_parents(&self) -> bool {
+        self.leaders.iter().all(|(stack, leader)| {
+            self.parts.iter().any(|(finding, impact)| {
+                let relation = finding.conflict.as_ref().and_then(|it| it.relation());
+                relation == Some(OverlapRelation::Parent)
+                    && (impact.stack, &impact.own.name) == (*stack, &leader.name)
+            })
+        })
     }
 
     fn title(&self) -> String {

@@ -45,7 +45,8 @@ fn select_names(
     arguments: impl Iterator<Item = &'static str>,
 ) -> Vec<String> {
     let block = find_block(snapshot, row);
-    let known = OverlapType::find(&snapshot.address(row).resource_type);
+    let resource_type = &snapshot.address(row).resource_type;
+    let known = OverlapType::find(resource_type);
     let selects_parent = |name: &str| {
         let mut rules = known
             .iter()
@@ -61,15 +62,39 @@ fn select_names(
     if names.iter().any(|name| name.ends_with("name")) {
         names.retain(|name| name.ends_with("name"));
     }
-    if !names.iter().all(|name| selects_kind(name)) {
-        names.retain(|name| !selects_kind(name));
+    let is_fixed = |name: &str| selects_kind(name) || selects_other_object(resource_type, name);
+    if !names
+        .iter()
+        .all(|name| is_fixed(name) && name.ends_with("name"))
+    {
+        names.retain(|name| !is_fixed(name));
     }
     names.into_iter().map(String::from).collect()
 }
 
-/// Whether an argument says what sort of object this is, so that nobody would change it just to
-/// resolve a conflict.
+/// Whether an argument says what sort of object this is or how it's applied, so that nobody would
+/// change it just to resolve a conflict.
 fn selects_kind(argument: &str) -> bool {
+    const WORDS: [&str; 10] = [
+        "kind",
+        "type",
+        "protocol",
+        "asn",
+        "phase",
+        "transport",
+        "enabled",
+        "subresource",
+        "authorization",
+        "apply",
+    ];
     let mut words = argument.split(['_', '.']);
-    words.any(|word| matches!(word, "kind" | "type" | "protocol" | "asn"))
+    argument == "field_manager" || words.any(|word| WORDS.contains(&word))
+}
+
+/// Whether an argument holds the ID of another object, unlike the `secret_id` of a secret.
+fn selects_other_object(resource_type: &str, argument: &str) -> bool {
+    let noun = argument
+        .strip_suffix("_id")
+        .or_else(|| argument.strip_suffix("_ids"));
+    noun.is_some_and(|noun| !resource_type.contains(noun))
 }

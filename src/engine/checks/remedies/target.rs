@@ -44,7 +44,7 @@ pub(super) fn has_other_callers(snapshot: &Snapshot, row: RowRef) -> bool {
     })
 }
 
-pub(super) fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBlock> {
+pub(crate) fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBlock> {
     let stack = snapshot.stacks.try_plan(row.stack)?;
     Some(stack.resource(stack.rows[row.row].resource_id?))
 }

@@ -78,6 +78,7 @@ impl HoverPrinter<'_> {
         let used = overlap.overlap_use()?;
         let own_noun = self.snapshot.noun(overlap.causing_row()?);
         let noun = prose(used.rule().noun.unwrap_or(own_noun));
+        let is_caused_here = overlap.causing_row() != Some(other);
         let reason = match overlap.relation()? {
             OverlapRelation::Slot if used.rule().is_range => "their address ranges overlap",
             OverlapRelation::Slot if used.effect == OverlapEffect::Fails => {
@@ -85,8 +86,18 @@ impl HoverPrinter<'_> {
             }
             OverlapRelation::Slot => &format!("both manage the same {noun}"),
             OverlapRelation::List => "one manages a whole list, and the other adds an entry to it",
-            OverlapRelation::Parent => "an apply destroys or renames one, and the other needs it",
-            OverlapRelation::Read => "an apply removes something that one of them reads",
+            OverlapRelation::Parent if is_caused_here => {
+                "the next apply destroys or renames this object, which the other stack needs"
+            }
+            OverlapRelation::Parent => &format!(
+                "the next apply there destroys or renames the {noun} that this resource needs"
+            ),
+            OverlapRelation::Read if is_caused_here => {
+                &format!("the next apply removes or renames the {noun} that the other stack reads")
+            }
+            OverlapRelation::Read => {
+                &format!("the next apply there removes or renames the {noun} that this block reads")
+            }
         };
         Some(reason.to_owned())
     }
@@ -94,18 +105,17 @@ impl HoverPrinter<'_> {
 
 /// Says which attributes link two resources. Returns `None` unless one of them uses the other.
 pub(super) fn describe_attributes(related: &RelatedRow) -> Option<String> {
-    let verb = match &related.attributes[..] {
+    match &related.attributes[..] {
         [] => return None,
         [only] if related.grade == Grade::Named && only == "name" => {
             return Some("by name".to_owned());
         }
-        [_] => "refers",
-        _ => "refer",
-    };
+        _ => {}
+    }
     let names = join_with("and", related.attributes.iter().map(code));
     Some(match (related.grade, related.relation) {
-        (Grade::Named, RowRelation::User) => format!("its {names} {verb} to this resource by name"),
-        (Grade::Named, _) => format!("{names} {verb} to it by name"),
+        (Grade::Named, RowRelation::User) => format!("by name, through its {names}"),
+        (Grade::Named, _) => format!("by name, through {names}"),
         (_, RowRelation::User) => format!("through its {names}"),
         _ => format!("through {names}"),
     })

@@ -7,7 +7,8 @@ use gantrycd_checks::unreached_tag;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{
-    Address, Declaration, IdOrigin, IdSource, Identity, Mode, NoIdentity, Realm, Section, TagScheme,
+    Address, Declaration, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm,
+    Section, TagScheme,
 };
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -22,7 +23,7 @@ use crate::report::{
 use super::{HoverPrinter, stack_phrase};
 
 /// Why a resource has no identity if gantrycd has no rule for its type or provider.
-pub(super) const NO_ID_RULE: &str = "gantrycd can't identify resources of this type by ID";
+pub(super) const NO_ID_RULE: &str = "this type has no usable ID";
 
 impl HoverPrinter<'_> {
     pub(super) fn row(&self, at: RowRef) -> String {
@@ -87,7 +88,7 @@ impl HoverPrinter<'_> {
             ) if is_managed => prose(&reason.to_string()),
             status => return status.describe(Markup::Markdown),
         };
-        self.describe_comparison(Some(report.row), &reason)
+        self.describe_comparison(Some(report.row), &reason) + "."
     }
 
     /// Says whether a resource that has no identity for `reason` is still compared.
@@ -143,7 +144,13 @@ impl HoverPrinter<'_> {
 
     pub(super) fn endpoint_line(&self, stack: StackId, address: &Address) -> Option<String> {
         let report = EndpointReport::new(self.snapshot, stack, address)?;
-        Some(format!("Endpoint: {}", report.describe(Markup::Markdown)))
+        let noun = ProviderRules::for_type(&address.resource_type)
+            .behavior
+            .scope_noun();
+        Some(format!(
+            "Target {noun}: {}",
+            report.describe(Markup::Markdown)
+        ))
     }
 
     /// Where the id and the realm come from.
@@ -156,7 +163,9 @@ impl HoverPrinter<'_> {
             None => IdSource::for_type(&address.resource_type, address.mode),
         };
         let id = match identity.origin {
-            IdOrigin::Declared => format!("Declared in its identity {}", scheme.noun),
+            IdOrigin::Declared => {
+                format!("Declared in its `{}` {}", scheme.identity_key, scheme.noun)
+            }
             IdOrigin::Discovered => format!("Read from `{}` in the state", source.name()),
             IdOrigin::Inventory => "Read from cached state".to_owned(),
         };

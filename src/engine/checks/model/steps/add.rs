@@ -93,7 +93,7 @@ impl Add {
                 is_emulated,
                 is_at_call,
             } => format!(
-                "if each {} has its own object, add an ignore comment{}",
+                "if each {} has its own object, this is a false positive: add an ignore comment{}",
                 if *is_emulated { "emulator" } else { "stack" },
                 if *is_at_call {
                     " above the module call"

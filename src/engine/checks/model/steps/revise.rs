@@ -126,15 +126,17 @@ impl Revision {
                 consumers,
                 has_data,
             } => {
-                let mut steps =
-                    vec!["add the new resource and its attachments beside the old one".to_owned()];
+                let mut steps = vec![
+                    "create the new resource (with its attachments) alongside the old one"
+                        .to_owned(),
+                ];
                 if *has_data {
                     steps.push("copy the data".to_owned());
                 }
                 if !consumers.is_empty() {
                     steps.push(format!("switch {} to it", name_stacks(consumers)));
                 }
-                format!("revert it. Then {}", join_with("and", steps))
+                format!("revert it. Instead, {}", join_with("and", steps))
             }
             Self::PinValue(consumers) => {
                 format!(

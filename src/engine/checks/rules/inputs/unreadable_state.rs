@@ -56,7 +56,10 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 "the last state that could be read is used instead".to_owned()
             }
             Some(state) => format!("`{}` is used instead", snapshot.relative(&state.path)),
-            None => "its resources are unknown, so they aren't checked for duplicates".to_owned(),
+            None => format!(
+                "the resources in {} are unknown, so they aren't checked for duplicates",
+                stack.id
+            ),
         };
         let path = snapshot.relative(&unreadable.path);
         let subject = if unreadable.is_partly_read {

@@ -67,6 +67,7 @@ use crate::fixes::conflict_fixes;
 use crate::model::steps::{Add, Revision, Step, Target};
 use crate::model::{Check, CheckScope, Finding, Severity};
 use crate::remedies::kept_object::advise_on_loss;
+use crate::remedies::target::find_block;
 
 pub(crate) const CHECK: Check = Check {
     code: "exclusive-list",
@@ -169,7 +170,9 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     // A list that is keyed by the resource's own ID needs no further description.
     let is_own_list = used.rule().naming_arguments().next().is_none();
     let object = if is_own_list { "" } else { &object };
-    let when_omitted = if used.rule().always {
+    let block = find_block(wording.snapshot, wording.cause);
+    let is_set = block.is_some_and(|it| it.locate_argument(list).is_some());
+    let when_omitted = if used.rule().always && !is_set {
         " even when omitted"
     } else {
         ""

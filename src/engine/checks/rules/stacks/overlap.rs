@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{describe_stacks, join_briefly, quote};
+use gantrycd_base::text::{describe_stacks, join_briefly, join_with, quote};
 use gantrycd_claims::{Conflict, RowOrStack, RowRef};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_identity::{ProviderBehavior as _, ProviderRules};
@@ -201,7 +201,7 @@ impl<'a> OverlapWording<'a> {
         let stack = self.snapshot.stack(self.cause);
         match stack.describe_overlap_use(self.used) {
             key if key.is_empty() => key,
-            key => format!(" {word} {key}"),
+            key => format!(" {word} {}", format_key(&key)),
         }
     }
 
@@ -220,4 +220,19 @@ impl<'a> OverlapWording<'a> {
             .map(|victim| self.snapshot.describe_party(victim.party));
         join_briefly(self.conflict.victims.len(), names)
     }
+}
+
+/// Turns `zone_id "Z1", name "www"` into `` `zone_id` "Z1" and `name` "www" ``. A key in any other
+/// form is returned as it is.
+fn format_key(key: &str) -> String {
+    // An escaped quote could be mistaken for the end of a value.
+    let pairs = key.strip_suffix('"').filter(|_| !key.contains('\\'));
+    let parts = pairs.and_then(|pairs| {
+        let parts = pairs.split("\", ").map(|pair| {
+            let (name, value) = pair.split_once(" \"")?;
+            Some(format!("`{name}` \"{value}\""))
+        });
+        parts.collect::<Option<Vec<_>>>()
+    });
+    parts.map_or_else(|| key.to_owned(), |parts| join_with("and", parts))
 }

@@ -173,8 +173,8 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
     }
 }
 
-/// Explains why the resources conflict, as in ``there can be only one policy for bucket "logs", and
-/// `aws_s3_bucket_policy.logs` in stack `live/a` already manages it``.
+/// Explains why the resources conflict, as in ``there can be only one policy for `bucket` "logs",
+/// and `aws_s3_bucket_policy.logs` in stack `live/a` already manages it``.
 fn describe_slot(wording: &OverlapWording) -> String {
     let rule = wording.used.rule();
     let others = wording.row_names();

@@ -73,7 +73,10 @@ impl RealmAdvice {
         };
         Self {
             // Released editor plugins recognize this duplicate by the words "does not reach".
-            reason: format!("{subject} does not reach {}", quote(resource_type)),
+            reason: format!(
+                "{subject} does not reach {}, so the resources get the same identity",
+                quote(resource_type)
+            ),
             step: Add::IgnoreComment {
                 is_emulated,
                 is_at_call: is_downloaded(snapshot, row),
