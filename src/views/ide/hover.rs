@@ -17,7 +17,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot, supports_block};
-use gantrycd_base::text::{MAX_NAMES, Span, capitalize, count_noun, join_names};
+use gantrycd_base::text::{
+    MAX_NAMES, Span, capitalize, count_noun, describe_stacks_up_to, join_names,
+};
 use gantrycd_checks::{calls_download, describe_malformed_realm};
 use gantrycd_claims::{RowOrStack, RowRef};
 use gantrycd_identity::comment::IgnoreDirective;
@@ -471,12 +473,9 @@ fn stack_phrase(name: &str) -> String {
     stack_with_noun("stack", name)
 }
 
-/// Names one or more stacks in a Markdown sentence: ``stacks `a`, `b` ``.
+/// Names one or more stacks in a Markdown sentence: ``stacks `a` and `b` ``.
 fn stack_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
-    match Vec::from_iter(names)[..] {
-        [only] => stack_phrase(only),
-        ref names => format!("stacks {}", join_names(names.iter().map(code), ", ")),
-    }
+    prose(&describe_stacks_up_to(MAX_NAMES, names))
 }
 
 /// The effect of an identity tag and a realm tag on `subject`.

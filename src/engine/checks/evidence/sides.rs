@@ -9,7 +9,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::{join_names, quote};
+use gantrycd_base::text::{MAX_NAMES, describe_stacks_up_to, join_names, quote};
 use gantrycd_claims::{ConflictSubject, Harm, ObjectKey};
 use gantrycd_inputs::project::StackId;
 
@@ -121,10 +121,8 @@ impl<'a> FindingGroup<'a> {
         if self.main.problem_id.is_some() {
             let mut stacks: BTreeSet<_> = self.others.iter().filter_map(|it| it.stack()).collect();
             stacks.remove(&self.main.stack()?);
-            let noun = if stacks.len() == 1 { "stack" } else { "stacks" };
-            let names = join_names(stacks.iter().map(|it| quote(it.name())), ", ");
-            return (!stacks.is_empty())
-                .then(|| format!("the same problem occurs in {noun} {names}"));
+            let names = describe_stacks_up_to(MAX_NAMES, &stacks);
+            return (!stacks.is_empty()).then(|| format!("the same problem occurs in {names}"));
         }
         let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
         let first = owner(self.main)?;
