@@ -97,6 +97,23 @@ impl ChangedFiles {
         }
     }
 
+    /// The edited variables of files that stacks load from outside their own directory. A stack
+    /// without `var_files` may be passed such a shared file too.
+    pub(super) fn list_shared_variables(&self, snapshot: &Snapshot) -> BTreeSet<&str> {
+        let is_shared = |path: &Path| {
+            snapshot.stacks.iter_lazy().any(|stack| {
+                stack.unit.is_none()
+                    && stack.takes_values_from(path)
+                    && !path.starts_with(&stack.directory)
+            })
+        };
+        self.edited_names
+            .iter()
+            .filter(|(path, _)| is_shared(path))
+            .flat_map(|(_, names)| names.iter().map(|name| &**name))
+            .collect()
+    }
+
     /// The changed files that are neither part of a module nor known to be read by a stack.
     pub(super) fn list_unassigned(&self, snapshot: &Snapshot) -> Vec<PathBuf> {
         let revision = snapshot.revision.iter();

@@ -223,8 +223,8 @@ impl EditAudit<'_> {
     }
 }
 
-/// Lists the edits that no stack's blocks reflect: those of incomplete backends, and of directories
-/// that no stack uses.
+/// Lists the edits that no stack's blocks reflect: those of incomplete backends, of directories
+/// that no stack uses, and of shared variable files.
 pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
     let backends = snapshot
         .revision
@@ -257,5 +257,30 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
             obstacle,
         })
     });
-    backends.chain(directories).collect()
+    let variables = list_unassigned_variables(snapshot, files);
+    backends.chain(directories).chain(variables).collect()
+}
+
+/// Lists the edited variables of shared files for each stack that needs a value for them, but isn't
+/// known to be passed any file.
+fn list_unassigned_variables(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
+    let edited = files.list_shared_variables(snapshot);
+    let mut found = Vec::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        if stack.var_files.is_some() || stack.unit.is_some() || stack.plan.is_some() {
+            continue;
+        }
+        let gap = stack.outline.coverage.gaps.get(&GapReason::UnknownValue);
+        for cause in gap.iter().flat_map(|gap| &gap.causes) {
+            let name = cause.strip_prefix("var.");
+            if name.is_some_and(|name| edited.contains(name)) {
+                found.push(UncheckedEdit {
+                    subject: cause.to_string(),
+                    stack: Some(stack.id),
+                    obstacle: GapReason::UnknownValue.into(),
+                });
+            }
+        }
+    }
+    found
 }

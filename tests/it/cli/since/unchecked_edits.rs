@@ -327,6 +327,20 @@ fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
 }
 
 #[test]
+fn a_shared_variable_file_is_listed_for_a_stack_that_may_also_get_it() {
+    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let repository = Repository::new(&[("a", &topic), ("b", "variable \"name\" {}\n")]);
+    for (file, subject) in [("b/prod.tfvars", None), ("prod.tfvars", Some("var.name"))] {
+        repository.write(file, "name = \"sales\"\nsize = 1\n");
+        let settings = format!("stack \"b\" {{ var_files = [\"../{file}\"] }}\n");
+        repository.write("gantrycd.hcl", settings);
+        repository.commit();
+        let edits = [("sales", "orders", subject), ("1", "2", None)];
+        assert_listed(&repository, file, &edits);
+    }
+}
+
+#[test]
 fn init_guesses_neither_among_environments_nor_from_a_sample() {
     for files in [&["dev", "prod"][..], &["prod.example"]] {
         let repository = Repository::new(&[("a", "variable \"name\" {}\n")]);
