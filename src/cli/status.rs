@@ -14,7 +14,9 @@ use gantrycd_network::fetch::stack_states_json;
 use gantrycd_plan::{GapReason, Stack};
 use gantrycd_views::report::describe_state;
 use gantrycd_views::report::json::FORMAT_VERSION;
-use gantrycd_views::setup::{Advisor, CoverageReport, environment_advice, find_first_scope};
+use gantrycd_views::setup::{
+    Advisor, CoverageReport, NO_STATE_SOURCE, environment_advice, find_first_scope,
+};
 use serde_json::{Value, json};
 
 use super::{OutputFormat, WorkspaceArgs};
@@ -126,7 +128,7 @@ pub(super) fn describe_status(
 
 #[derive(Default)]
 struct StackAdvice {
-    /// The clauses, each after a semicolon.
+    /// The text that follows the description of the state, with its leading punctuation.
     text: String,
     /// Their parts that do not depend on the name of the stack.
     causes: Vec<String>,
@@ -137,12 +139,22 @@ impl StackAdvice {
         let mut advice = Self::default();
         let coverage = CoverageReport::for_stack(advisor, stack.id);
         for step in find_steps(snapshot, advisor, stack, &coverage) {
-            advice.add(step.cause, &format!(": {}", step.clause));
+            if step.cause == NO_STATE_SOURCE && stack.unreadable.is_empty() {
+                advice.text += &format!(
+                    ", and no remote backend to fetch it from. If it's deployed, {}",
+                    step.clause
+                );
+                advice.causes.push(step.cause);
+            } else {
+                advice.add(step.cause, &format!(": {}", step.clause));
+            }
         }
         if let Some(block) = find_first_scope(stack) {
-            let remedy =
-                format!(", check a plan with `--plan`, or add `{block}` to {WORKSPACE_FILE}");
-            advice.add("before its first apply".to_owned(), &remedy);
+            advice.text += &format!(
+                ". If it isn't deployed yet, check a plan with `--plan`, or add `{block}` to \
+                 {WORKSPACE_FILE}"
+            );
+            advice.causes.push("its scope is unknown".to_owned());
         }
         if let Some(gap) = unit_gap(stack) {
             advice.add(

@@ -27,7 +27,7 @@ pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -
         }
         MissingPart::Arguments(values) if values.is_empty() => {
             "it can't be compared by ID yet, because a value in its ID is generated at apply time, \
-             sensitive or invalid"
+             is sensitive, or couldn't be parsed or evaluated"
         }
         MissingPart::Arguments(values) => &format!(
             "it can't be compared by ID yet, because that requires the value of {}",

@@ -306,9 +306,9 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::NoState if gap.extent.resources > 0 => {
             let count = gap.extent.resources;
             let resources = count_noun(count, "resource");
-            let verb = if count == 1 { "wasn't" } else { "weren't" };
+            let verb = if count == 1 { "needs" } else { "need" };
             return format!(
-                "At least {resources} {verb} compared because there is no state for {stacks}"
+                "At least {resources} {verb} state to be compared, and there is no state for {stacks}"
             );
         }
         GapReason::NoState => (IN, format!("{stacks} without state")),

@@ -48,7 +48,7 @@ use repository::{Repository, StackDirectory};
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
 pub use lone_directory::is_lone_directory;
-pub use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
+pub use next_step::{Advisor, NO_STATE_SOURCE, NextStep, environment_advice, find_first_scope};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
 pub(crate) use remedy::RefreshScope;

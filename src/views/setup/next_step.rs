@@ -26,6 +26,9 @@ use super::remedy::{Advice, GapRemedy, ScopeExample};
 use super::scopes::ScopeEvidence;
 use crate::report::describe_gap;
 
+/// The cause that `NextStep::describe_cause` gives if a stack's state can only be imported.
+pub const NO_STATE_SOURCE: &str = "it has no remote backend and no readable state file";
+
 /// One remedy asks for at most this many. The next run asks for further ones.
 const MAX_ENVIRONMENT_VARIABLES: usize = 5;
 
@@ -314,9 +317,7 @@ impl NextStep {
             (Self::Refresh, _) => "nothing has been fetched from its backend yet".to_owned(),
             (Self::Init | Self::Import, Some(gap)) => gap,
             (Self::Init, None) => "its `-backend-config` options aren't in gantrycd.hcl".to_owned(),
-            (Self::Import, None) => {
-                "it has no remote backend and no readable state file".to_owned()
-            }
+            (Self::Import, None) => NO_STATE_SOURCE.to_owned(),
         }
     }
 

@@ -213,7 +213,7 @@ impl fmt::Display for Recommendation {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.best.write(out, "Next step")?;
         match &self.without_credentials {
-            Some(step) => step.write(out, "If you have no credentials"),
+            Some(step) => step.write(out, "Another step (no credentials needed)"),
             None => Ok(()),
         }
     }

@@ -275,6 +275,15 @@ fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Optio
         }
     };
     Some(match victim.doubt.as_ref()? {
+        // Other resources in the stack may certainly be affected, so name the one in doubt.
+        HarmDoubt::Use(doubt @ Doubt::UnknownName(address)) => explain(
+            format!(
+                "couldn't determine whether {} in {stack} still refers to it",
+                quote(address)
+            ),
+            doubt,
+            stack,
+        ),
         HarmDoubt::Use(doubt) => explain(
             format!("couldn't determine whether {stack} still needs it"),
             doubt,

@@ -44,6 +44,11 @@ fn select_names(
     row: RowRef,
     arguments: impl Iterator<Item = &'static str>,
 ) -> Vec<String> {
+    let arguments: Vec<_> = arguments.collect();
+    // The other arguments select the Kubernetes object that the resource is meant to change.
+    if arguments.contains(&"field_manager") {
+        return vec!["field_manager".to_owned()];
+    }
     let block = find_block(snapshot, row);
     let resource_type = &snapshot.address(row).resource_type;
     let known = OverlapType::find(resource_type);
@@ -55,6 +60,7 @@ fn select_names(
         rules.any(|rule| rule.role == OverlapRole::Content && rule.is_named_by(name))
     };
     let mut names: BTreeSet<_> = arguments
+        .into_iter()
         .filter(|name| block.is_none_or(|it| it.locate_argument(name).is_some()))
         .filter(|name| !selects_parent(name))
         .collect();
@@ -88,7 +94,7 @@ fn selects_kind(argument: &str) -> bool {
         "apply",
     ];
     let mut words = argument.split(['_', '.']);
-    argument == "field_manager" || words.any(|word| WORDS.contains(&word))
+    words.any(|word| WORDS.contains(&word))
 }
 
 /// Whether an argument holds the ID of another object, unlike the `secret_id` of a secret.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use gantrycd_base::text::{capitalize, join_with};
 use gantrycd_claims::{Grade, RowRef, Timing, overlaps_with_keys_of};
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
+use gantrycd_plan::Action;
 
 use super::HoverPrinter;
 use crate::report::markdown::{code, prose};
@@ -79,13 +80,28 @@ impl HoverPrinter<'_> {
         let own_noun = self.snapshot.noun(overlap.causing_row()?);
         let noun = prose(used.rule().noun.unwrap_or(own_noun));
         let is_caused_here = overlap.causing_row() != Some(other);
+        let (cause, victim) = if is_caused_here {
+            ("this", "that")
+        } else {
+            ("that", "this")
+        };
         let reason = match overlap.relation()? {
             OverlapRelation::Slot if used.rule().is_range => "their address ranges overlap",
             OverlapRelation::Slot if used.effect == OverlapEffect::Fails => {
                 &format!("both declare the same {noun}, and there can be only one")
             }
+            OverlapRelation::Slot if used.rule().is_named_by("field_manager") => {
+                "both write to the same object with the same `field_manager`, so each apply \
+                 removes the other's fields"
+            }
             OverlapRelation::Slot => &format!("both manage the same {noun}"),
-            OverlapRelation::List => "one manages a whole list, and the other adds an entry to it",
+            OverlapRelation::List if used.action == Action::Destroy => {
+                &format!("destroying {cause} resource removes every {noun}, including {victim} one")
+            }
+            OverlapRelation::List => &format!(
+                "applying {cause} resource removes any {noun} it doesn't declare, including \
+                 {victim} one"
+            ),
             OverlapRelation::Parent if is_caused_here => {
                 "the next apply destroys or renames this object, which the other stack needs"
             }

@@ -72,9 +72,19 @@ impl HoverPrinter<'_> {
     /// The identity in the state, or what its absence means for the comparison.
     fn describe_recorded(&self, report: &ResourceReport) -> String {
         let is_managed = self.snapshot.address(report.row).mode == Mode::Managed;
+        let is_compared = is_managed && self.is_compared_by_arguments(Some(report.row));
         let reason = match report.recorded {
             IdentityStatus::NoIdentity(NoIdentity::UnsupportedProvider) if is_managed => {
                 NO_ID_RULE.to_owned()
+            }
+            // The details only matter if they keep the resource from being compared.
+            IdentityStatus::NoIdentity(
+                NoIdentity::UnanchoredArn(_)
+                | NoIdentity::UnanchoredId(_)
+                | NoIdentity::UnanchoredIdentity(_),
+            ) if is_compared => "its ID may not be globally unique".to_owned(),
+            IdentityStatus::NoIdentity(NoIdentity::ForeignId(_)) if is_compared => {
+                "several resources of this type can share the same ID".to_owned()
             }
             IdentityStatus::NoIdentity(
                 reason @ (NoIdentity::NoArn
@@ -93,9 +103,17 @@ impl HoverPrinter<'_> {
 
     /// Says whether a resource that has no identity for `reason` is still compared.
     pub(super) fn describe_comparison(&self, row: Option<RowRef>, reason: &str) -> String {
+        if self.is_compared_by_arguments(row) {
+            format!("compared with other stacks by its arguments, because {reason}")
+        } else {
+            format!("not checked for duplicates, because {reason}")
+        }
+    }
+
+    fn is_compared_by_arguments(&self, row: Option<RowRef>) -> bool {
         let claims = &self.snapshot.claims;
         let row = row.filter(|row| claims.has_stack(row.stack));
-        let is_compared = row.is_some_and(|at| {
+        row.is_some_and(|at| {
             let uses = overlap_uses_of_row(&claims.facts(at.stack).overlap_uses, at.row);
             uses.iter().any(|used| {
                 matches!(
@@ -103,12 +121,7 @@ impl HoverPrinter<'_> {
                     OverlapRole::Slot | OverlapRole::List | OverlapRole::Child
                 )
             })
-        });
-        if is_compared {
-            format!("compared with other stacks by its arguments, because {reason}")
-        } else {
-            format!("not checked for duplicates, because {reason}")
-        }
+        })
     }
 
     fn describe_planned(&self, report: &ResourceReport) -> Option<String> {

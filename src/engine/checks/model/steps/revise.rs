@@ -136,7 +136,7 @@ impl Revision {
                 if !consumers.is_empty() {
                     steps.push(format!("switch {} to it", name_stacks(consumers)));
                 }
-                format!("revert it. Instead, {}", join_with("and", steps))
+                format!("revert it. Then {}", join_with("and", steps))
             }
             Self::PinValue(consumers) => {
                 format!(

@@ -180,8 +180,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     Some(
         finding
             .with_label(format!(
-                "`{list}` is authoritative{object}{when_omitted}, so any {noun} that it doesn't \
-                 list is removed"
+                "`{list}` is authoritative{object}{when_omitted}, so any {noun} not declared \
+                 here is removed"
             ))
             .with_note(format!("the apply undoes {}", wording.row_names()))
             .with_step(help),
