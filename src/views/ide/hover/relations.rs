@@ -90,10 +90,6 @@ impl HoverPrinter<'_> {
             OverlapRelation::Slot if used.effect == OverlapEffect::Fails => {
                 &format!("both declare the same {noun}, and there can be only one")
             }
-            OverlapRelation::Slot if used.rule().is_named_by("field_manager") => {
-                "both write to the same object with the same `field_manager`, so each apply \
-                 removes the other's fields"
-            }
             OverlapRelation::Slot => &format!("both manage the same {noun}"),
             OverlapRelation::List if used.action == Action::Destroy => {
                 &format!("destroying {cause} resource removes every {noun}, including {victim} one")

@@ -165,23 +165,12 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
         (Harm::Fails, true) => {
             format!("The next apply fails: {stacks} already {manages} {object}")
         }
-        (Harm::TakesOver, true) if shares_field_manager(wording) => {
-            format!("The next apply removes fields set by {stacks}")
-        }
-        (Harm::TakesOver, false) if shares_field_manager(wording) => {
-            format!("This resource and {stacks} will remove each other's fields")
-        }
         (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
         (Harm::Fails | Harm::TakesOver, false) => {
             describe_double_creation(&stacks, &object, harm == Harm::Fails)
         }
         _ => format!("{} is also managed by {stacks}", capitalize(&object)),
     }
-}
-
-/// Whether the resources write to one Kubernetes object as the same field manager.
-fn shares_field_manager(wording: &OverlapWording) -> bool {
-    wording.used.rule().is_named_by("field_manager")
 }
 
 /// Explains why the resources conflict, as in ``there can be only one policy for `bucket` "logs",
@@ -194,29 +183,19 @@ fn describe_slot(wording: &OverlapWording) -> String {
     } else {
         ""
     };
-    if shares_field_manager(wording) {
-        return format!(
-            "{others} write{ending} to the same Kubernetes object with the same `field_manager`"
-        );
-    }
-    // A priority belongs to a rule, as in "only one rule with `priority` 300".
-    let prioritized = wording.noun().strip_suffix(" priority");
     let has_name = rule
         .naming_arguments()
         .any(|it| is_name_argument(&rule.resource_type, it));
-    let is_own_key = has_name || prioritized.is_some();
-    let mut key = wording.key_after(if is_own_key { "with" } else { "for" });
+    let mut key = wording.key_after(if has_name { "with" } else { "for" });
     // A value that may name a person is not shown.
     if key.is_empty() && has_name {
         key += " with this name";
-    } else if key.is_empty() && prioritized.is_some() {
-        key += " with this priority";
     }
     // An account has many settings, so only the resource type says which one is meant.
     let subject = if wording.noun() == "setting" || rule.key.is_empty() {
         quote(&wording.snapshot.address(wording.cause).resource_type)
     } else {
-        prioritized.unwrap_or(wording.noun()).to_owned()
+        wording.noun().to_owned()
     };
     if wording.is_removal() {
         return format!("{others} manage{ending} the same {subject}{key}");
