@@ -164,7 +164,7 @@ fn the_summary_has_three_reasons_and_always_the_missing_states() {
         "  Stacks `a`, `b` and `c` have no state",
         "  Run `gantrycd-ls status` to see what else wasn't checked",
         "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)",
-        "Without credentials",
+        "Another step (no credentials needed)",
     ];
     assert_eq!(text.lines().count(), starts.len(), "{text}");
     assert!(

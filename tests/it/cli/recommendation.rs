@@ -68,7 +68,7 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
     assert_eq!(
         step,
         "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)\n\
-         Without credentials: add this to gantrycd.hcl, filling in your account IDs \
+         Another step (no credentials needed): add this to gantrycd.hcl, filling in your account IDs \
          (adds about 4 resources to the comparison)\n  \
          stack \"dev/*\" { scopes = { aws = \"ID_OF_ST_DEV\" } }\n  \
          stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
@@ -105,7 +105,7 @@ fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
         workspace.write(&path, text.replace("{ region = \"eu-west-1\" }", "{}"));
     }
     let step = find_step(&workspace);
-    let advice = "Without credentials: add this to gantrycd.hcl, filling in your account IDs\n";
+    let advice = "Another step (no credentials needed): add this to gantrycd.hcl, filling in your account IDs\n";
     assert!(step.contains(advice), "{step}");
     assert_eq!(paste(&workspace, &step), [1, 0]);
     let advice = "set the `region` that you deploy to in the provider block \

@@ -63,8 +63,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "fastly_service_vcl",
             "name = upper(\"cdn\")",
-            "Named `CDN`. Not checked for duplicates, because gantrycd can't identify resources \
-             of this type by ID.",
+            "Named `CDN`. Not checked for duplicates, because this type has no usable ID.",
         ),
         (
             "kubernetes_namespace",
@@ -80,8 +79,8 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "google_project_iam_member",
             "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
-            "Grant `m`. Compared with other stacks by its arguments, because gantrycd can't \
-             identify resources of this type by ID.",
+            "Grant `m`. Compared with other stacks by its arguments, because this type has no \
+             usable ID.",
         ),
     ] {
         editor.open_with(

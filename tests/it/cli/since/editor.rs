@@ -184,7 +184,7 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
     let mut editor = TestEditor::start(repository.root());
     let shown = editor.all_problems().concat();
     assert!(
-        shown.contains("help: run \"Fetch state\"") && !shown.contains("`scopes"),
+        shown.contains("help: use the \"Fetch state\" quick fix") && !shown.contains("`scopes"),
         "{shown}"
     );
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();

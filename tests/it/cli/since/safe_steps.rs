@@ -191,7 +191,7 @@ fn a_pulled_rename_is_not_reverted() {
     backdate_state(&repository, "a");
     assert_says(
         &repository.advice()[1],
-        "help: run \"Fetch state\" first",
+        "help: use the \"Fetch state\" quick fix first",
         "revert",
     );
     assert_says(&repository.actions("a/main.tf"), "Fetch state", "shop-logs");

@@ -40,7 +40,7 @@ dependency "net" {{
   config_path = "../network"
 }}
 inputs = {{ vpc = dependency.net.outputs.vpc_id }}
-                                        ^^^^^^ missing-output: removes the output `vpc_id`: every apply in stack `app` fails
+                                        ^^^^^^ missing-output: removes the output `vpc_id`: this reference makes every apply in stack `app` fail
 "#
     ));
 }

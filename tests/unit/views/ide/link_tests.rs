@@ -43,14 +43,12 @@ fn the_hover_shows_both_ends_with_the_grade() {
         (
             SAME,
             "resource \"aws_db_p",
-            "Used by aws_db_instance.shop in stack b (its parameter_group_name refers to this \
-             resource by name)",
+            "Used by aws_db_instance.shop in stack b (by name, through its parameter_group_name)",
         ),
         (
             SAME,
             "resource \"aws_db_i",
-            "Uses aws_db_parameter_group.tuned in stack a (parameter_group_name refers to it by \
-             name",
+            "Uses aws_db_parameter_group.tuned in stack a (by name, through parameter_group_name",
         ),
         (
             "",

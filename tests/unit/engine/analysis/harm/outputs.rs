@@ -329,7 +329,7 @@ fn another_shape_breaks_only_a_reader_that_needs_the_old_one() {
             (
                 renamed,
                 "remote.db.name",
-                "error breaks-reader: it changes the output db",
+                "error breaks-reader: by changing the output `db`",
             ),
             (renamed, "remote.db.table_name", ""),
             (renamed, "try(remote.db.name, 'x')", ""),
@@ -411,7 +411,7 @@ fn outputs_that_change_together_break_no_reader() {
     for (names, expected) in [
         ("['a']", ""),
         ("split(',', timestamp())", ""),
-        ("['a', 'b']", "error breaks-reader: the output ids"),
+        ("['a', 'b']", "error breaks-reader: the output `ids`"),
     ] {
         let a = format!("output 'names' {{ value = {names} }}\noutput 'ids' {{ value = ['x'] }}");
         assert_worst(
@@ -472,7 +472,7 @@ fn only_a_new_state_of_the_owner_plans_the_reader_again() {
 
 #[test]
 fn an_edited_reader_must_fit_the_next_outputs() {
-    const MISFIT: &str = "warning missing-output: does not fit the outputs of a";
+    const MISFIT: &str = "warning missing-output: doesn't match the outputs of stack `a`";
     let a = [
         r#"output "new" { value = { host = "h" } }
 output "off" { value = null }"#,
@@ -483,7 +483,7 @@ output "off" { value = null }"#,
             ("remote.new.port", MISFIT),
             ("remote.off", MISFIT),
             ("merge(remote, {}).nwe", MISFIT),
-            ("remote.nwe", "warning missing-output: declares no output"),
+            ("remote.nwe", "warning missing-output: has no output named"),
             ("remote.new.host", ""),
             ("try(remote.new.port, remote.off, 80)", ""),
             (r#"timestamp() == "" ? remote.new.port : 80"#, ""),
@@ -584,7 +584,7 @@ fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
 
 #[test]
 fn a_reader_needs_a_key_in_a_document() {
-    let breaks = "error breaks-reader: does not fit its readers";
+    let breaks = "error breaks-reader: doesn't match how downstream stacks use it";
     for wiring in WIRINGS {
         for (value, read, expected) in [
             (

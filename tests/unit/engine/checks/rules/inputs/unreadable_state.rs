@@ -7,7 +7,7 @@ fn reported_at_the_backend_or_at_the_first_file() {
 #- a/main.tf
 terraform {
   backend "local" {
-  ^^^^^^^^^^^^^^^ unreadable-state: The state file `a/terraform.tfstate` for stack `a` cannot be read: state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it. Note: its resources are unknown, so they aren't checked for duplicates.
+  ^^^^^^^^^^^^^^^ unreadable-state: The state file `a/terraform.tfstate` for stack `a` cannot be read: state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it. Note: the resources in stack `a` are unknown, so they aren't checked for duplicates.
   }
 }
 #- a/terraform.tfstate
@@ -72,7 +72,7 @@ fn newer_copy_replaces_an_unreadable_state() {
         (
             "b/state.json",
             shown,
-            Some("its resources are unknown, so they aren't checked for duplicates."),
+            Some("the resources in stack `a` are unknown, so they aren't checked for duplicates."),
         ),
         ("a/state.json", shown, None),
         (".gantrycd/state/a.json", &inventory(4_000_000_000), None),

@@ -72,7 +72,7 @@ terraform {
 aws_s3_bucket.b arn=arn:aws:s3:::shop
 #- b/main.tf
 resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: The next apply of stack `a` destroys
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: Applying stack `a` destroys
 #- b/terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::shop
 #- c/terraform.tfstate
@@ -109,7 +109,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     );
     assert_eq!(
         found[1].text.title,
-        "The next apply of stack `a` destroys this bucket"
+        "Applying stack `a` destroys this bucket"
     );
 
     check_action(
@@ -193,7 +193,7 @@ fn objects_that_survive_are_information() {
             "stack `a` is",
         ),
         // Both stacks agree.
-        ("#- owner/main.tf\n".into(), "stacks `a` and `owner` are"),
+        ("#- owner/main.tf\n".into(), "2 stacks are"),
     ] {
         let expected = format!("{RESOLVES} {pending} applied");
         assert_eq!(consequences(&main, BUCKET), expected, "{main}");
@@ -524,9 +524,8 @@ fn a_default_vpc_is_not_destroyed() {
 #[test]
 fn an_object_can_be_new_in_two_stacks() {
     let stack = bucket("bucket = 'new'") + BACKEND;
-    let title = |other| {
-        format!("This bucket is also created by stack `{other}`, so the second apply fails")
-    };
+    let title =
+        |other| format!("This bucket is also created by stack `{other}`, so one apply fails");
     assert_eq!(
         consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
         format!("error: {}\nerror: {}", title("b"), title("a"))

@@ -511,7 +511,7 @@ fn the_hover_of_each_side_names_the_other() {
             [&format!("{b}{child}"), RULE],
         ))
         .unwrap();
-        let (_, line) = text.split_once("Overlaps with").unwrap();
+        let (_, line) = text.split_once("Conflicts with").unwrap();
         assert!(line.replace('\\', "").contains(other), "{text}");
     }
 }
