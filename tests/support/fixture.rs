@@ -659,7 +659,7 @@ pub fn hover_with(editor: &Value, text: &str) -> Option<String> {
     Some(
         hover
             .markdown
-            .replace(", stored less than a minute ago", ""),
+            .replace(", cached less than a minute ago", ""),
     )
 }
 

@@ -70,7 +70,7 @@ terraform {{
                  run `gantrycd-ls refresh envs --all-workspaces`"
             ),
             Some(
-                "it has no remote backend and no readable state file: run `gantrycd-ls import-state \"it's local\" FILE`"
+                "no remote backend to fetch it from. If it's deployed, run `gantrycd-ls import-state \"it's local\" FILE`"
             ),
             Some(
                 "the backend is missing `bucket`, and has an unknown value for `key`: \

@@ -72,7 +72,7 @@ fn markdown_without_states_does_not_look_clean() {
     assert!(markdown.starts_with(headline), "{markdown}");
     assert!(
         markdown.contains(
-            "- At least 1 resource wasn't compared because there is no state for 1 stack"
+            "- At least 1 resource needs state to be compared, and there is no state for 1 stack"
         ),
         "{markdown}"
     );

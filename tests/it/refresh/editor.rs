@@ -68,7 +68,7 @@ fn refreshed_states_are_used_immediately() {
     assert_eq!(
         before,
         "It can't be compared by ID yet, because a value in its ID is generated at apply time, \
-         sensitive or invalid.  \nStack `a` has no state: run `gantrycd-ls init`"
+         is sensitive, or couldn't be parsed or evaluated.  \nStack `a` has no state: run `gantrycd-ls init`"
     );
 
     let result = refresh(&mut editor, json!({ "stacks": "all" }));

@@ -10,7 +10,7 @@ editor.run(function()
   editor.go(8, 12)
   local hover = editor.hover(client)
   local advice = "It can't be compared by ID yet, because a value in its ID is generated at apply time,"
-    .. ' sensitive or invalid.'
+    .. " is sensitive, or couldn't be parsed or evaluated."
     .. '\n\nNot compared with 2 stacks whose state hasn\'t been fetched. Quick fix: "Fetch state"'
   editor.equal(hover, advice, 'the hover before')
 

@@ -112,7 +112,7 @@ fn the_reason_for_no_identity() {
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"newer\""),
         "It can't be compared by ID yet, because a value in its ID is generated at apply time, \
-         sensitive or invalid.  \nNot in the state of stack `web` yet"
+         is sensitive, or couldn't be parsed or evaluated.  \nNot in the state of stack `web` yet"
     );
 }
 

@@ -67,7 +67,7 @@ fn duplicates_stand_above_the_stacks() {
     assert_eq!(
         drawn(&snapshot, None, 3),
         "Gaps Compared: 3 of 5 resources
-  Gap At least 1 resource wasn't compared because there is no state for 1 stack (`live/new`): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
+  Gap At least 1 resource needs state to be compared, and there is no state for 1 stack (`live/new`): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
   Gap 1 resource has an ID that gantrycd-ls can't determine (aws_thing): 
 Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
