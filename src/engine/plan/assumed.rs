@@ -103,6 +103,10 @@ impl ChangeEffect {
             return effect;
         }
         let mut input = new.pinned_input();
+        if new.state.is_some() {
+            // A saved plan refers to the rows of the real state, which is replaced here.
+            Arc::make_mut(&mut input.definition).plan = None;
+        }
         input.assume(&assumptions);
         let plan = plan_stack(input, registry, None);
         let mut effect = Self::new(&plan);
