@@ -46,7 +46,7 @@ pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -
 pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Violations {
     /// The hover of VS Code on a laptop shows 13 rows of 85 characters.
     const MAX_CHARACTERS: usize = 600;
-    const CAVEAT: &str = "this assumes that revision `main` is what's deployed";
+    const CAVEAT: &str = "this assumes that revision `main` is deployed";
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());

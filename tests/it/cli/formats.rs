@@ -291,7 +291,7 @@ fn sarif_regions_equal_the_ranges_of_json() {
     let related = &queue["relatedLocations"][0];
     assert_eq!(
         related["message"]["text"],
-        "`aws_sqs_queue.é` in stack `two` manages the same object"
+        "`aws_sqs_queue.é` in stack `two` manages it too"
     );
     assert_eq!(
         path(&related["physicalLocation"]["artifactLocation"]),
@@ -456,8 +456,7 @@ fn github_gets_a_command_for_each_finding() {
     let queue = "::error file=infra/one/main.tf,line=1,endLine=1,col=1,endColumn=29,\
                  title=duplicate-identity::This queue is also managed by stack `two`%0A";
     assert!(lines[5].starts_with(queue), "{}", lines[5]);
-    let related =
-        "%0Ainfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages the same object";
+    let related = "%0Ainfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages it too";
     assert!(lines[5].ends_with(related), "{}", lines[5]);
 
     let notes = run_in_repository(&["check", "tests/example", "--format", "github"]).out;
@@ -528,7 +527,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_finding() {
     let description = description.as_deref().unwrap();
     let first = "infra/one/main.tf:1:1: error: This queue is also managed by stack `two`. Note: ";
     assert!(description.starts_with(first), "{description}");
-    let last = "\ninfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages the same object";
+    let last = "\ninfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages it too";
     assert!(description.ends_with(last), "{description}");
 }
 

@@ -218,7 +218,7 @@ fn the_action_needs_no_state_with_since() {
     let code = job.run_action(&json!({ "since": "HEAD^" }));
     assert_gate(&job, code, false);
     let summary = job.summary();
-    assert!(summary.contains("is what's deployed"), "{summary}");
+    assert!(summary.contains("is deployed"), "{summary}");
 }
 
 #[test]

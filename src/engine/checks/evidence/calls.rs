@@ -160,7 +160,7 @@ fn list_other_claims(
         Some((row, call.or_else(|| locate_claim(snapshot, row))?))
     });
     let relation = match conflict.harm {
-        Some(_) => "manages the same object",
+        Some(_) => "manages it too",
         None => "has the same ID",
     };
     located

@@ -99,7 +99,7 @@ pub(crate) enum Audience {
 }
 
 pub(crate) fn describe_assumed_apply(revision: &str) -> FindingNote {
-    format!("this assumes that revision `{revision}` is what's deployed").into()
+    format!("this assumes that revision `{revision}` is deployed").into()
 }
 
 pub(crate) fn describe_assumed_scope(resource_type: &str) -> FindingNote {

@@ -20,7 +20,7 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
         let text = repository.run("check --since=main").out;
         assert!(text.contains("a topic that stack `orders` reads"), "{text}");
         assert!(
-            text.contains("assumes that revision `main` is what's deployed"),
+            text.contains("assumes that revision `main` is deployed"),
             "{text}"
         );
     }
@@ -317,7 +317,7 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
     assert_eq!(repository.new_findings(), ["warning missing-stack web"]);
     let text = repository.run("check --since=main").out;
     assert!(
-        text.contains("assumes that revision `main` is what's deployed"),
+        text.contains("assumes that revision `main` is deployed"),
         "{text}"
     );
 }

@@ -172,13 +172,13 @@ output "id" { value = aws_subnet.a.id }
         assert_says(
             &text,
             "`moved` block from `aws_vpc.old` to `aws_vpc.new`",
-            "alongside the old one",
+            "beside the old one",
         );
     }
     // The old VPC stays, so the new one is no new label.
     let both = repository.read("a/main.tf") + network.lines().next().unwrap() + "\n";
     repository.write("a/main.tf", both);
     for text in repository.advice() {
-        assert_says(&text, "alongside the old one", "`moved`");
+        assert_says(&text, "beside the old one", "`moved`");
     }
 }

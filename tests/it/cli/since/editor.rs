@@ -141,7 +141,7 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     );
     editor.open_with("events/main.tf", &text);
     assert_eq!(list_problems(&mut editor), harm);
-    let reservation = "this assumes that revision `origin/main` is what's deployed: no state is \
+    let reservation = "this assumes that revision `origin/main` is deployed: no state is \
                        available for";
     assert!(editor.all_problems()[0].contains(reservation));
     let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
@@ -260,7 +260,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         "{shown}"
     );
     assert!(shown.contains(
-        "this assumes that revision `HEAD` is what's deployed: the cached state of stack \
+        "this assumes that revision `HEAD` is deployed: the cached state of stack \
          `events` predates it"
     ));
     // Only a stack whose code is newer than its state can have a further apply.

@@ -161,7 +161,7 @@ fn the_branch_of_an_environment_is_its_own_base() {
     clone.git("push -u origin work");
     assert_says(
         &TestEditor::start(clone.root()).all_problems().concat(),
-        "`origin/prod` is what's deployed",
+        "`origin/prod` is deployed",
         "abandoned-state",
     );
 }

@@ -163,7 +163,7 @@ fn each_repository_of_a_window_names_its_own_base() {
         shown
     };
     move_bucket(&own);
-    assert!(show().contains("this assumes that revision `HEAD` is what's deployed"));
+    assert!(show().contains("this assumes that revision `HEAD` is deployed"));
     apply_bucket(&own);
     assert!(show().contains("help: to keep the object, use the \"Finish the move\" quick fix"));
 }

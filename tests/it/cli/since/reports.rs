@@ -248,7 +248,7 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
     let report = repository.report("");
     assert!(
         report.contains("--> data/main.tf:9\n")
-            && report.contains("assumes that revision `HEAD` is what's deployed"),
+            && report.contains("assumes that revision `HEAD` is deployed"),
         "{report}"
     );
 }

@@ -95,9 +95,9 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
         "The next apply replaces a VPC that 4 stacks need",
         "stack `net` replaces `aws_vpc.main`, because `cidr_block` changes; the apply fails \
          halfway, because the VPC cannot be deleted while it is in use",
-        "help: if your edit hasn't been applied anywhere yet, revert it. Then create the new \
-         resource (with its attachments) alongside the old one and switch these 4 stacks to it. \
-         If the edit has already been applied, see \"If the edit may be applied\" in the manual \
+        "help: if your edit hasn't been applied anywhere yet, revert it. Then add the new \
+         resource and its attachments beside the old one and switch these 4 stacks to it. \
+         Otherwise, see \"If the edit may be applied\" in the manual \
          (`docs/guide/next-apply.md`)",
         "note: this also replaces 2 subnets",
         "note: stacks `a` and `b` each have a security group in the VPC",

@@ -139,7 +139,7 @@ impl Add {
             Self::IgnoreTags => "add the key to the provider's `ignore_tags`".to_owned(),
             Self::IgnoreList { list, additive } => format!(
                 "add `{list}` to `ignore_changes`, and use `{additive}` from now on. Don't \
-                 delete this resource or set `{list}` to empty: that wipes it for all stacks"
+                 delete this resource or empty `{list}`: that wipes it for all stacks"
             ),
             Self::IgnoreUnread(entries) => {
                 format!("add `ignore_changes = [{entries}]` to the resource's `lifecycle` block")

@@ -92,15 +92,14 @@ impl Revise {
         let action = revision.describe(target);
         if !self.is_about_new_resource() {
             return format!(
-                "if your edit hasn't been applied anywhere yet, {action}. If the edit has already \
-                 been applied, see {}",
+                "if your edit hasn't been applied anywhere yet, {action}. Otherwise, see {}",
                 Recipe::AppliedEdit
             )
             .into();
         }
         let mut help = Phrase::from(format!("if {target} hasn't been applied yet, {action}. "));
         if target.is_shared {
-            help = help.then("Change only that instance, because others share its block. ");
+            help = help.then("Change only that instance, as its block is shared. ");
         }
         match revision {
             Revision::Rename(_, Some(Alternative::IgnoreComment)) => {
@@ -109,7 +108,7 @@ impl Revise {
             _ => help
                 .then("If it has been applied, ")
                 .then(Command::fetch(["--all"]))
-                .then(" to get advice for that case"),
+                .then(" for advice"),
         }
     }
 }
@@ -126,10 +125,8 @@ impl Revision {
                 consumers,
                 has_data,
             } => {
-                let mut steps = vec![
-                    "create the new resource (with its attachments) alongside the old one"
-                        .to_owned(),
-                ];
+                let mut steps =
+                    vec!["add the new resource and its attachments beside the old one".to_owned()];
                 if *has_data {
                     steps.push("copy the data".to_owned());
                 }

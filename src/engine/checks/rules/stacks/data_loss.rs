@@ -129,10 +129,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         (
             format!(", losing {content}"),
             if is_replaced {
-                format!(
-                    "the old {noun} in {} permanently loses {content}",
-                    row.stack
-                )
+                format!("the old {noun} permanently loses {content}")
             } else {
                 format!("the {noun} permanently loses {content}")
             },

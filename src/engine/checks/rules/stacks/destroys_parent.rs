@@ -117,7 +117,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             format!("{deletion}, unless `{setting}` makes the apply fail")
         }
         _ if used.effect == OverlapEffect::DeletesOrFails => {
-            format!("{deletion}, unless the cloud refuses and the apply fails")
+            format!("{deletion}, or the apply fails")
         }
         _ => deletion,
     };

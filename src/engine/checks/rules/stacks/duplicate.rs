@@ -311,11 +311,11 @@ impl Claim {
             _ => "will manage",
         };
         let block = if self.location.as_ref() == Some(finding) {
-            " from the same block"
+            ", from the same block"
         } else {
             ""
         };
-        format!("{claim} {verb} the same object{block}")
+        format!("{claim} {verb} it too{block}")
     }
 }
 

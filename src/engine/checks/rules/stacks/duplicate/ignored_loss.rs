@@ -80,10 +80,7 @@ fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
         .with_label(describe_change(snapshot, cause))
         .with_step(advise_on_loss(snapshot, cause))
         .with_victims(conflict, |victim| {
-            format!(
-                "{} manages the same object",
-                snapshot.describe_party(victim.party)
-            )
+            format!("{} manages it too", snapshot.describe_party(victim.party))
         });
     Some(offer_to_keep(snapshot, finding, [cause]).with_conflict(
         snapshot,

@@ -105,7 +105,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     );
     assert_eq!(
         found[0].text.related[0].message,
-        "`aws_s3_bucket.b` in stack `b` imports the same object"
+        "`aws_s3_bucket.b` in stack `b` imports it too"
     );
     assert_eq!(
         found[1].text.title,
@@ -207,7 +207,7 @@ fn without_proof_the_next_apply_resolves_nothing() {
         (
             "removed {\n  from = aws_s3_bucket.b\n}\n".into(),
             "error",
-            "applying either stack overwrites",
+            "each apply undoes",
         ),
         (
             bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
@@ -538,7 +538,7 @@ fn a_duplicate_that_changes_its_realm_is_reported_once() {
         format!(
             r#"#- {name}/main.tf
 resource "aws_s3_bucket" "b" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: applying either stack overwrites
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: each apply undoes
   tags = {{ "gantrycd:resource-identity-realm" = "green" }}
 }}
 #- {name}/terraform.tfstate

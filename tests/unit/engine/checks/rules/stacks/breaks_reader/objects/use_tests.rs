@@ -203,7 +203,7 @@ fn only_a_lost_id_harms_its_user() {
         help.unwrap()
             .to_phrase()
             .to_string()
-            .contains("alongside the old one")
+            .contains("beside the old one")
     );
 }
 
