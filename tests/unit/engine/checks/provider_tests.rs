@@ -374,7 +374,7 @@ fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "b" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
 resource "aws_s3_bucket_policy" "p" {{}}
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
 #- a/terraform.tfstate

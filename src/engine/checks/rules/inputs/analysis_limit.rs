@@ -34,7 +34,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, cut_searches};
 use gantrycd_base::limits::Limit;
-use gantrycd_base::text::describe_stacks;
+use gantrycd_base::text::{describe_stack, describe_stacks};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -66,7 +66,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         if limit.hides_values() {
             findings.report(limit_finding(
                 cut_to_first_line(snapshot, location),
-                &stack.id.to_string(),
+                &describe_stack(&stack.name),
                 limit,
             ));
         }

@@ -75,7 +75,7 @@ pub(crate) const CHECK: Check = Check {
 
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
-    consequence: "each apply undoes the other's changes",
+    consequence: "they overwrite each other's changes",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {

@@ -120,7 +120,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 ))
         }
         _ => finding
-            .with_essentials(["each apply undoes the other's changes"])
+            .with_essentials(["they overwrite each other's changes"])
             .with_step(advise_release(snapshot, cause, conflict.victim_rows())),
     })
 }

@@ -207,7 +207,7 @@ fn without_proof_the_next_apply_resolves_nothing() {
         (
             "removed {\n  from = aws_s3_bucket.b\n}\n".into(),
             "error",
-            "each apply undoes",
+            "they overwrite",
         ),
         (
             bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
@@ -538,7 +538,7 @@ fn a_duplicate_that_changes_its_realm_is_reported_once() {
         format!(
             r#"#- {name}/main.tf
 resource "aws_s3_bucket" "b" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: they overwrite
   tags = {{ "gantrycd:resource-identity-realm" = "green" }}
 }}
 #- {name}/terraform.tfstate

@@ -39,7 +39,7 @@ fn the_same_bucket_in_two_stacks() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: each apply undoes the other's changes. Help: merge settings into stack `b`, then replace the block in stack `a` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite each other's changes. Help: merge settings into stack `b`, then replace the block in stack `a` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
@@ -202,14 +202,14 @@ variable "tags" {{
 variable "realm" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite
   tags = {tags}
 }}
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -273,7 +273,7 @@ fn ignored_changes_resolve_nothing() {
 #- a/main.tf
 {provider}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
   tags = {{ "gantrycd:resource-identity-realm" = "mine" }}
            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
   {lifecycle}
@@ -282,7 +282,7 @@ resource "aws_s3_bucket" "x" {{
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -336,7 +336,7 @@ module "m" {{
 }}
 #- a/m/main.tf
 resource "aws_s3_bucket" "new" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply undoes
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
 #- a/terraform.tfstate
 aws_s3_bucket.old arn=arn:aws:s3:::logs
 {LOGS}"#
@@ -347,7 +347,7 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
 fn removed_row_has_only_a_recorded_claim() {
     for removed in [
         "removed {\n^^^^^^^ duplicate-identity: the next apply resolves the duplicate\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
-        "removed {\n^^^^^^^ duplicate-identity: each apply undoes\n  from = aws_s3_bucket.x\n}",
+        "removed {\n^^^^^^^ duplicate-identity: they overwrite\n  from = aws_s3_bucket.x\n}",
     ] {
         check(&format!(
             "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{LOGS}"
@@ -421,8 +421,8 @@ fn disabled_resource_has_only_a_recorded_claim() {
     for (enabled, what) in [
         ("false", "stack `a` destroys"),
         ("!local.on", "stack `a` destroys"),
-        ("true", "no realm). Note: each apply undoes"),
-        ("var.on", "no realm). Note: each apply undoes"),
+        ("true", "no realm). Note: they overwrite"),
+        ("var.on", "no realm). Note: they overwrite"),
     ] {
         let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
         let other = format!(
@@ -581,7 +581,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
         check(&installed(
             "~> 2.0",
             module,
-            "no realm). Note: each apply undoes",
+            "no realm). Note: they overwrite",
         ));
     }
 }
