@@ -56,7 +56,11 @@ terraform {{
     let steps = status
         .lines()
         .filter(|line| !line.starts_with(' '))
-        .map(|line| line.split_once("; ").map(|it| it.1));
+        .map(|line| {
+            line.split_once("; ")
+                .or_else(|| line.split_once("no state, and "))
+        })
+        .map(|parts| parts.map(|it| it.1));
     assert_eq!(
         Vec::from_iter(steps),
         [
@@ -70,7 +74,8 @@ terraform {{
                  run `gantrycd-ls refresh envs --all-workspaces`"
             ),
             Some(
-                "no remote backend to fetch it from. If it's deployed, run `gantrycd-ls import-state \"it's local\" FILE`"
+                "no remote backend to fetch it from. If it's deployed, \
+                 run `gantrycd-ls import-state \"it's local\" FILE`"
             ),
             Some(
                 "the backend is missing `bucket`, and has an unknown value for `key`: \

@@ -19,7 +19,9 @@ fn the_root_has_a_workspace_file_or_else_a_git_directory() {
         workspace.write(marker, "");
         let status = run(&workspace.path("shop/live/a"), &["status"]);
         assert!(
-            status.out.starts_with(&format!("{name}: no state;")),
+            status
+                .out
+                .starts_with(&format!("{name}: no state, and no remote backend")),
             "{status:?}"
         );
     }
