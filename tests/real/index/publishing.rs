@@ -98,7 +98,7 @@ fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
     let forget = ["index", "forget", "git@github.com:Acme/Web.git", "live/web"];
     assert_eq!(
         web.run(&index.url("publisher"), &forget).stdout,
-        "removed stack `live/web in github.com/acme/web`\n"
+        "removed stack `live/web` in github.com/acme/web\n"
     );
     assert_eq!(web.run(&index.url("publisher"), &forget).code, 2);
     assert!(publish("old", 42, 6).starts_with("0 live/web  published"));
