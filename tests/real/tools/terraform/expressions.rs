@@ -188,7 +188,7 @@ fn known_values_equal_those_of_terraform() {
 
 #[test]
 fn hashes_networks_times_and_encodings_equal_those_of_both_tools() {
-    let (known, rest) = include_str!("computations.txt")
+    let (known, rest) = include_str!("expressions/computations.txt")
         .split_once("# Only the tools know these.\n")
         .unwrap();
     let (unknown, only_tofu) = rest.split_once("# Only OpenTofu has these.\n").unwrap();
@@ -209,7 +209,7 @@ fn hashes_networks_times_and_encodings_equal_those_of_both_tools() {
 
 #[test]
 fn yaml_is_decoded_as_in_terraform() {
-    let text = include_str!("yaml.txt");
+    let text = include_str!("expressions/yaml.txt");
     let (known, unknown) = text.split_once("# Only Terraform knows these.\n").unwrap();
     let expressions: Vec<_> = known
         .lines()
@@ -265,7 +265,7 @@ fn known_values_do_not_depend_on_unknown_variables() {
 /// The analysis does not know `var.unset`, and Terraform gets values of several types.
 #[test]
 fn an_unknown_value_in_a_branch_that_is_not_taken_hides_only_the_type() {
-    let text = include_str!("untaken.txt");
+    let text = include_str!("expressions/untaken.txt");
     let (known, unknown) = text
         .split_once("# The type of `var.unset` decides these.\n")
         .unwrap();

@@ -15,7 +15,7 @@ mod cached_check;
 mod changes;
 mod disk;
 mod edits;
-#[path = "../../../benches/generate/mod.rs"]
+#[path = "../../benches/generate/mod.rs"]
 mod generate;
 #[cfg(unix)]
 mod pull_requests;

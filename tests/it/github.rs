@@ -218,7 +218,7 @@ fn numbered_variables(count: usize) -> String {
 
 /// The rest of the first block of code in `docs/guide/github.md` with this start.
 fn documented_block(start: &str) -> String {
-    let page = include_str!("../../../docs/guide/github.md");
+    let page = include_str!("../../docs/guide/github.md");
     let (_, rest) = page.split_once(&format!("```{start}\n")).unwrap();
     rest.split("```").next().unwrap().to_owned()
 }

@@ -12,17 +12,17 @@ use crate::contract::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OP
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
     sources: &["hashicorp/google", "hashicorp/google-beta"],
-    types: include_str!("types.json"),
-    id_forms: include_str!("ids.json"),
-    replaces: include_str!("replaces.json"),
-    replaces_by_version: include_str!("replaces_by_version.json"),
-    imports: include_str!("imports.json"),
+    types: include_str!("google/types.json"),
+    id_forms: include_str!("google/ids.json"),
+    replaces: include_str!("google/replaces.json"),
+    replaces_by_version: include_str!("google/replaces_by_version.json"),
+    imports: include_str!("google/imports.json"),
     rules: RULES,
     id_prefix: Some("projects/"),
     ids: Some(ids::ID_RULES),
     tags: Some(TagRules {
         scheme: &LABELS,
-        table: include_str!("tags.json"),
+        table: include_str!("google/tags.json"),
     }),
     keeping_arguments: &[
         ("deletion_policy", "ABANDON"),

@@ -144,7 +144,7 @@ fn run_editor(
 /// The example with `split/old`, which has a table and a key pair, and the empty stack `split/new`.
 fn with_stack_to_split() -> Example {
     let example = Example::copy();
-    gantrycd_support::terraform::write_files(example.root(), include_str!("move.txt"));
+    gantrycd_support::terraform::write_files(example.root(), include_str!("editors/move.txt"));
     example
 }
 

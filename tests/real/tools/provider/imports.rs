@@ -14,7 +14,7 @@ use crate::tools::provider::aws_types;
 pub fn types_with_evidence(is_run: bool) -> BTreeSet<String> {
     let mut rows = aws_types();
     if is_run {
-        let others = include_str!("../../../../../src/identity/types_without_objects.json");
+        let others = include_str!("../../../../src/identity/types_without_objects.json");
         rows.append(&mut serde_json::from_str(others).unwrap());
     }
     rows.retain(|_, row| {

@@ -16,7 +16,7 @@ use crate::tools::provider::step::Step;
 use crate::tools::provider::{check, items, managed_objects, read_state, text};
 
 const STACKS: [&str; 3] = ["legacy", "platform", "app"];
-pub const FEW_TYPES: &str = include_str!("few_types.tf");
+pub const FEW_TYPES: &str = include_str!("moves/few_types.tf");
 
 /// Stands for the application, so it is outside of the workspace.
 const CONTENTS: &str = r#"provider "aws" {
@@ -77,7 +77,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
 
 fn apply_stacks(aws: &Cloud, tool: Tool, blocks: &str) -> Repository {
     let repository = Repository::new("shop", Example::empty());
-    terraform::write_files(repository.root(), include_str!("stacks.txt"));
+    terraform::write_files(repository.root(), include_str!("moves/stacks.txt"));
     let (file, version) = tool.version_file();
     repository.write(&file, version);
     repository.write("legacy/moving.tf", blocks);

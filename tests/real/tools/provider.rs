@@ -60,7 +60,7 @@ pub fn text(string: &Json) -> &str {
 /// The rows of the table for AWS, by type.
 fn aws_types() -> BTreeMap<String, Json> {
     let mut table: Json =
-        serde_json::from_str(include_str!("../../../../src/identity/aws/types.json")).unwrap();
+        serde_json::from_str(include_str!("../../../src/identity/aws/types.json")).unwrap();
     serde_json::from_value(table["types"].take()).unwrap()
 }
 
