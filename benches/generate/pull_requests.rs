@@ -6,7 +6,7 @@ use std::{fs, io};
 use gantrycd_support::git;
 
 use super::saved_workspace::Restored;
-use super::settled::{MODULE, OWNERS, READER, TOPIC, VICTIMS, calls_module};
+use super::settled::{CONSUMERS, MODULE, OWNERS, READER, TOPIC, calls_module};
 use super::stack::Stack;
 
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -27,7 +27,7 @@ pub enum PullRequest {
     ModuleComment,
 }
 
-pub const VICTIM_COUNT: usize = VICTIMS.len();
+pub const CONSUMER_COUNT: usize = CONSUMERS.len();
 
 pub fn count_callers(stacks: usize) -> usize {
     (0..stacks).filter(|stack| calls_module(*stack)).count()

@@ -12,7 +12,7 @@ use super::writer::{Block, Writer};
 /// These stacks have a topic, a parameter and an output for others.
 pub const OWNERS: [usize; 4] = [1, 2, 3, 4];
 /// These read the topic of the first owner.
-pub const VICTIMS: [usize; 2] = [9, 13];
+pub const CONSUMERS: [usize; 2] = [9, 13];
 /// This stack and each twentieth after it read the parameter of the first owner, and the outputs of all.
 pub const READER: usize = 17;
 /// Each third stack calls it.
@@ -62,7 +62,7 @@ impl Writer {
         if OWNERS.contains(&index) {
             text += &self.offers();
         }
-        if VICTIMS.contains(&index) {
+        if CONSUMERS.contains(&index) {
             let topic = topic(&owner, "events");
             text += &format!(
                 "data \"aws_sns_topic\" \"events\" {{\n  name = {}\n}}\n\n",

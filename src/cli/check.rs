@@ -211,7 +211,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         None => findings.unwrap_or_else(|| find(&read)),
     };
     let selection = selection.get();
-    if selection.may_hide_victims {
+    if selection.may_hide_consumers {
         super::print_message(
             "warning: the baseline was written by an older gantrycd-ls, so it may hide resources \
              that are newly affected by a known problem. Regenerate it with --write-baseline",
@@ -290,7 +290,7 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
 struct SelectionResult {
     outside_paths: ProblemCounts,
     /// See [`Baseline::remove_known`].
-    may_hide_victims: bool,
+    may_hide_consumers: bool,
 }
 
 impl CheckArgs {
@@ -308,7 +308,8 @@ impl CheckArgs {
         paths: &[PathBuf],
         baseline: Option<&Baseline>,
     ) -> (Vec<Finding>, SelectionResult) {
-        let may_hide_victims = baseline.is_some_and(|it| it.remove_known(snapshot, &mut findings));
+        let may_hide_consumers =
+            baseline.is_some_and(|it| it.remove_known(snapshot, &mut findings));
         findings.retain(|finding| {
             let matches = |code: &String| code == finding.code;
             (self.only.is_empty() || self.only.iter().any(matches))
@@ -320,7 +321,7 @@ impl CheckArgs {
             .collect();
         let result = SelectionResult {
             outside_paths: ProblemCounts::without_reported(snapshot, outside, &findings),
-            may_hide_victims,
+            may_hide_consumers,
         };
         (findings, result)
     }

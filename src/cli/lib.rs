@@ -31,7 +31,7 @@ use std::time::Duration;
 
 use anstream::AutoStream;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
-use gantrycd_analysis::{Snapshot, find_cut_links};
+use gantrycd_analysis::{Snapshot, find_truncated_links};
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::{run_in_pool, start_pool};
 use gantrycd_base::text::describe_stacks;
@@ -345,7 +345,7 @@ fn print_gaps<'a>(coverage: &CoverageReport, messages: impl Iterator<Item = &'a 
 
 /// Warns of the stacks whose links a limit may hide, for commands that print links but no findings.
 fn warn_of_missing_links(snapshot: &Snapshot) {
-    for (limit, stacks) in find_cut_links(snapshot) {
+    for (limit, stacks) in find_truncated_links(snapshot) {
         let stacks = describe_stacks(stacks.iter());
         print_message(format!(
             "warning: some dependencies of {stacks} may be missing, because the analysis hit the \

@@ -6,7 +6,7 @@ mod ids;
 use arcstr::ArcStr;
 
 use self::behavior::AzureBehavior;
-use super::stand_in::is_stand_in;
+use super::placeholder::is_placeholder;
 use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, TagRules, TagScheme};
 use crate::contract::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 
@@ -86,7 +86,7 @@ fn check_subscription(subscription: &str) -> Result<(), &'static str> {
 fn normalize_path(path: &str) -> Result<String, &'static str> {
     let (subscription, pairs) = path.split_once('/').unwrap_or((path, ""));
     let mut normal = [PREFIX, subscription].concat();
-    if !is_stand_in(subscription) {
+    if !is_placeholder(subscription) {
         check_subscription(subscription)?;
         normal.make_ascii_lowercase();
     }

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::endpoint::{host, public_address};
 use super::naming::{hash_name, id_prefixes};
-use super::stand_in::{has_stand_in, stand_in};
+use super::placeholder::{has_placeholder, placeholder};
 use super::template::{KeySource, KeyValues, ValueTemplate, normalize};
 use super::{ProviderBehavior, ProviderRules, normalize_azure_id};
 
@@ -47,13 +47,13 @@ impl EndpointSource {
     /// The endpoint for a value of the setting `scopes`.
     pub fn declared_scope(&self, value: &str) -> String {
         self.find_global_scope(value)
-            .unwrap_or_else(|| stand_in(value))
+            .unwrap_or_else(|| placeholder(value))
     }
 
     /// The value of the setting for an endpoint. `None` if it has a label.
     pub fn to_setting(&self, scope: &str) -> Option<String> {
         let mut values = [scope.to_owned(), format!("https://{scope}")].into_iter();
-        values.find(|it| !has_stand_in(it) && self.declared_scope(it) == scope)
+        values.find(|it| !has_placeholder(it) && self.declared_scope(it) == scope)
     }
 
     /// The owner that a provider block names. `None` if its server has no owners.

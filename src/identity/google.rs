@@ -5,7 +5,7 @@ pub(crate) mod ids;
 
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};
-use super::stand_in::is_stand_in;
+use super::placeholder::is_placeholder;
 use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, TagRules, TagScheme};
 use crate::contract::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 
@@ -104,7 +104,7 @@ fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     let has_scope = match kind {
         // Apigee names its organization after the project.
         "projects" | "organizations" => {
-            is_project_id(scope) || is_number(scope) || is_stand_in(scope)
+            is_project_id(scope) || is_number(scope) || is_placeholder(scope)
         }
         "folders" => is_number(scope),
         "billingAccounts" => is_billing_account(scope),

@@ -13,7 +13,7 @@ use smallvec::SmallVec;
 
 use super::id_form::IdForm;
 use super::overlap::{OverlapType, RuleEvidence, is_hashed, is_value, split_elements};
-use super::stand_in::has_stand_in;
+use super::placeholder::has_placeholder;
 use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, unknown};
 use super::{Mode, PlacementPart, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
 
@@ -248,7 +248,7 @@ impl ResourceType {
                 return Err(ImportRefusal::Sensitive);
             }
             // `--since` assumes the rows of a stack without a state.
-            if has_stand_in(text) {
+            if has_placeholder(text) {
                 return Err(ImportRefusal::NotStored);
             }
             if !is_hashed(text) {

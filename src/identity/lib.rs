@@ -10,7 +10,7 @@
 //! - `import` builds the id that an `import` block takes.
 //! - `mention` finds the ids by which a resource uses other objects.
 //! - `replacement` knows the arguments that replace an object, and compares them with a state.
-//! - `stand_in` has the texts for the unknown parts of an id, such as the label of a scope.
+//! - `placeholder` has the texts for the unknown parts of an id, such as the label of a scope.
 //! - `provider_file` reads the providers without identities, and `endpoint_source` names their servers.
 //! - `endpoint` tells a cloud from an emulator.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
@@ -31,6 +31,7 @@ mod line_table;
 pub mod mention;
 pub mod naming;
 pub mod overlap;
+pub mod placeholder;
 mod provider;
 mod provider_file;
 pub mod replacement;
@@ -38,7 +39,6 @@ mod resource_type;
 mod row;
 pub mod search;
 mod sensitive_attributes;
-pub mod stand_in;
 mod tables;
 pub mod template;
 

@@ -13,8 +13,8 @@ mod own_names;
 mod parent;
 mod parts;
 pub(crate) mod plain_name;
-mod pointer;
 pub(crate) mod references;
+mod target_types;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -40,8 +40,8 @@ pub use parent::read_parent;
 pub(crate) use parts::ObjectPart;
 pub(crate) use plain_name::NameShape;
 pub use plain_name::PlainName;
-pub use pointer::{Fit, Pointer, TypeWords, WordHash};
 pub use references::{ReferringType, is_found_object};
+pub use target_types::{Fit, TargetTypes, TypeWords, WordHash};
 
 /// Stands for an id or a name in its normal form. Inventories and the organization index store it, so it must
 /// never change.
@@ -139,17 +139,17 @@ pub struct Mention {
     pub attribute: ArcStr,
     pub kind: MentionKind,
     /// `None` for an id, which needs no attribute to show its type.
-    pub pointer: Option<Pointer>,
+    pub target_types: Option<TargetTypes>,
 }
 
 impl Mention {
     pub fn is_id(&self) -> bool {
-        self.pointer.is_none()
+        self.target_types.is_none()
     }
 
     /// Whether it is a plain name, and its attribute points to no type.
     pub fn is_bare_text(&self) -> bool {
-        self.pointer.is_some_and(Pointer::is_empty)
+        self.target_types.is_some_and(TargetTypes::is_empty)
     }
 }
 

@@ -31,7 +31,7 @@ pub struct ComparedArgument {
     pub path: &'static str,
     /// The hash of each start of `path`, the shortest first.
     path_hashes: SmallVec<[PathHash; 3]>,
-    traits: SmallVec<[Trait; 8]>,
+    traits: SmallVec<[ArgumentTrait; 8]>,
     /// The value that the provider plans if the argument is not written.
     default: Box<[ValueDigest]>,
     /// `None` if all versions of the provider agree.
@@ -41,14 +41,14 @@ pub struct ComparedArgument {
 #[derive(Clone, Debug)]
 struct VersionedArgument {
     effects: VersionEffects,
-    /// The same argument with [`Trait::May`].
+    /// The same argument with [`ArgumentTrait::May`].
     possible: ComparedArgument,
 }
 
-/// A fact about an argument. Without [`Trait::May`] and [`Trait::Updates`], each new value replaces.
+/// A fact about an argument. Without [`ArgumentTrait::May`] and [`ArgumentTrait::Updates`], each new value replaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Trait {
+pub enum ArgumentTrait {
     /// Only some new values replace the object.
     May,
     /// A new value only updates the object, but `replace_triggered_by` can follow that update.
@@ -77,7 +77,7 @@ pub enum Trait {
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum TableFact {
-    Trait(Trait),
+    ArgumentTrait(ArgumentTrait),
     Versions { versions: VersionEffects },
     Default { default: Json },
 }
@@ -131,7 +131,7 @@ impl ComparedArgument {
         let mut effects = None;
         for fact in facts {
             match fact {
-                TableFact::Trait(fact) => traits.push(fact),
+                TableFact::ArgumentTrait(fact) => traits.push(fact),
                 TableFact::Versions { versions } => effects = Some(versions),
                 TableFact::Default {
                     default: Json::Array(elements),
@@ -159,7 +159,7 @@ impl ComparedArgument {
     fn set_versions(&mut self, effects: Option<VersionEffects>) {
         self.versions = effects.map(|effects| {
             let mut possible = self.clone();
-            possible.traits.push(Trait::May);
+            possible.traits.push(ArgumentTrait::May);
             Box::new(VersionedArgument { effects, possible })
         });
     }
@@ -190,7 +190,7 @@ impl ComparedArgument {
         list.map_or(&[], |list| &list.0)
     }
 
-    pub fn has(&self, wanted: Trait) -> bool {
+    pub fn has(&self, wanted: ArgumentTrait) -> bool {
         self.traits.contains(&wanted)
     }
 }

@@ -42,7 +42,7 @@ pub use children::Children;
 pub use composition::{PieceText, TextPiece};
 pub use constraint::{TypeConstraint, parse_type_constraint};
 pub use convert::{EvalError, EvalResult};
-pub use evaluate::{constant, evaluate, evaluate_with_doubt, try_evaluate};
+pub use evaluate::{constant, evaluate, evaluate_with_uncertainty, try_evaluate};
 pub use functions::json::{encode as encode_json, json_to_value, value_to_json};
 pub use scope::{ResolvedReference, Scope};
 pub use text_pattern::TextPattern;

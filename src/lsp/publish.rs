@@ -24,8 +24,8 @@ use crate::publish::status::StatusReporter;
 use crate::publish::totals::FindingTotals;
 use crate::runtime::tasks;
 use crate::session::Session;
+use crate::session::client_paths::is_same_spelling;
 use crate::session::document::Document;
-use crate::session::spellings::is_same_spelling;
 
 pub(crate) struct Publisher {
     /// The lists of diagnostics that the client has, by file.

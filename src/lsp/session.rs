@@ -4,13 +4,13 @@
 //! If an edit does not fit the text that the server has, the document is out of sync. The server
 //! then uses the file on disk until the client sends the whole text again.
 
+pub(crate) mod client_paths;
 pub(crate) mod document;
 pub(crate) mod file_events;
 pub(crate) mod locations;
 pub(crate) mod notice;
 pub(crate) mod settings;
 mod shown_diagnostics;
-pub(crate) mod spellings;
 pub(crate) mod typing;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,11 +31,11 @@ use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 use crate::protocol::capabilities::ClientCapabilities;
 use crate::protocol::uri::{path_of, uri_of};
 use crate::runtime::{clock, tasks};
+use crate::session::client_paths::ClientPaths;
 use crate::session::document::Document;
 use crate::session::file_events::{FileChanges, FileEventDebouncer};
 use crate::session::settings::{ReceivedSettings, ServerChoice};
 use crate::session::shown_diagnostics::ShownDiagnostics;
-use crate::session::spellings::Spellings;
 use crate::session::typing::Typing;
 
 /// How many lines are kept for the client's log while the client does not read.
@@ -54,7 +54,7 @@ pub(crate) struct Session {
     pub(crate) documents: DashMap<Arc<Path>, Document>,
     /// Open documents that are out of sync.
     desynced_documents: DashMap<Arc<Path>, Document>,
-    pub(crate) spellings: Mutex<Spellings>,
+    pub(crate) client_paths: Mutex<ClientPaths>,
     pub(crate) pending_changes: Mutex<SessionChanges>,
     pub(crate) file_events: FileEventDebouncer,
     pub(crate) typing: watch::Sender<Typing>,
@@ -113,7 +113,7 @@ impl Session {
             received_settings: Mutex::default(),
             documents: DashMap::new(),
             desynced_documents: DashMap::new(),
-            spellings: Mutex::default(),
+            client_paths: Mutex::default(),
             pending_changes: Mutex::default(),
             file_events: FileEventDebouncer::default(),
             typing: watch::Sender::default(),
@@ -138,7 +138,7 @@ impl Session {
             let root = params
                 .root_uri
                 .as_ref()
-                .and_then(|it| self.spellings.lock().add_folder(it));
+                .and_then(|it| self.client_paths.lock().add_folder(it));
             folders.extend(root);
         }
         self.record_change(|changes| changes.added_folders.extend(folders));
@@ -294,10 +294,10 @@ impl Session {
     }
 
     fn folder_paths(&self, folders: &[lsp::WorkspaceFolder]) -> Vec<PathBuf> {
-        let mut spellings = self.spellings.lock();
+        let mut client_paths = self.client_paths.lock();
         folders
             .iter()
-            .filter_map(|it| spellings.add_folder(&it.uri))
+            .filter_map(|it| client_paths.add_folder(&it.uri))
             .collect()
     }
 

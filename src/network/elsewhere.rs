@@ -9,7 +9,7 @@ mod publication;
 mod question;
 
 pub use checkout::{IndexedCheckout, normalize_repository_name};
-pub use kept_readers::{KeptReaders, ReaderDoubts};
+pub use kept_readers::{KeptReaders, ReaderUncertainties};
 pub use own_stack::OwnStackKeys;
 pub use pruning::{PruneRule, is_leftover};
 pub use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};

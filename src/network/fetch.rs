@@ -19,7 +19,6 @@ mod round;
 mod run;
 mod runtime;
 mod schemas;
-mod silent_servers;
 mod status;
 mod store;
 mod stored_copy;
@@ -28,6 +27,7 @@ mod terragrunt;
 mod tool;
 mod tool_errors;
 mod unit_backend;
+mod unresponsive_servers;
 mod workspaces;
 
 pub(crate) use command::REPOSITORY_VARIABLES;
@@ -38,7 +38,7 @@ pub use packages::{
     find_package_requests, find_stacks, list_package_requests,
 };
 pub use pull::{FailureKind, FetchFailure, FetchOutcome};
-pub use round::Round;
+pub use round::PollRound;
 pub use run::{FetchProgress, FetchRun, FetchSummary};
 pub use runtime::start_runtime;
 pub use status::stack_states_json;

@@ -120,7 +120,11 @@ impl GraphDependency {
         if self.uses.is_empty() {
             return self.reads.len().to_string();
         }
-        let possible = self.uses.iter().filter(|it| it.grade.is_possible()).count();
+        let possible = self
+            .uses
+            .iter()
+            .filter(|it| it.confidence.is_possible())
+            .count();
         let counts = [
             (self.reads.len(), "read"),
             (self.uses.len() - possible, "use"),
@@ -134,7 +138,7 @@ impl GraphDependency {
     }
 
     fn is_only_possible(&self) -> bool {
-        self.reads.is_empty() && self.uses.iter().all(|it| it.grade.is_possible())
+        self.reads.is_empty() && self.uses.iter().all(|it| it.confidence.is_possible())
     }
 
     fn is_recorded(&self) -> bool {

@@ -35,7 +35,7 @@ pub use hints::{Hint, hints};
 pub use hover::{Hover, LinkBuilder, hover, value_hover};
 pub use lens::{join_lens_titles, lens, lens_spans};
 pub use links::links;
-pub use references::{references, victims_at};
+pub use references::{consumers_at, references};
 pub use rename::{Rename, RenameRefusal, prepare_rename, rename};
 pub use symbols::{FoundSymbol, MAX_SYMBOLS, SymbolKind, SymbolMatch, symbols};
 pub use target::NavigationTarget;

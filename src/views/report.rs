@@ -55,7 +55,7 @@ pub use values::ValueReport;
 use gantrycd_analysis::{Snapshot, is_needed_by_others};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Identity, NoIdentity};
-use gantrycd_plan::{IdentityAfter, ReplacementDoubt};
+use gantrycd_plan::{IdentityAfter, ReplacementUncertainty};
 
 /// The identity of a resource, recorded and planned.
 pub struct ResourceReport<'a> {
@@ -114,11 +114,11 @@ impl<'a> ResourceReport<'a> {
 
     /// Why the next apply may replace it. Many values are unknown, so such a doubt counts only if
     /// another stack needs the object.
-    pub(crate) fn replacement_doubt(&self) -> Option<ReplacementDoubt> {
-        let doubt = self.snapshot.row(self.row).extras.replacement_doubt?;
-        (matches!(doubt, ReplacementDoubt::Differs(_))
+    pub(crate) fn replacement_uncertainty(&self) -> Option<ReplacementUncertainty> {
+        let uncertainty = self.snapshot.row(self.row).extras.replacement_uncertainty?;
+        (matches!(uncertainty, ReplacementUncertainty::Differs(_))
             || is_needed_by_others(self.snapshot, self.row))
-        .then_some(doubt)
+        .then_some(uncertainty)
     }
 
     /// The recorded identity; without one, the planned identity.

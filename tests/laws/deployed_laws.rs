@@ -33,12 +33,12 @@ fn list_failures(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
         .filter(|finding| finding.severity >= Severity::Warning)
 }
 
-fn list_victims(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
+fn list_affected_stacks(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
     let mut pairs = BTreeSet::new();
     for finding in list_failures(findings) {
         if finding.caused_harm().is_some_and(&is_wanted) {
-            let victims = finding.conflict.as_ref().unwrap().victims.iter();
-            let harmed = victims.filter(|victim| victim.is_harmed());
+            let affected_consumers = finding.conflict.as_ref().unwrap().consumers.iter();
+            let harmed = affected_consumers.filter(|consumer| consumer.is_harmed());
             pairs.extend(harmed.map(|it| (finding.parties[0].stack, it.party.stack)));
         }
     }
@@ -50,7 +50,7 @@ fn list_victims(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTree
 fn list_consumers(findings: &[Finding]) -> BTreeSet<Pair> {
     let mut findings = findings.to_vec();
     findings.retain(|it| ["breaks-reader", "destroys-parent"].contains(&it.code));
-    list_victims(&findings, |_| true)
+    list_affected_stacks(&findings, |_| true)
 }
 
 /// The pairs that no finding names, not even a note.
@@ -58,18 +58,16 @@ fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> 
     let mut unnamed = pairs.clone();
     for finding in findings {
         let named = BTreeSet::from_iter(finding.involved_stacks());
-        unnamed.retain(|(owner, victim)| !named.contains(owner) || !named.contains(victim));
+        unnamed.retain(|(owner, consumer)| !named.contains(owner) || !named.contains(consumer));
     }
     unnamed
 }
 
 fn describe(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     let pairs = pairs.into_iter();
-    Vec::from_iter(
-        pairs.map(|(owner, victim)| {
-            format!("{view:?}: no finding says that {owner} harms {victim}")
-        }),
-    )
+    Vec::from_iter(pairs.map(|(owner, consumer)| {
+        format!("{view:?}: no finding says that {owner} harms {consumer}")
+    }))
 }
 
 /// The views that differ from the whole case only in their states and accounts.
@@ -81,7 +79,7 @@ fn list_state_views(case: &CaseRun) -> impl Iterator<Item = &(View, ReviewedEdit
 pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
     let with_states = case.whole()?;
     let without_states = case.part(View::WithoutStates)?;
-    let mut pairs = list_victims(&with_states.findings, |_| true);
+    let mut pairs = list_affected_stacks(&with_states.findings, |_| true);
     if case.base.is_none() && !pairs.is_empty() {
         // In many made-up cases, only the states have the link.
         let base = without_states.edit.analyse_base();
@@ -119,7 +117,7 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
         let Some(stateless) = case.part(views[0]) else {
             continue;
         };
-        let pairs = list_victims(&stateless.findings, |_| true);
+        let pairs = list_affected_stacks(&stateless.findings, |_| true);
         for (view, part) in case.parts().iter().filter(|(view, _)| views.contains(view)) {
             violations.extend(describe(view, list_unwarned(&part.findings, &pairs)));
         }
@@ -130,10 +128,13 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
     {
         violations.extend(describe(
             "whole",
-            list_unwarned(&whole.findings, &list_victims(&part.findings, |_| true)),
+            list_unwarned(
+                &whole.findings,
+                &list_affected_stacks(&part.findings, |_| true),
+            ),
         ));
     }
-    let pairs = list_victims(&whole.findings, |_| true);
+    let pairs = list_affected_stacks(&whole.findings, |_| true);
     if let Some((owner, _)) = pairs.first()
         && let Some(plan) = case
             .plans
@@ -218,11 +219,11 @@ fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
     {
         let rows = finding.parties[0]
             .row()
-            .zip(finding.conflict.as_ref().unwrap().victim_rows().next());
+            .zip(finding.conflict.as_ref().unwrap().consumer_rows().next());
         let Some((own, other)) = rows else { continue };
         let address = snapshot.address(own);
-        let of_victim = read_state(snapshot.stack(other)).unwrap_or_default();
-        for (recorded, resource, instance) in list_instances(&of_victim) {
+        let of_consumer = read_state(snapshot.stack(other)).unwrap_or_default();
+        for (recorded, resource, instance) in list_instances(&of_consumer) {
             if recorded == *snapshot.address(other)
                 && address.to_string() == format!("{}.{}", recorded.resource_type, address.name)
             {
@@ -250,7 +251,7 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
         .filter(|it| it.code != "unfinished-move")
         .cloned()
         .collect();
-    let mut pairs = list_victims(&harms, |harm| {
+    let mut pairs = list_affected_stacks(&harms, |harm| {
         matches!(harm, Harm::Breaks | Harm::Destroys | Harm::TakesOver)
     });
     if pairs.is_empty() {
@@ -272,7 +273,7 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     };
     let mut violations = describe("applied", unnamed_after_apply(Edit::new(case)?)?);
     // Without its state, the account of the affected stack is unknown.
-    let [known, unknown] = [View::WithoutVictim, View::Profiles]
+    let [known, unknown] = [View::WithoutConsumer, View::Profiles]
         .map(|view| unnamed_after_apply(view.write(case, with_states)?));
     if let Some((known, unknown)) = known.zip(unknown) {
         let missed = &(&unknown - &known) & &list_consumers(&harms);

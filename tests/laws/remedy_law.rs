@@ -92,9 +92,10 @@ fn judge_step(
         {
             Some("undoes the work of a colleague")
         }
-        Step::Backend(Backend::Copy { heir, check: None }) if has_resources(*heir) => {
-            Some("overwrites a state")
-        }
+        Step::Backend(Backend::Copy {
+            relocated_stack,
+            check: None,
+        }) if has_resources(*relocated_stack) => Some("overwrites a state"),
         Step::Backend(Backend::OwnKey { .. })
             if finding.involved_stacks().all(has_resources) && !is_true() =>
         {

@@ -42,7 +42,7 @@ pub fn no_finding_blames_an_edit_for_another_account(case: &CaseRun) -> Violatio
             let is_copy = |stack: &str| stack.starts_with(COPY);
             if !is_copy(conflict.causes[0].stack.name())
                 && conflict
-                    .victim_stacks()
+                    .consumer_stacks()
                     .iter()
                     .any(|stack| is_copy(stack.name()))
             {

@@ -25,7 +25,7 @@ pub enum View {
     /// Without the states of the edited stacks.
     WithoutOwner,
     /// Without those of the other stacks.
-    WithoutVictim,
+    WithoutConsumer,
     WithoutStates,
     /// Without states, and without the settings that the test adds.
     WithoutSettings,
@@ -58,7 +58,7 @@ pub enum View {
 impl View {
     pub const ALL: [Self; 12] = [
         Self::WithoutOwner,
-        Self::WithoutVictim,
+        Self::WithoutConsumer,
         Self::WithoutStates,
         Self::WithoutSettings,
         Self::Profiles,
@@ -74,7 +74,11 @@ impl View {
     /// The views that lack some states, with known accounts and then with unknown ones. The first
     /// view of each group has no state at all.
     pub const WITH_FEWER_STATES: [[Self; 3]; 2] = [
-        [Self::WithoutStates, Self::WithoutOwner, Self::WithoutVictim],
+        [
+            Self::WithoutStates,
+            Self::WithoutOwner,
+            Self::WithoutConsumer,
+        ],
         [
             Self::ProfilesWithoutStates,
             Self::ProfilesWithoutOwner,
@@ -93,7 +97,7 @@ impl View {
     pub fn write(self, case: &Case, whole: &ReviewedEdit) -> Option<Edit> {
         match self {
             Self::WithoutOwner => without_states_of(Edit::new(case)?, whole, Side::Edited),
-            Self::WithoutVictim => without_states_of(Edit::new(case)?, whole, Side::Unedited),
+            Self::WithoutConsumer => without_states_of(Edit::new(case)?, whole, Side::Unedited),
             Self::WithoutStates => Some(Edit::new(case)?.without_states()),
             Self::WithoutSettings => Edit::without_setup(case),
             Self::Profiles => without_states_of(with_profiles(case)?, whole, Side::Unedited),

@@ -11,6 +11,7 @@ mod import;
 mod mention;
 mod naming;
 mod overlap;
+mod placeholder;
 mod provider;
 mod provider_file;
 mod realm;
@@ -18,7 +19,6 @@ mod replacement;
 mod resource_type;
 mod rule;
 mod search;
-mod stand_in;
 mod tables;
 
 use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};

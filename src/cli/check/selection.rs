@@ -112,11 +112,11 @@ fn list_causing_stacks(finding: &Finding) -> impl Iterator<Item = StackId> {
     // The reader of an output has `missing-output`.
     let conflicts = conflicts.filter(move |it| is_removal && it.missing_output().is_none());
     let new = conflicts
-        .flat_map(|it| it.victims.iter())
+        .flat_map(|it| it.consumers.iter())
         .filter(|it| it.is_new && it.is_harmed());
     finding
         .responsible_stacks()
-        .chain(new.map(|victim| victim.party.stack))
+        .chain(new.map(|consumer| consumer.party.stack))
 }
 
 /// Whether a finding counts for each file that its stack uses. A plain duplicate or a cycle usually

@@ -11,8 +11,8 @@ use gantrycd_inputs::published::IndexKey;
 use gantrycd_inputs::settings::compile_glob;
 use gantrycd_inputs::state::InventoryFact;
 use gantrycd_network::elsewhere::{
-    IndexedCheckout, KeptReaders, PruneRule, ReaderDoubts, UnpublishedReason, hide_sensitive_names,
-    is_leftover, stack_to_publish,
+    IndexedCheckout, KeptReaders, PruneRule, ReaderUncertainties, UnpublishedReason,
+    hide_sensitive_names, is_leftover, stack_to_publish,
 };
 use gantrycd_network::organization_index::{
     IndexConnection, IndexError, PrunableStack, PublishOutcome, PublishSource, StackToPublish,
@@ -87,7 +87,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
 
     let mut report = PublishReport::default();
     let mut stacks = Vec::new();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let selected = select_stacks(snapshot, arguments)?.into_par_iter();
     let prepared = selected.map(|(id, is_named)| {
         let stack = snapshot.stacks.plan(id);
@@ -102,7 +102,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
             Ok(prepared) => {
                 warn_older_inventory(stack);
                 stacks.push(prepared);
-                doubts.push(ReaderDoubts::find(snapshot, stack));
+                uncertainties.push(ReaderUncertainties::find(snapshot, stack));
             }
             Err(reason) => {
                 report.has_failures |= !arguments.stacks.is_empty() && reason.lacks_state();
@@ -115,7 +115,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let result = with_connection(&server, async |index| {
         let knows_backends = note_old_schema(index).await?;
         let published = index.list_prunable(&publisher).await?;
-        report.kept_readers = keep_readers(index, &publisher, &mut stacks, &doubts).await?;
+        report.kept_readers = keep_readers(index, &publisher, &mut stacks, &uncertainties).await?;
         let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
         index.publish(&publisher, &stacks, add).await?;
         let Ok(rule) = &prune_rule else {
@@ -158,19 +158,21 @@ fn warn_older_inventory(stack: &Stack) {
     ));
 }
 
-/// Adds the published readers that the checkout cannot evaluate. `doubts` has the order of
+/// Adds the published readers that the checkout cannot evaluate. `uncertainties` has the order of
 /// `stacks`.
 async fn keep_readers(
     index: &IndexConnection,
     publisher: &PublishSource,
     stacks: &mut [StackToPublish],
-    doubts: &[Option<ReaderDoubts>],
+    uncertainties: &[Option<ReaderUncertainties>],
 ) -> Result<BTreeMap<String, KeptReaders>, IndexError> {
     let mut kept = BTreeMap::new();
-    for (stack, doubts) in stacks.iter_mut().zip(doubts) {
-        let Some(doubts) = doubts else { continue };
+    for (stack, uncertainties) in stacks.iter_mut().zip(uncertainties) {
+        let Some(uncertainties) = uncertainties else {
+            continue;
+        };
         let published = index.read_readers(publisher, stack).await?;
-        if let Some(readers) = doubts.keep(stack, published) {
+        if let Some(readers) = uncertainties.keep(stack, published) {
             kept.insert(stack.name.clone(), readers);
         }
     }
@@ -273,7 +275,7 @@ impl PublishReport {
             let readers = count_noun(kept.count, "dependency");
             format!(
                 ". Kept {readers} from the previous publish, because {}.",
-                kept.doubt
+                kept.uncertainty
             )
         });
         let kept = kept.unwrap_or_default();

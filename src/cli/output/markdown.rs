@@ -59,7 +59,7 @@ fn headline(report: &CheckReport, touched: usize) -> String {
         .filter(|finding| finding.harm().is_some());
     let conflicts = harmful.filter_map(|finding| finding.conflict.as_ref());
     let stacks: BTreeSet<_> = conflicts
-        .flat_map(|conflict| conflict.victim_stacks())
+        .flat_map(|conflict| conflict.consumer_stacks())
         .collect();
     match (stacks.len(), report.problems.len()) {
         (0, 0) if report.summary.stacks == 0 => "no stacks found".to_owned(),

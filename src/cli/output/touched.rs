@@ -24,17 +24,17 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
         // The victims can be thousands.
         return Vec::new();
     }
-    let mut victims: HashMap<(StackId, String), BTreeSet<StackId>> = HashMap::new();
+    let mut consumers: HashMap<(StackId, String), BTreeSet<StackId>> = HashMap::new();
     let identify =
         |party: RowOrStack| Some((party.stack, report.snapshot.address_text(party.row()?)?));
     for problem in &report.problems {
         let conflicts = problem.findings().filter_map(|it| it.conflict.as_ref());
-        let stacks: BTreeSet<_> = conflicts.flat_map(|it| it.victim_stacks()).collect();
+        let stacks: BTreeSet<_> = conflicts.flat_map(|it| it.consumer_stacks()).collect();
         for finding in problem.findings().filter(|it| it.is_cause()) {
             let causes = finding.conflict.iter().flat_map(|it| it.causes.iter());
             let rows = causes.copied().filter_map(identify);
             for key in rows.chain(finding.stack().zip(finding.address.clone())) {
-                victims.entry(key).or_default().extend(&stacks);
+                consumers.entry(key).or_default().extend(&stacks);
             }
         }
         // Either the owner or the user waits, so the rows of both sides count.
@@ -44,14 +44,15 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
         for conflict in waits.filter_map(|finding| finding.conflict.as_ref()) {
             let stacks: BTreeSet<_> = conflict.parties().map(|party| party.stack).collect();
             for key in conflict.parties().filter_map(identify) {
-                victims.entry(key).or_default().extend(&stacks);
+                consumers.entry(key).or_default().extend(&stacks);
             }
         }
     }
     let is_reported = |object: &TouchedObject| {
         let has_all_users = |address: &String| {
-            let victims = victims.get(&(object.stack, address.clone()));
-            victims.is_some_and(|victims| object.users.iter().all(|user| victims.contains(user)))
+            let consumers = consumers.get(&(object.stack, address.clone()));
+            consumers
+                .is_some_and(|consumers| object.users.iter().all(|user| consumers.contains(user)))
         };
         // The edits can be parts of the object, each with its own finding.
         has_all_users(&object.address)

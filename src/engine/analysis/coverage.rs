@@ -18,10 +18,10 @@ use gantrycd_inputs::state::InventoryFact;
 use gantrycd_plan::{GapExtent, GapReason, LazyStack};
 
 use crate::harm::outputs::find_unknown_reads;
-use crate::harm::overview::cut_searches;
+use crate::harm::overview::truncated_searches;
 use crate::harm::state_gap::{StateGap, find_state_gap};
 use crate::harm::uses::{find_unknown_uses, is_needed_by_others};
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::revision::touched::ChangeReach;
 use crate::snapshot::Snapshot;
 
@@ -105,7 +105,7 @@ impl Coverage {
 }
 
 /// Counts the coverage of the workspace. This is fast enough for each key press, because it leaves
-/// out the [cut searches](cut_searches).
+/// out the [cut searches](truncated_searches).
 pub fn count_coverage(snapshot: &Snapshot, settings: &StateSettings, now: SystemTime) -> Coverage {
     sum_workspace(snapshot, snapshot, None, settings, now).finish(snapshot)
 }
@@ -122,7 +122,7 @@ pub fn count_reviewed_coverage(
     now: SystemTime,
 ) -> Coverage {
     let mut sum = sum_workspace(snapshot, review, change, settings, now);
-    sum.add_cut_searches(cut_searches(review));
+    sum.add_truncated_searches(truncated_searches(review));
     sum.finish(snapshot)
 }
 
@@ -244,7 +244,7 @@ impl CoverageSum<'_> {
 
     /// Moves the resources that an apply may replace, and that other stacks need, into a gap.
     fn add_possible_replacements(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
-        for (row, address) in &stack.outline.coverage.doubtful_rows {
+        for (row, address) in &stack.outline.coverage.uncertain_rows {
             let stack = stack.id;
             let row = *row;
             if is_needed_by_others(snapshot, RowRef { stack, row }) {
@@ -282,10 +282,10 @@ impl CoverageSum<'_> {
         }
     }
 
-    fn add_cut_searches(&mut self, cuts: &CutSearches) {
-        for cut in &cuts.0 {
-            self.gap(GapReason::Limit, Some(cut.stack))
-                .add_cause(&cut.limit.to_string());
+    fn add_truncated_searches(&mut self, truncated: &TruncatedSearches) {
+        for search in &truncated.0 {
+            self.gap(GapReason::Limit, Some(search.stack))
+                .add_cause(&search.limit.to_string());
         }
         // The stacks whose plans exceed a limit are in the list already.
         if let Some((_, stacks)) = self.gaps.get_mut(&GapReason::Limit) {

@@ -23,12 +23,12 @@ mod snapshot;
 
 pub use coverage::{Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage};
 pub use harm::abandoned_states::{
-    StateContent, find_abandoned_copy, find_abandoned_states, find_heirs_of_copy, is_state_written,
+    StateContent, find_abandoned_copy, find_abandoned_states, find_stacks_relocated_from_copy,
+    is_state_written,
 };
 pub use harm::address_arguments::locate_new_address;
 pub use harm::changed_values::{OutputRef, ValueEffect, ValueHarm, ValueSource};
 pub use harm::conflicts::find_conflicts;
-pub use harm::cut_searches::find_cut_links;
 pub use harm::data_losses::{find_data_losses, list_named_moves};
 pub use harm::order::find_order_conflicts;
 pub use harm::origins::{
@@ -36,19 +36,22 @@ pub use harm::origins::{
     is_in_foreign_state, is_removed_in_base, list_applied_edits,
 };
 pub use harm::outputs::unstable_output_owners;
-pub use harm::overview::{cut_searches, may_have_harm, second_matches, stack_moves, value_harms};
+pub use harm::overview::{
+    may_have_harm, second_matches, stack_moves, truncated_searches, value_harms,
+};
 pub use harm::separate_objects::ClaimedObjects;
 pub use harm::stack_moves::{
     StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,
 };
 pub use harm::state_gap::{StateGap, find_state_gap};
+pub use harm::truncated_searches::find_truncated_links;
 pub use harm::uses::{
     configured_uses, find_configured_losses, find_holder, is_needed_by_others,
     known_configured_losses, prepare_users, row_coverage,
 };
 pub use merge::Branch;
-pub use model::{AbandonedState, CutSearches, DeploymentDifference};
-pub use revision::former_objects::{Fate, FormerObject, former_objects};
+pub use model::{AbandonedState, DeploymentDifference, TruncatedSearches};
+pub use revision::former_objects::{FormerObject, ObjectChange, former_objects};
 pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};

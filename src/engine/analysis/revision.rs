@@ -28,11 +28,11 @@ pub(crate) mod deployments;
 mod equal_blocks;
 pub(crate) mod former_objects;
 mod former_outputs;
-mod heirs;
 pub(crate) mod missing_modules;
 mod orphans;
 mod pasted_blocks;
 mod possible_consumers;
+mod relocated_stacks;
 pub(crate) mod retirements;
 mod searches;
 mod shared_objects;
@@ -55,7 +55,7 @@ use gantrycd_plan::assumed::ChangeEffect;
 use gantrycd_plan::{Action, LazyStack};
 
 use crate::harm::outputs::{find_reviewed_reads, review_reads};
-use crate::model::{CutSearches, Retirements};
+use crate::model::{Retirements, TruncatedSearches};
 use crate::snapshot::Snapshot;
 use crate::snapshot::bases::BaseRevisions;
 use crate::snapshot::diff::SnapshotDiff;
@@ -66,10 +66,10 @@ use assumptions::AssumedStacks;
 use defaults::confirm_older_defaults;
 use equal_blocks::find_pasted_blocks;
 use former_objects::find_former_objects;
-use heirs::find_inherited_states;
 use orphans::{find_orphaned_uses, find_stacks_without_ids};
-use pasted_blocks::find_added_signs;
+use pasted_blocks::find_added_fingerprints;
 use possible_consumers::find_assumed_scopes;
+use relocated_stacks::find_unmigrated_states;
 use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
 
@@ -160,7 +160,7 @@ impl Analyzer {
         {
             *old = snapshot.stacks.get_lazy(old.id).unwrap_or(old).clone();
         }
-        revision.added = find_added_signs(
+        revision.added = find_added_fingerprints(
             &snapshot,
             &scoped.current,
             &older.diff.stacks,
@@ -185,7 +185,7 @@ impl Analyzer {
         let (mut snapshot, mut diff) = self.update(workspace);
         diff.add_replanned(&older.rescoped);
         snapshot.revision = Some(Arc::new(Revision {
-            cut_assumptions: older.find_cuts(),
+            truncated_assumptions: older.find_truncated_searches(),
             retirements: find_retirements(
                 &older.revision,
                 &older.snapshot,
@@ -194,14 +194,14 @@ impl Analyzer {
             ),
             ..Revision::clone(&older.revision)
         }));
-        snapshot.answers = Arc::default();
+        snapshot.query_cache = Arc::default();
         review_reads(
             &mut snapshot,
             older.snapshot.outputs.reviewed.clone(),
             &mut diff,
         );
         snapshot
-            .answers
+            .query_cache
             .get_or_compute(|| find_former_objects(older, &snapshot));
         // The harm of a loss depends on the revision.
         let losses = list_losses(&snapshot.claims);
@@ -265,17 +265,23 @@ impl Revision {
             let new = current.file(path).cloned();
             edited_files.insert(&path.into(), old, new);
         }
-        let mut cut_pastes = CutSearches::default();
+        let mut truncated_paste_searches = TruncatedSearches::default();
         let mut revision = Self {
             bases: bases.clone(),
             added_stacks,
             edited_files,
             overlay: overlay.clone(),
             unresolved_backends,
-            added: find_added_signs(older, current, &diff.stacks, &successors),
-            pasted: find_pasted_blocks(older, current, &diff.stacks, &successors, &mut cut_pastes),
-            cut_pastes,
-            cut_assumptions: CutSearches::default(),
+            added: find_added_fingerprints(older, current, &diff.stacks, &successors),
+            pasted: find_pasted_blocks(
+                older,
+                current,
+                &diff.stacks,
+                &successors,
+                &mut truncated_paste_searches,
+            ),
+            truncated_paste_searches,
+            truncated_assumptions: TruncatedSearches::default(),
             retirements: Retirements::default(),
             successors,
             edited,
@@ -285,7 +291,7 @@ impl Revision {
             orphaned_uses: Vec::new(),
             deleted_without_ids: Vec::new(),
         };
-        revision.inherited_states = find_inherited_states(&revision, older, current, &diff.stacks);
+        revision.inherited_states = find_unmigrated_states(&revision, older, current, &diff.stacks);
         revision.orphaned_uses = find_orphaned_uses(&revision, older, current);
         revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
         revision

@@ -54,7 +54,7 @@ use gantrycd_language::eval::{Location, Value};
 use gantrycd_language::syntax::BlockId;
 use gantrycd_plan::predict::{declared_config, planned_outcome};
 use gantrycd_plan::{
-    Answers, DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks,
+    DataFiles, NewRead, PlannedOutcome, QueryCache, ResolvedRow, ResourceConfig, Stack, Stacks,
     argument_values, instance_count, rule_input,
 };
 use imbl::shared_ptr::DefaultSharedPtr;
@@ -109,7 +109,7 @@ pub struct Snapshot {
     /// All later snapshots can read it, also after it was saved.
     pub cache: Option<Arc<Cache>>,
     /// The cached results of queries about all stacks. Each update starts without any.
-    pub(super) answers: Arc<Answers>,
+    pub(super) query_cache: Arc<QueryCache>,
     /// The files and directories that could not be read.
     pub unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub missing_content: Arc<MissingContent>,
@@ -687,7 +687,7 @@ impl Snapshot {
 
     /// The number of stacks for each realm that is used after the next apply.
     pub fn realms(&self) -> &BTreeMap<Realm, usize> {
-        self.answers.get_or_init(|| {
+        self.query_cache.get_or_init(|| {
             let mut counts = BTreeMap::new();
             for realm in self.stacks.iter_lazy().flat_map(|it| &it.outline.realms) {
                 *counts.entry(realm.clone()).or_default() += 1;

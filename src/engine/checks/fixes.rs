@@ -21,10 +21,10 @@ pub(super) mod output_fix;
 pub(super) mod read_fix;
 pub(super) mod realm_fix;
 pub mod scope_fix;
-mod state_doubts;
+mod state_uncertainties;
 pub(crate) mod tag_fix;
 pub(crate) mod tag_reach;
-pub(crate) mod trial;
+pub(crate) mod validator;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Source;
@@ -38,7 +38,7 @@ use allow_fix::allow_fix;
 pub use aligned_edits::align_edits;
 pub use ignore_comment_fix::ignore_comment_fix;
 pub(crate) use ignore_comment_fix::{describe_call, ignore_fixes, remove_comment_fix};
-pub use state_doubts::{UnsoundState, describe_old_state};
+pub use state_uncertainties::{UnsoundState, describe_old_state};
 
 /// The indentation before an offset. Returns `None` if other text stands before it on its line.
 pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {

@@ -28,7 +28,7 @@ pub use fixes::download_calls::calls_download;
 pub use fixes::move_fix::{DirectoryMove, finish_together};
 pub use fixes::opt_out::forbids_opt_out;
 pub use fixes::tag_reach::{UnreachedTag, unreached_tag};
-pub use fixes::trial::{Trial, try_edits};
+pub use fixes::validator::{FixValidator, try_edits};
 pub use fixes::{UnsoundState, align_edits, describe_old_state, ignore_comment_fix, scope_fix};
 pub use model::codes::SYNTAX;
 pub use model::steps::{self, SPLIT_THE_CHANGE};
@@ -57,5 +57,5 @@ pub mod internals {
     pub use crate::fixes::keep_fix::keep_fix;
     pub use crate::fixes::move_fix::MoveRefusal;
     pub use crate::fixes::tag_fix::sanitize_realm;
-    pub use crate::fixes::trial::contained_edits::are_contained;
+    pub use crate::fixes::validator::contained_edits::are_contained;
 }

@@ -17,7 +17,7 @@ mod joined;
 mod marks;
 mod problem;
 mod report;
-mod story;
+mod summary;
 mod wide_step;
 
 pub use diagnostic_text::DiagnosticText;

@@ -233,7 +233,7 @@ fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
     let Some(conflict) = finding.conflict.as_ref().filter(|it| it.harm.is_some()) else {
         return false;
     };
-    let new = conflict.victims.iter().filter(|victim| victim.is_new);
+    let new = conflict.consumers.iter().filter(|consumer| consumer.is_new);
     let parties = conflict.causes.iter().chain(new.map(|it| &it.party));
     let stacks: HashSet<_> = parties.map(|party| party.stack).collect();
     let mut stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));

@@ -44,7 +44,7 @@ pub struct ClaimIndex {
     pub(super) key_entries: ClaimTable,
     /// Like `entries`, for the ids that rows mention or lose.
     pub(super) id_entries: ClaimTable,
-    pub(super) pointing_mentions: PointingMentions,
+    pub(super) pointing_mentions: TypedMentions,
     /// Like `entries`, for the names that rows own.
     pub(super) name_entries: ClaimTable,
     /// Like `entries`, for the objects that blocks ask for without a row.
@@ -131,7 +131,6 @@ impl ClaimIndex {
 }
 
 /// Caches the mentions of a common name that fit a resource type. Snapshots share them until a mention changes.
-pub(crate) type PointingMentions =
-    Arc<DashMap<(IdHash, TypeWords), Arc<[ClaimEntry]>, FxBuildHasher>>;
+pub(crate) type TypedMentions = Arc<DashMap<(IdHash, TypeWords), Arc<[ClaimEntry]>, FxBuildHasher>>;
 
 pub(crate) type OptionalFacts = Option<Arc<StackFacts>>;

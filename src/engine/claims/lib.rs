@@ -41,9 +41,9 @@ pub use managers::overlap_queries::{
 };
 pub use managers::unknown_scopes::{OtherScope, PossibleCollision, UnscopedNames, find_same_name};
 pub use model::{
-    Conflict, ConflictSubject, Duplicate, Grade, Harm, HarmDoubt, MissingOutput, ObjectKey,
-    RowOrStack, RowRef, SharedKey, StackDependency, Timing, Uncertainty, Usage, Victim, Victims,
-    WaitReason, WeakUse, harm,
+    AffectedConsumer, AffectedConsumers, Ambiguity, Confidence, Conflict, ConflictSubject,
+    Duplicate, Harm, HarmUncertainty, MissingOutput, ObjectKey, RowOrStack, RowRef, SharedKey,
+    StackDependency, Timing, Usage, WaitReason, WeakUse, harm,
 };
 pub use order::{
     find_creator, find_unfollowed_owner, is_given_up, waiting_for_objects, waiting_for_outputs,
@@ -76,7 +76,7 @@ pub use uses::mentions::{
     harmed_users, has_successor, holds_object, is_bound_to, is_held_by, is_linked_by_state,
     lost_ids, rows_mentioning,
 };
-pub use uses::names::{NameOwner, has_heir};
+pub use uses::names::{NameOwner, has_object_with_former_name};
 pub use uses::unscoped::{
     NamingBlock, list_blocks_declaring, list_blocks_mentioning, list_blocks_with_id,
     select_readers_of_name,

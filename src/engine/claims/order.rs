@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
-use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::placeholder::last_name;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
 
@@ -27,16 +27,16 @@ use crate::index::facts::{StackFacts, UseRole};
 use crate::index::object_uses::Claimant;
 use crate::managers::overlaps::{KeyUser, has_several_stacks, key_users};
 use crate::model::{
-    Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency, Timing, Victim,
-    WaitReason,
+    AffectedConsumer, Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency,
+    Timing, WaitReason,
 };
 
 impl Conflict {
     /// The stack of the first cause, with the stack of each victim.
     pub fn stack_pairs(&self) -> impl Iterator<Item = (StackId, StackId)> {
-        self.victims
+        self.consumers
             .iter()
-            .map(|victim| (self.causes[0].stack, victim.party.stack))
+            .map(|consumer| (self.causes[0].stack, consumer.party.stack))
     }
 
     /// Builds the conflict in which `cause` must wait for the victims. Returns `None` without
@@ -44,13 +44,16 @@ impl Conflict {
     pub fn waiting(
         reason: WaitReason,
         cause: RowOrStack,
-        victims: Vec<RowOrStack>,
+        consumers: Vec<RowOrStack>,
     ) -> Option<Self> {
-        (!victims.is_empty()).then(|| Self {
+        (!consumers.is_empty()).then(|| Self {
             subject: ConflictSubject::Order(reason),
             causes: [cause].into(),
             harm: None,
-            victims: victims.iter().map(|it| Victim::new(*it, false)).collect(),
+            consumers: consumers
+                .iter()
+                .map(|it| AffectedConsumer::new(*it, false))
+                .collect(),
             timing: Timing::UntilApply,
         })
     }
@@ -126,12 +129,12 @@ fn waiting_for_object(claims: &ClaimIndex, object: &ObjectKey) -> Vec<Conflict> 
                 && old.role.action.removes_object()
                 && !new.stack.state.is_same(&old.stack.state)
                 && !new.server().is_apart_from(old.server());
-            let victims: Vec<_> = is_handed_over
+            let consumers: Vec<_> = is_handed_over
                 .then(|| old.row().into())
                 .into_iter()
                 .collect();
             let reason = WaitReason::SameObject(object.clone());
-            Conflict::waiting(reason, new.row().into(), victims)
+            Conflict::waiting(reason, new.row().into(), consumers)
         });
     conflicts.collect()
 }
@@ -175,7 +178,10 @@ pub fn waiting_for_outputs(
 pub fn waiting_for_objects(claims: &ClaimIndex, reader: StackId) -> impl Iterator<Item = Conflict> {
     let reader = claims.facts(reader);
     // A block that may have no instance proves no order.
-    let reads = reader.new_reads.iter().filter(|read| read.doubt.is_none());
+    let reads = reader
+        .new_reads
+        .iter()
+        .filter(|read| read.uncertainty.is_none());
     reads.filter_map(move |read| {
         // A data source can also ask with the whole id.
         let id = read.id.as_ref().unwrap_or(&read.name);
@@ -223,7 +229,8 @@ fn find_renaming_owner(claims: &ClaimIndex, reader: &StackFacts, read: &NewRead)
             && !owner.stack.state.is_same(&reader.state)
             && !reader.is_apart(old.row, owner.stack, owner.object.row)
             && successors.any(|successor| {
-                successor.doubt.is_none() && successor.resource_type == read.address.resource_type
+                successor.uncertainty.is_none()
+                    && successor.resource_type == read.address.resource_type
             })
     };
     let owner = claims
@@ -299,7 +306,8 @@ impl KeyUser<'_> {
             Action::Destroy => true,
             // A doubt here means that the call of an unread module is gone.
             Action::Forget => {
-                self.used.role() == OverlapRole::Content && (self.used.doubt.is_some() || moves())
+                self.used.role() == OverlapRole::Content
+                    && (self.used.uncertainty.is_some() || moves())
             }
             _ => false,
         }
@@ -317,10 +325,11 @@ impl KeyUser<'_> {
             OverlapRole::List => self.used.stays().then_some(OverlapRole::Child),
             OverlapRole::Slot => (self.used.action == Action::Create).then_some(OverlapRole::Slot),
             OverlapRole::Reader => {
-                (self.used.is_new() && self.used.doubt.is_none()).then_some(OverlapRole::Slot)
+                (self.used.is_new() && self.used.uncertainty.is_none()).then_some(OverlapRole::Slot)
             }
             OverlapRole::Content => {
-                let is_created = self.used.action == Action::Create && self.used.doubt.is_none();
+                let is_created =
+                    self.used.action == Action::Create && self.used.uncertainty.is_none();
                 is_created.then_some(OverlapRole::Parent)
             }
             OverlapRole::Child => None,

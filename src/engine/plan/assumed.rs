@@ -72,7 +72,7 @@ pub fn applied_configuration<'a>(
     registry: &IdentityRegistry,
 ) -> &'a Arc<AppliedConfiguration> {
     stack
-        .answers
+        .query_cache
         .get_or_init(|| Arc::new(stack.search(|it| apply(it, registry))))
 }
 
@@ -96,7 +96,7 @@ impl ChangeEffect {
         let new = stacks.new;
         let assumptions = assume_applied(stacks, registry);
         let known = new
-            .answers
+            .query_cache
             .get_or_init(Mutex::<(Option<AssumedState>, Self)>::default);
         let (state, effect) = known.lock().clone();
         if state == assumptions.state {

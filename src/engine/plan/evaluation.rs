@@ -190,7 +190,7 @@ pub struct Evaluation<'a> {
     /// The expressions whose evaluation has not ended, by module instance and file.
     active_expressions: RefCell<Vec<(InstanceId, usize, Span)>>,
     /// The number of evaluations that stopped at a cycle or because they were too deep.
-    cut_count: Cell<usize>,
+    truncation_count: Cell<usize>,
     limits: Rc<StackLimits>,
     /// Whether a user will read the values.
     is_inspection: bool,
@@ -203,7 +203,7 @@ pub struct Evaluation<'a> {
     /// For an inspection, by module node.
     secret_sources: RefCell<FxHashMap<NodeId, Rc<SecretSources>>>,
     /// `Some` in a rehearsal: the inputs that a unit takes from whole outputs.
-    rehearsed_inputs: Option<Value>,
+    simulated_inputs: Option<Value>,
 }
 
 impl<'a> Evaluation<'a> {
@@ -245,14 +245,14 @@ impl<'a> Evaluation<'a> {
             manifests: Manifests::default(),
             unknown_references: RefCell::default(),
             active_expressions: RefCell::default(),
-            cut_count: Cell::new(0),
+            truncation_count: Cell::new(0),
             limits: Rc::default(),
             is_inspection: false,
             marked_inputs: None,
             has_read_argument: Cell::new(false),
             recorded_ids: RecordedIds::default(),
             secret_sources: RefCell::default(),
-            rehearsed_inputs: None,
+            simulated_inputs: None,
         }
     }
 
@@ -317,7 +317,7 @@ impl<'a> Evaluation<'a> {
         let file = std::ptr::from_ref(scope.file) as usize;
         let key = (scope.instance, file, expression.span);
         if self.active_expressions.borrow().contains(&key) {
-            self.count_cut();
+            self.count_truncation();
             return Value::unknown();
         }
         self.active_expressions.borrow_mut().push(key);
@@ -326,8 +326,8 @@ impl<'a> Evaluation<'a> {
         value
     }
 
-    fn count_cut(&self) {
-        self.cut_count.set(self.cut_count.get() + 1);
+    fn count_truncation(&self) {
+        self.truncation_count.set(self.truncation_count.get() + 1);
     }
 
     /// Computes a result once. A result is not stored if a cycle or the depth of the enclosing
@@ -341,9 +341,10 @@ impl<'a> Evaluation<'a> {
         if let Some(known) = cache.borrow().get(&key) {
             return known.clone();
         }
-        let cuts = self.cut_count.get();
+        let truncations = self.truncation_count.get();
         let result = compute();
-        if cuts == self.cut_count.get() || self.active_expressions.borrow().is_empty() {
+        if truncations == self.truncation_count.get() || self.active_expressions.borrow().is_empty()
+        {
             cache.borrow_mut().insert(key, result.clone());
         }
         result
@@ -354,7 +355,7 @@ impl<'a> Evaluation<'a> {
         let key = (instance, symbol);
         if let Some(known) = self.symbol_values.borrow().get(&key) {
             if known.is_none() {
-                self.count_cut();
+                self.count_truncation();
             }
             return known.clone();
         }
@@ -406,9 +407,9 @@ impl<'a> Evaluation<'a> {
         if let Some(known) = self.common_inputs.borrow().get(&key) {
             return Some(known.clone());
         }
-        let cuts = self.cut_count.get();
+        let truncations = self.truncation_count.get();
         let (value, is_common) = self.for_any_key(evaluate);
-        if is_common && cuts == self.cut_count.get() {
+        if is_common && truncations == self.truncation_count.get() {
             self.common_inputs.borrow_mut().insert(key, value.clone()?);
         }
         value

@@ -10,7 +10,7 @@
 //! Each folder answers one question. A later query about a stack is a function in the folder of its
 //! subject.
 //!
-//! Such a function takes the stack and its `Evaluations`. `Answers` keeps a slow result by its
+//! Such a function takes the stack and its `Evaluations`. `QueryCache` keeps a slow result by its
 //! type, so a stack needs no field for it. Each folder uses only those above it:
 //!
 //! | folder | question |
@@ -46,18 +46,18 @@ pub use evaluation::{
 };
 pub use gantrycd_identity::{OnConflict, object_noun};
 pub use model::{
-    Action, Answers, Change, ChangeEvidence, DataFiles, Doubt, Endpoint, EndpointProof,
-    ExceededLimits, GapReason, IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, Limited,
-    LookupName, NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place,
-    PlaceMatch, PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig,
-    ProviderLogin, ReadTarget, ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig,
+    Action, Change, ChangeEvidence, DataFiles, Endpoint, EndpointProof, ExceededLimits, GapReason,
+    IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, Limited, LookupName, NewName,
+    NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch, PlaceScope,
+    PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin, QueryCache,
+    ReadTarget, ReplacementUncertainty, ResolvedRow, ResolvedTagValue, ResourceConfig,
     ResourceEndpoint, RowServers, ScopeKey, SectionTags, ShownScope, Stack, StackContext,
-    StackOutputs, Successor, Successors, Tag, UniqueName, UnknownReference, UnreadUse,
+    StackOutputs, Successor, Successors, Tag, Uncertainty, UniqueName, UnknownReference, UnreadUse,
     UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
-    GuessedRead, NextOutputs, OutputChanges, PassedValue, PlannedOutputs, ReadVerdict,
-    ReadVerdicts, Rehearsal, ShapeChange, find_output_reads_in_block, find_value_failure,
+    GuessedRead, NextOutputs, OutputChanges, OutputSimulation, PassedValue, PlannedOutputs,
+    ReadVerdict, ReadVerdicts, ShapeChange, find_output_reads_in_block, find_value_failure,
     read_targets, with_address_outputs,
 };
 pub use real_plan::is_needed_argument;

@@ -9,11 +9,9 @@
 //! The `Stack` has a row for each resource instance in its state. This `ResolvedRow` claims
 //! `arn:aws:s3:::logs`, and its `Change` is a replacement by `arn:aws:s3:::audit`.
 
-pub(crate) mod answers;
 mod change;
 mod configs;
 mod context;
-pub(crate) mod doubt;
 mod endpoint;
 mod footprint;
 mod gap;
@@ -28,6 +26,7 @@ mod place;
 mod planned_argument;
 mod planned_tags;
 mod possible_read;
+pub(crate) mod query_cache;
 mod reason;
 mod related_removals;
 mod replacement;
@@ -40,16 +39,15 @@ mod servers;
 mod stack;
 mod successor;
 mod tags;
+pub(crate) mod uncertainty;
 mod unknown_reference;
 
-pub use answers::Answers;
 pub(crate) use change::PlanEvidence;
 pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
 pub(crate) use configs::ServingProvider;
 pub use configs::{ProviderConfig, ResourceConfig};
 pub use context::StackContext;
 pub(super) use context::TagObservation;
-pub use doubt::Doubt;
 pub use endpoint::{Endpoint, EndpointProof, ResourceEndpoint};
 pub use footprint::{DataFiles, ExceededLimits, Limited};
 pub(super) use footprint::{Footprint, TagMention};
@@ -71,9 +69,10 @@ pub(crate) use planned_argument::planned_argument;
 pub use planned_tags::may_ignore_tag_changes;
 pub(super) use planned_tags::{PlannedTags, UpdatedObject, has_gantrycd_tag};
 pub use possible_read::PossibleRead;
+pub use query_cache::QueryCache;
 pub(crate) use reason::Exclusion;
 pub use reason::PlanReason;
-pub use replacement::ReplacementDoubt;
+pub use replacement::ReplacementUncertainty;
 pub(crate) use replacement::{CascadeOrigin, OriginEvent, Replacement, TRIGGER};
 pub use row::{ResolvedRow, rule_input};
 pub(crate) use scopes::KeyScope;
@@ -86,5 +85,6 @@ pub(crate) use successor::SuccessorName;
 pub use successor::{Successor, Successors};
 pub(super) use successor::{may_be_named, removed_types};
 pub use tags::{ResolvedTagValue, SectionTags, Tag, UnrecognizedKey};
+pub use uncertainty::Uncertainty;
 pub(crate) use unknown_reference::UnknownReason;
 pub use unknown_reference::UnknownReference;

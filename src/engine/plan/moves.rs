@@ -12,17 +12,19 @@
 //! a `removed` and an `import` block, or a `moved` block within one stack.
 
 mod deployment;
-mod likeness;
+mod fingerprints;
 mod moved_object;
 mod moved_objects;
 mod new_addresses;
 mod pasted_block;
-mod signs;
+mod similarity;
 
 pub use deployment::{Deployment, select_declared};
-pub use moved_object::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
+pub use fingerprints::MoveFingerprint;
+pub(super) use fingerprints::MoveFingerprints;
+pub use moved_object::{
+    DestinationAction, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch,
+};
 pub use moved_objects::{AbsorbedObject, absorbed_objects, moved_objects};
 pub use new_addresses::{Move, NewAddress, NewAddresses, new_addresses};
-pub use pasted_block::{BlockLabels, BlockLikeness, PastedBlock};
-pub use signs::MoveSign;
-pub(super) use signs::MoveSigns;
+pub use pasted_block::{BlockLabels, BlockSimilarity, PastedBlock};

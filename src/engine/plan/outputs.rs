@@ -18,12 +18,12 @@ mod changes;
 mod expressions;
 mod failures;
 mod lasting_rows;
-mod likeness;
 mod passed_values;
 mod read_targets;
 mod refusals;
-mod rehearsal;
 mod remote_states;
+mod similarity;
+mod simulation;
 mod trace;
 mod tracer;
 
@@ -35,5 +35,5 @@ pub(super) use changes::{ShapeDifference, compare_with_recorded_shape, to_visibl
 pub(super) use passed_values::find_passed_values;
 pub use passed_values::{PassedValue, find_value_failure};
 pub use read_targets::read_targets;
-pub use rehearsal::{NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal};
 pub(super) use remote_states::plan_remote_states;
+pub use simulation::{NextOutputs, OutputSimulation, ReadVerdict, ReadVerdicts};

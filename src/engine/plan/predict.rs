@@ -28,7 +28,7 @@ mod object_names;
 mod overlap_uses;
 mod recorded_rows;
 mod removal;
-mod replacement_signs;
+mod replacement_indicators;
 mod replacements;
 mod short_ids;
 mod successors;
@@ -172,8 +172,8 @@ impl<'a> Planner<'a> {
             self.plan_tentative_claims(&mut plan);
         }
         for row in plan.rows.iter_mut().skip(self.stack.record_count()) {
-            let doubt = self.evaluations.find_unread_block(row);
-            row.extras.update(|it| it.doubt = doubt);
+            let uncertainty = self.evaluations.find_unread_block(row);
+            row.extras.update(|it| it.uncertainty = uncertainty);
         }
         self.drop_unassumed_removals(&mut plan);
         plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);

@@ -31,8 +31,8 @@ use crate::evaluation::{PlannedObject, find_servers, is_ignored_removal};
 
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
-    Action, Change, ChangeEvidence, Doubt, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
-    StackContext, StackOutputs, StackPlan, planned_argument,
+    Action, Change, ChangeEvidence, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
+    StackContext, StackOutputs, StackPlan, Uncertainty, planned_argument,
 };
 
 use new_objects::ObjectResolver;
@@ -106,11 +106,13 @@ pub(crate) fn resolve_rows(
                 .insert(entry.address.clone(), import);
         }
         if row.change.action == Action::Unknown {
-            let doubt = match entry.action {
-                ResourceAction::Update => Doubt::UnknownName(entry.address.to_string().into()),
-                _ => Doubt::UnknownRemoval,
+            let uncertainty = match entry.action {
+                ResourceAction::Update => {
+                    Uncertainty::UnknownName(entry.address.to_string().into())
+                }
+                _ => Uncertainty::UnknownRemoval,
             };
-            row.extras.update(|it| it.doubt = Some(doubt));
+            row.extras.update(|it| it.uncertainty = Some(uncertainty));
         }
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
             let is_removal = is_ignored_removal(stack, evaluation, (record, row));

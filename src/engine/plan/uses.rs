@@ -13,10 +13,10 @@
 
 mod argument_contents;
 mod backend_uses;
-mod carried_objects;
 mod declared_names;
 mod edited_uses;
 mod ended_names;
+mod exported_objects;
 mod found_ids;
 mod future_uses;
 mod guessed_uses;
@@ -34,11 +34,11 @@ mod unknown_ids;
 mod using_blocks;
 mod written_searches;
 
-pub use carried_objects::{CarriedObject, Carrier};
 pub(super) use declared_names::predict_ids;
 pub use declared_names::{DeclaredName, LinkedBlock};
 pub use edited_uses::{UseEdit, find_use_edit};
 pub(super) use ended_names::{find_ended_names, list_likely_renamed};
+pub use exported_objects::{Export, ExportedObject};
 pub use found_ids::bound_ids;
 pub use future_uses::{FutureUse, future_use};
 pub(super) use id_arguments::find_argument_ids;

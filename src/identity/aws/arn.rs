@@ -1,7 +1,7 @@
 //! Decides whether an ARN identifies one object in one account. An ARN without an account is
 //! refused, unless AWS never writes one for this kind of resource.
 
-use crate::stand_in::is_stand_in;
+use crate::placeholder::is_placeholder;
 
 /// The fields of an ARN that identifies one object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,7 +57,7 @@ impl<'a> Arn<'a> {
             return Err("its service is invalid");
         }
         let is_region = region_prefix(region).is_some_and(|it| region_prefixes.contains(&it));
-        if !region.is_empty() && !is_region && !is_stand_in(region) {
+        if !region.is_empty() && !is_region && !is_placeholder(region) {
             return Err("its region is not in its partition");
         }
         if resource.is_empty() {
@@ -71,7 +71,7 @@ impl<'a> Arn<'a> {
                 Err("it has no account ID, so it may not be unique")
             };
         }
-        if is_stand_in(account) {
+        if is_placeholder(account) {
             return Ok(arn);
         }
         if account.bytes().any(|b| b.is_ascii_alphabetic()) {

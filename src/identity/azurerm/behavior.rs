@@ -1,7 +1,7 @@
 //! The behavior of hashicorp/azurerm in an apply.
 
 use crate::behavior::PlacementLookup;
-use crate::stand_in::is_stand_in;
+use crate::placeholder::is_placeholder;
 use crate::{
     ArgumentLookup, PlacementPart, ProviderBehavior, ResourceType, RowAttributes, StateRow,
 };
@@ -47,6 +47,6 @@ impl ProviderBehavior for AzureBehavior {
     fn recorded_placement<'a>(&self, row: &'a StateRow, part: PlacementPart) -> Option<&'a str> {
         let read = || ResourceType::find(&row.address.resource_type).placement_in_id(row, part);
         let subscription = (part == PlacementPart::Account).then(read)?;
-        subscription.filter(|it| !is_stand_in(it))
+        subscription.filter(|it| !is_placeholder(it))
     }
 }

@@ -4,7 +4,7 @@
 //! resources set their own.
 
 use crate::behavior::PlacementLookup;
-use crate::stand_in::{has_stand_in, is_stand_in};
+use crate::placeholder::{has_placeholder, is_placeholder};
 use crate::{
     ArgumentLookup, EndpointRules, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
     StateRow,
@@ -26,7 +26,7 @@ impl ProviderBehavior for GoogleBehavior {
         let is_certain = match resource_type {
             BUCKET => id.rsplit('/').next().is_some_and(is_bucket_name),
             // Some services replace the number of a project with its id.
-            _ => (id.split('/').nth(1)).is_some_and(|it| is_project_id(it) || is_stand_in(it)),
+            _ => (id.split('/').nth(1)).is_some_and(|it| is_project_id(it) || is_placeholder(it)),
         };
         (is_certain && check_id(resource_type, &id).is_ok()).then(|| known.attributes_with_id(&id))
     }
@@ -96,5 +96,5 @@ fn read_region(text: &str) -> Option<&str> {
 /// of a template.
 fn is_bucket_name(name: &str) -> bool {
     let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
-    name.len() >= 3 && name.bytes().all(is_allowed) || has_stand_in(name)
+    name.len() >= 3 && name.bytes().all(is_allowed) || has_placeholder(name)
 }

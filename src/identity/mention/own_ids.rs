@@ -5,7 +5,7 @@ use serde::Deserialize;
 use smallvec::SmallVec;
 
 use crate::overlap::OverlapType;
-use crate::stand_in::last_name;
+use crate::placeholder::last_name;
 use crate::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow};
 
 use super::IdHash;

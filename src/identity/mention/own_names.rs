@@ -283,7 +283,9 @@ impl RecordedTexts<'_> {
         let scope = behavior.placement_argument(PlacementPart::Account);
         let mut candidates = SmallVec::<[IdHash; 4]>::new();
         for mention in mentions {
-            if mention.pointer.is_some_and(|pointer| !pointer.is_empty())
+            if mention
+                .target_types
+                .is_some_and(|target_types| !target_types.is_empty())
                 && Some(&*mention.attribute) != scope
                 && names.iter().all(|name| name.id != mention.id)
             {

@@ -17,7 +17,7 @@ use super::attributes::{can_mention_nested, has_objects, is_computed, is_hint};
 use super::document::FoundId;
 use super::keys::WORDS;
 use super::plain_name::NameShape;
-use super::{KeyMeaning, MentionKind, Pointer};
+use super::{KeyMeaning, MentionKind, TargetTypes};
 
 /// The attributes in which a data source has the objects that it found.
 const FOUND_OBJECTS: [&str; 5] = ["id", "arn", "ids", "arns", "names"];
@@ -44,12 +44,14 @@ pub struct TypeReferences {
 struct ListedTypes {
     types: Vec<&'static str>,
     #[serde(skip)]
-    pointer: OnceLock<Pointer>,
+    target_types: OnceLock<TargetTypes>,
 }
 
 impl ListedTypes {
-    fn pointer(&self) -> Pointer {
-        *self.pointer.get_or_init(|| Pointer::to_types(&self.types))
+    fn target_types(&self) -> TargetTypes {
+        *self
+            .target_types
+            .get_or_init(|| TargetTypes::to_types(&self.types))
     }
 }
 
@@ -94,7 +96,7 @@ impl<'a> ReferringType<'a> {
         &self,
         attribute: &str,
         found: &FoundId,
-    ) -> Option<(MentionKind, Option<Pointer>)> {
+    ) -> Option<(MentionKind, Option<TargetTypes>)> {
         if found.may_be_excluded && !found.has_user_key && !KeyMeaning::find(attribute).is_user_map
         {
             return None;
@@ -151,18 +153,18 @@ impl<'a> ReferringType<'a> {
         if is_top_level {
             return last.takes_name || nouns[0] != "key" && WORDS.vague_nouns.contains(nouns[0]);
         }
-        last.takes_name && !(key.is_free && Pointer::to_nouns(&key).is_empty())
+        last.takes_name && !(key.is_free && TargetTypes::to_nouns(&key).is_empty())
     }
 
     /// The pointer of a key that has one meaning in all types of its provider.
-    pub(super) fn find_general(&self, key: &KeyMeaning) -> Option<Pointer> {
+    pub(super) fn find_general(&self, key: &KeyMeaning) -> Option<TargetTypes> {
         if key.is_free {
             return None;
         }
-        Some(self.general?.arguments.get(&*key.words)?.pointer())
+        Some(self.general?.arguments.get(&*key.words)?.target_types())
     }
 
-    fn point(&self, attribute: &str, found: &FoundId, shape: NameShape) -> Option<Pointer> {
+    fn point(&self, attribute: &str, found: &FoundId, shape: NameShape) -> Option<TargetTypes> {
         // The table only shows that some public code has a name there.
         if self.is_sensitive(attribute, found) || found.is_secret && found.last_key() == ANY_VALUE {
             return None;
@@ -175,8 +177,8 @@ impl<'a> ReferringType<'a> {
         }
         let path = to_path(attribute, found);
         // The provider takes a name here, so it is no secret, whatever the key is.
-        if let Some(pointer) = self.find_listed(&path) {
-            return Some(pointer);
+        if let Some(target_types) = self.find_listed(&path) {
+            return Some(target_types);
         }
         let outer = KeyMeaning::find(attribute);
         if found.is_secret || outer.is_secret || self.is_secret || attribute == ANY_VALUE {
@@ -184,7 +186,7 @@ impl<'a> ReferringType<'a> {
         }
         if !has_objects(self.resource_type) {
             // The user has chosen the keys of a trigger, and nothing shows what it does with a name.
-            return (shape >= NameShape::Compound).then(|| Pointer::default().with_user_key());
+            return (shape >= NameShape::Compound).then(|| TargetTypes::default().with_user_key());
         }
         let last = match &*found.key {
             "" => outer.clone(),
@@ -196,8 +198,8 @@ impl<'a> ReferringType<'a> {
             return None;
         }
         let key = if last.words.is_empty() { &outer } else { &last };
-        if let Some(pointer) = self.find_general(key) {
-            return Some(pointer);
+        if let Some(target_types) = self.find_general(key) {
+            return Some(target_types);
         }
         let may_be_name = match shape {
             NameShape::Common => false,
@@ -210,19 +212,20 @@ impl<'a> ReferringType<'a> {
             }
             NameShape::Compound | NameShape::Random => true,
         };
-        let mut pointer = Pointer::to_nouns(key);
+        let mut target_types = TargetTypes::to_nouns(key);
         // The host of a URL means a DNS record or an address, and no bucket with that name.
         if (key.is_variable || found.has_user_key || outer.is_user_map) && !found.is_part {
-            pointer = pointer.with_user_key();
+            target_types = target_types.with_user_key();
         } else if self.has_no_table()
             && found.key.is_empty()
             && WORDS.vague_nouns.contains(&*key.words)
         {
             // A small provider has few types, so `database` can only mean one of them.
             let provider = self.resource_type.split('_').next().unwrap_or_default();
-            pointer = Pointer::to_types(&[&format_compact!("{provider}_{attribute}"), "*"]);
+            target_types =
+                TargetTypes::to_types(&[&format_compact!("{provider}_{attribute}"), "*"]);
         }
-        may_be_name.then_some(pointer)
+        may_be_name.then_some(target_types)
     }
 
     fn has_no_table(&self) -> bool {
@@ -230,11 +233,11 @@ impl<'a> ReferringType<'a> {
     }
 
     /// The pointer of a path that certainly takes the name of another object.
-    pub fn find_listed(&self, path: &str) -> Option<Pointer> {
+    pub fn find_listed(&self, path: &str) -> Option<TargetTypes> {
         let listed = self
             .own
             .and_then(|own| own.arguments.get(path))
-            .map(ListedTypes::pointer);
+            .map(ListedTypes::target_types);
         if self.mode == Mode::Managed
             || !is_found_object(path) && !is_name_argument(self.resource_type, path)
         {
@@ -243,7 +246,10 @@ impl<'a> ReferringType<'a> {
         // A data source asks only for its own types.
         let read = ResourceType::find(self.resource_type).reads;
         let object_type = read.map_or(self.resource_type, |(object_type, _)| object_type);
-        Some(listed.map_or_else(|| Pointer::to_types(&[object_type]), Pointer::completed))
+        Some(listed.map_or_else(
+            || TargetTypes::to_types(&[object_type]),
+            TargetTypes::completed,
+        ))
     }
 
     /// Whether a path has a name of the resource's own object, or an id of one of its parts.

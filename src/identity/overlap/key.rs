@@ -10,7 +10,7 @@ use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
 use crate::google::ids::find_id_in_link;
-use crate::stand_in::{has_lookup_stand_in, readable_id};
+use crate::placeholder::{has_lookup_placeholder, readable_id};
 use crate::template::{NormalForm, ValueTemplate, normalize};
 use crate::{IdHash, PlacementPart, Realm, RowAttributes, SENSITIVE};
 
@@ -308,7 +308,7 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
     };
     let value = source(input).into_iter().next()??;
     let is_shown = !is_hashed(&value)
-        && !has_lookup_stand_in(&value)
+        && !has_lookup_placeholder(&value)
         && !is_personal(&value, forms)
         && !normalize(value.clone(), forms).is_empty();
     is_shown.then(|| format!("{name} {:?}", readable_id(&value)))
@@ -350,7 +350,7 @@ fn hash_value(text: &str) -> String {
 /// Normalizes a value of an entry, which is unknown if it has the stand-in for a lookup. A list
 /// removes an entry that differs from its own, and the stand-in for a lookup cannot prove that.
 fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
-    if has_lookup_stand_in(&text) {
+    if has_lookup_placeholder(&text) {
         return smallvec![None];
     }
     key_value(text, forms)

@@ -5,7 +5,7 @@
 
 use smallvec::SmallVec;
 
-use super::{ComparedArgument, Trait, ValueDigest};
+use super::{ArgumentTrait, ComparedArgument, ValueDigest};
 
 const TYPE_NAMES: [&str; 9] = [
     "bool", "dynamic", "list", "map", "number", "object", "set", "string", "tuple",
@@ -48,7 +48,7 @@ impl ComparedArgument {
             configured,
         };
         match comparison.find_change() {
-            ArgumentChange::Replaces if self.has(Trait::May) => ArgumentChange::MayReplace,
+            ArgumentChange::Replaces if self.has(ArgumentTrait::May) => ArgumentChange::MayReplace,
             change => change,
         }
     }
@@ -59,9 +59,9 @@ impl ComparedArgument {
 
     /// Whether a value that is known only after the apply certainly replaces the object.
     pub fn is_replaced_by_unknown(&self, recorded: &[ValueDigest]) -> bool {
-        self.has(Trait::Unknown)
-            && !self.has(Trait::May)
-            && (self.has(Trait::NewBlock) || recorded != [ValueDigest::NoBlock])
+        self.has(ArgumentTrait::Unknown)
+            && !self.has(ArgumentTrait::May)
+            && (self.has(ArgumentTrait::NewBlock) || recorded != [ValueDigest::NoBlock])
     }
 }
 
@@ -82,7 +82,7 @@ impl Comparison<'_> {
         if self.configured.blocks == 0 {
             return self.judge_removed_block();
         }
-        let is_dynamic = self.argument.has(Trait::Dynamic);
+        let is_dynamic = self.argument.has(ArgumentTrait::Dynamic);
         let new = written.iter().filter(|digest| {
             (digest.is_set() || is_dynamic && **digest == ValueDigest::False)
                 && !self.recorded.iter().any(|it| it.matches(**digest))
@@ -114,19 +114,19 @@ impl Comparison<'_> {
         let may_lack_default = self.recorded.is_empty() || lacks_block || has_several_blocks;
         // A provider drops the last dot of a DNS name, so it records the name `.` as empty.
         let may_be_unrecorded =
-            argument.has(Trait::Ignorable) || new == ValueDigest::from_text(".");
+            argument.has(ArgumentTrait::Ignorable) || new == ValueDigest::from_text(".");
         let is_ignored = may_be_unrecorded && self.set_values().next().is_none();
         if is_ignored || may_lack_default && argument.is_default(new) {
             return ArgumentChange::Same;
         }
         if lacks_block {
             // The cloud fills in a computed block, and the state may then lose the written one.
-            let change = if argument.has(Trait::Computed) {
+            let change = if argument.has(ArgumentTrait::Computed) {
                 ArgumentChange::MayReplace
             } else {
                 ArgumentChange::Replaces
             };
-            return choose(!argument.has(Trait::NewBlock), change);
+            return choose(!argument.has(ArgumentTrait::NewBlock), change);
         }
         if new == ValueDigest::Document {
             return ArgumentChange::Unknown;
@@ -137,7 +137,7 @@ impl Comparison<'_> {
             && !self.set_values().any(|it| it.has_form_of(new));
         let is_further_block =
             has_several_blocks && self.set_values().all(|it| self.is_written(it));
-        if has_other_form || is_further_block && !argument.has(Trait::NewBlock) {
+        if has_other_form || is_further_block && !argument.has(ArgumentTrait::NewBlock) {
             return ArgumentChange::MayReplace;
         }
         ArgumentChange::Replaces
@@ -160,25 +160,25 @@ impl Comparison<'_> {
             return ArgumentChange::Same;
         }
         // With several blocks, the digests do not show which block had the lost value.
-        let is_list = argument.has(Trait::List);
+        let is_list = argument.has(ArgumentTrait::List);
         let proven = if configured.blocks == 1 && (is_list || self.recorded.len() == 1) {
             ArgumentChange::Replaces
         } else {
             ArgumentChange::MayReplace
         };
-        let is_computed = argument.has(Trait::Computed);
-        let is_switch = argument.has(Trait::Switch);
+        let is_computed = argument.has(ArgumentTrait::Computed);
+        let is_switch = argument.has(ArgumentTrait::Switch);
         match configured.digests[..] {
             [ValueDigest::False] if is_switch => proven,
-            [] | [ValueDigest::Empty] if is_computed || !argument.has(Trait::Removed) => {
+            [] | [ValueDigest::Empty] if is_computed || !argument.has(ArgumentTrait::Removed) => {
                 ArgumentChange::Same
             }
             [] if is_switch || !argument.default.is_empty() => proven,
             // The cloud may fill in a default that the table lacks.
             [] | [ValueDigest::Empty] => ArgumentChange::MayReplace,
-            _ if is_list && !argument.has(Trait::LostElement) => ArgumentChange::Same,
+            _ if is_list && !argument.has(ArgumentTrait::LostElement) => ArgumentChange::Same,
             _ if is_list && !is_computed => proven,
-            _ if lost_count > 1 && argument.has(Trait::Extended) => proven,
+            _ if lost_count > 1 && argument.has(ArgumentTrait::Extended) => proven,
             _ => choose(is_computed && !is_list, ArgumentChange::MayReplace),
         }
     }
@@ -197,8 +197,8 @@ impl Comparison<'_> {
     /// blocks that the configuration never had, so a missing one proves nothing.
     fn judge_removed_block(&self) -> ArgumentChange {
         let argument = self.argument;
-        let was_written = argument.has(Trait::NewBlock)
-            && !argument.has(Trait::Computed)
+        let was_written = argument.has(ArgumentTrait::NewBlock)
+            && !argument.has(ArgumentTrait::Computed)
             && self.set_values().any(|it| !argument.is_default(it));
         choose(!was_written, ArgumentChange::Unknown)
     }

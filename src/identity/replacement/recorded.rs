@@ -7,7 +7,7 @@ use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use super::{ComparedArgument, ConfiguredArgument, Trait, ValueDigest};
+use super::{ArgumentTrait, ComparedArgument, ConfiguredArgument, ValueDigest};
 
 /// Stands for the keys on the way to a value. The positions in lists do not count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,7 +46,7 @@ impl RecordedArguments {
         for (position, argument) in (0..).zip(arguments) {
             let (path, blocks) = argument.path_hashes.split_last()?;
             let count = digests.len();
-            let is_dynamic = argument.has(Trait::Dynamic);
+            let is_dynamic = argument.has(ArgumentTrait::Dynamic);
             let values = values_of_attribute(values, argument.path_hashes[0]);
             for value in values {
                 if value.path == *path || is_dynamic {
@@ -74,7 +74,7 @@ impl RecordedArguments {
 
     /// The digests after the apply of a block. `read` gives `None` for an argument that the state need
     /// not repeat.
-    pub fn assume(
+    pub fn predict_from_config(
         arguments: &[ComparedArgument],
         read: impl Fn(&ComparedArgument) -> Option<ConfiguredArgument>,
     ) -> Option<Self> {
@@ -105,7 +105,11 @@ impl RecordedArguments {
     }
 
     /// Drops the digests of the arguments whose path is sensitive.
-    pub fn hide(&mut self, arguments: &[ComparedArgument], is_sensitive: impl Fn(&[&str]) -> bool) {
+    pub fn redact_sensitive_paths(
+        &mut self,
+        arguments: &[ComparedArgument],
+        is_sensitive: impl Fn(&[&str]) -> bool,
+    ) {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for (position, digest) in &mut digests {
             let path = arguments[usize::from(*position)].path.split('.');
@@ -177,7 +181,8 @@ fn assume_values(
     }
     let mut values = written.digests;
     let is_open = written.is_omitted || values.contains(&ValueDigest::Empty);
-    if is_open && (argument.has(Trait::Computed) || argument.has(Trait::Ignorable)) {
+    if is_open && (argument.has(ArgumentTrait::Computed) || argument.has(ArgumentTrait::Ignorable))
+    {
         return None;
     }
     if written.is_omitted {

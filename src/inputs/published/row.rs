@@ -139,21 +139,23 @@ impl IndexRow {
 
     /// The id or the name in an attribute.
     pub fn mention(&self) -> Option<Mention> {
-        let (id, kind, pointer) = match self.details.usage {
+        let (id, kind, target_types) = match self.details.usage {
             IndexUsage::MentionsId {
                 id,
                 is_permission,
                 is_binding,
                 ..
             } => (id, MentionKind::new(is_permission, is_binding), None),
-            IndexUsage::MentionsName { id, pointer, .. } => (id, MentionKind::Use, Some(pointer)),
+            IndexUsage::MentionsName {
+                id, target_types, ..
+            } => (id, MentionKind::Use, Some(target_types)),
             _ => return None,
         };
         Some(Mention {
             id,
             attribute: self.attribute().unwrap_or(HIDDEN_ATTRIBUTE.into()),
             kind,
-            pointer,
+            target_types,
         })
     }
 

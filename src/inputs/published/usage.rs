@@ -5,7 +5,7 @@
 use std::ops::Not;
 
 use gantrycd_identity::IdHash;
-use gantrycd_identity::mention::{NameForm, Pointer, WordHash};
+use gantrycd_identity::mention::{NameForm, TargetTypes, WordHash};
 use gantrycd_identity::overlap::{ListEntry, OverlapEffect, OverlapKey};
 use serde::{Deserialize, Serialize};
 
@@ -74,8 +74,8 @@ pub enum IndexUsage {
     MentionsName {
         #[serde(with = "hexadecimal")]
         id: IdHash,
-        #[serde(with = "pointer_text")]
-        pointer: Pointer,
+        #[serde(rename = "pointer", with = "target_types_text")]
+        target_types: TargetTypes,
         region: WordHash,
         #[serde(default, skip_serializing_if = "Not::not")]
         is_ignored: bool,
@@ -89,23 +89,23 @@ pub enum IndexUsage {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NameHash(#[serde(with = "hexadecimal")] pub IdHash);
 
-mod pointer_text {
+mod target_types_text {
     use serde::{Deserialize, Deserializer, Serializer, de};
 
-    use super::Pointer;
+    use super::TargetTypes;
 
     pub(crate) fn serialize<S: Serializer>(
-        pointer: &Pointer,
+        target_types: &TargetTypes,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(pointer)
+        serializer.collect_str(target_types)
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
         deserializer: D,
-    ) -> Result<Pointer, D::Error> {
+    ) -> Result<TargetTypes, D::Error> {
         let text = String::deserialize(deserializer)?;
-        Pointer::parse(&text).ok_or_else(|| de::Error::custom("malformed pointer"))
+        TargetTypes::parse(&text).ok_or_else(|| de::Error::custom("malformed pointer"))
     }
 }
 

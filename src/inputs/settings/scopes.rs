@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_identity::ProviderRules;
-use gantrycd_identity::stand_in::stand_in;
+use gantrycd_identity::placeholder::placeholder;
 use serde::{Deserialize, Serialize};
 
 use super::Settings;
@@ -132,7 +132,7 @@ impl StackScopes {
     pub fn is_assumed_in(&self, id: &str) -> bool {
         let mut values = self.assumed().flat_map(|setting| &setting.value);
         values.any(|value| {
-            let label = stand_in(value);
+            let label = placeholder(value);
             id.split([':', '/'])
                 .any(|part| part == label || part.eq_ignore_ascii_case(value))
         })

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
-use gantrycd_identity::mention::{NameForm, OwnName, Pointer};
+use gantrycd_identity::mention::{NameForm, OwnName, TargetTypes};
 use gantrycd_identity::replacement::RecordedArguments;
 use gantrycd_identity::search::Property;
 use gantrycd_identity::{
@@ -97,7 +97,7 @@ struct BinaryRow<'a> {
     is_ignored_by_comment: bool,
 }
 
-type BinaryMention<'a> = (IdHash, &'a str, MentionKind, Option<Pointer>);
+type BinaryMention<'a> = (IdHash, &'a str, MentionKind, Option<TargetTypes>);
 type BinaryName<'a> = (IdHash, &'a str, NameForm, Option<IdHash>);
 type BinaryTexts<'a> = SmallVec<[(&'a str, &'a str); 4]>;
 
@@ -185,7 +185,7 @@ fn encode_row<'a>(
         survives_destroy: attributes.survives_destroy,
         has_sensitive_name: attributes.has_sensitive_name,
         mentions: (attributes.mentions.iter())
-            .map(|it| (it.id, &*it.attribute, it.kind, it.pointer))
+            .map(|it| (it.id, &*it.attribute, it.kind, it.target_types))
             .collect(),
         names: (attributes.names.iter())
             .map(|it| (it.id, &*it.path, it.form, it.parent))
@@ -309,11 +309,11 @@ fn decode_row(
     let mentions = row
         .mentions
         .iter()
-        .map(|&(id, attribute, kind, pointer)| Mention {
+        .map(|&(id, attribute, kind, target_types)| Mention {
             id,
             attribute: interner.intern_text(attribute),
             kind,
-            pointer,
+            target_types,
         });
     let mentions = mentions.collect();
     let names = row.names.iter().map(|&(id, path, form, parent)| OwnName {

@@ -9,7 +9,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use gantrycd_identity::mention::{NameForm, OwnName, Pointer};
+use gantrycd_identity::mention::{NameForm, OwnName, TargetTypes};
 use gantrycd_identity::replacement::ReplacementTable;
 use gantrycd_identity::search::Property;
 use gantrycd_identity::{
@@ -132,7 +132,7 @@ json_object! {
         attribute: Field<CompactString> = "attribute",
         is_permission: Field<bool> = "permission",
         is_binding: Field<bool> = "binding",
-        pointer: Field<CompactString> = "points_to",
+        target_types: Field<CompactString> = "points_to",
     }
 }
 
@@ -159,8 +159,8 @@ impl InventoryName {
 impl InventoryMention {
     fn into_mention(self, interner: &mut Interner) -> Option<Mention> {
         Some(Mention {
-            pointer: match self.pointer.optional()? {
-                Some(text) => Some(Pointer::parse(&text)?),
+            target_types: match self.target_types.optional()? {
+                Some(text) => Some(TargetTypes::parse(&text)?),
                 None => None,
             },
             id: self.id.get()?,

@@ -160,7 +160,9 @@ impl<'a> JsonMention<'a> {
         Self {
             attribute: &mention.attribute,
             hash: mention.id.to_string(),
-            points_to: mention.pointer.map(|pointer| pointer.to_string()),
+            points_to: mention
+                .target_types
+                .map(|target_types| target_types.to_string()),
             binding: mention.kind == MentionKind::Binding,
             permission: mention.kind == MentionKind::Permission,
         }

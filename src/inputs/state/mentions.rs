@@ -173,7 +173,7 @@ fn list_mentions(
                     id: found.id,
                     attribute: interner.intern_text(&path),
                     kind: MentionKind::Use,
-                    pointer: None,
+                    target_types: None,
                 };
                 mentions.push(hint, true);
             }
@@ -184,12 +184,12 @@ fn list_mentions(
                 Mode::Data if is_result => is_list && !found.is_id(),
                 Mode::Data => found.is_id() || !found.key.is_empty() || !can_mention("", attribute),
             };
-            if !is_copy && let Some((kind, pointer)) = rules.read_mention(attribute, found) {
+            if !is_copy && let Some((kind, target_types)) = rules.read_mention(attribute, found) {
                 let mention = Mention {
                     id: found.id,
                     attribute: interner.intern_text(attribute),
                     kind,
-                    pointer,
+                    target_types,
                 };
                 mentions.push(mention, rules.may_store(attribute, found));
             }

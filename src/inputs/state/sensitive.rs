@@ -38,7 +38,7 @@ pub(super) fn hide(
     hide_value(&mut attributes.arn, &["arn"]);
     if let Some(arguments) = &mut attributes.arguments {
         let compared = ComparedArgument::list(address.mode, &address.resource_type);
-        arguments.hide(compared, &is_sensitive);
+        arguments.redact_sensitive_paths(compared, &is_sensitive);
     }
     let known = ResourceType::find(&address.resource_type);
     // A key of the Terraform identity is as sensitive as the attribute that it repeats.

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Span;
 use gantrycd_language::eval::{
-    Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value, evaluate_with_doubt,
+    Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value,
+    evaluate_with_uncertainty,
 };
 use gantrycd_language::syntax::{Body, EntryExpression, Expression, ExpressionKind, KeyExpression};
 
@@ -92,7 +93,7 @@ impl DependentInput {
     }
 
     /// Evaluates the input with the outputs of the unit's dependencies. `outputs` finds the outputs
-    /// of the unit in a directory. See [`evaluate_with_doubt`].
+    /// of the unit in a directory. See [`evaluate_with_uncertainty`].
     pub fn evaluate(
         &self,
         unit: &Unit,
@@ -116,7 +117,7 @@ impl DependentInput {
             resolve: &resolve,
             budget,
         };
-        evaluate_with_doubt(&self.expression, &scope, &self.key.path)
+        evaluate_with_uncertainty(&self.expression, &scope, &self.key.path)
     }
 }
 

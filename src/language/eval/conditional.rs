@@ -31,7 +31,7 @@ impl Branch {
     /// Makes the type of a branch unknown if the branch may fail. A branch that fails in Terraform
     /// may have no type. Terraform then does not convert the result. That makes no difference if
     /// the branch leaves the `taken` type as it is.
-    fn doubt_type(&mut self, taken: Option<&Type>) {
+    fn forget_type_if_failing(&mut self, taken: Option<&Type>) {
         if self.possible_errors == 0 {
             return;
         }
@@ -75,10 +75,10 @@ impl Evaluator<'_> {
         let mut then = self.eval_branch(then, frame);
         let mut otherwise = self.eval_branch(otherwise, frame);
         if taken != Some(true) {
-            then.doubt_type(otherwise.ty.as_ref().filter(|_| taken.is_some()));
+            then.forget_type_if_failing(otherwise.ty.as_ref().filter(|_| taken.is_some()));
         }
         if taken != Some(false) {
-            otherwise.doubt_type(then.ty.as_ref().filter(|_| taken.is_some()));
+            otherwise.forget_type_if_failing(then.ty.as_ref().filter(|_| taken.is_some()));
         }
         let (Some(then_type), Some(otherwise_type)) = (&then.ty, &otherwise.ty) else {
             return Ok(self.unsupported());

@@ -27,12 +27,12 @@ pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) ->
 
 /// Like [`evaluate`], but returns an error if Terraform certainly reports one.
 pub fn try_evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> EvalResult {
-    evaluate_with_doubt(expression, scope, file).0
+    evaluate_with_uncertainty(expression, scope, file).0
 }
 
 /// Evaluates an expression, and also returns whether Terraform may report an error although the
 /// result is a value.
-pub fn evaluate_with_doubt(
+pub fn evaluate_with_uncertainty(
     expression: &Expression,
     scope: &dyn Scope,
     file: &Arc<Path>,

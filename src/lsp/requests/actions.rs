@@ -4,7 +4,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use gantrycd_base::text::{Source, Span};
-use gantrycd_checks::steps::Learn;
+use gantrycd_checks::steps::Investigate;
 use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state, list_state_sources};
 use gantrycd_views::ide::{self, OfferedFix};
 use serde::{Deserialize, Serialize};
@@ -48,7 +48,7 @@ pub(crate) fn code_actions(
     let is_fetch_first = actions
         .iter()
         .filter_map(|(_, it)| it.finding)
-        .any(|finding| finding.text.step() == Some(&Learn::WhetherDeployed.into()));
+        .any(|finding| finding.text.step() == Some(&Investigate::WhetherDeployed.into()));
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
             let data = CodeActionData {

@@ -35,10 +35,10 @@ pub(crate) fn references(
     let problems = file.workspace.current_problems(&file.path);
     let snapshot = problems.snapshot;
     if let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) {
-        for mut victim in ide::victims_at(&problems, cursor.start) {
-            if let Some(span) = snapshot.span_in_checkout(&victim.location) {
-                victim.location.span = span;
-                targets.push(victim);
+        for mut consumer in ide::consumers_at(&problems, cursor.start) {
+            if let Some(span) = snapshot.span_in_checkout(&consumer.location) {
+                consumer.location.span = span;
+                targets.push(consumer);
             }
         }
     }

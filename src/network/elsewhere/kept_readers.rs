@@ -10,7 +10,7 @@ use gantrycd_claims::{IndexSubject, RowRef};
 use gantrycd_identity::Mode;
 use gantrycd_inputs::project::StateAddress;
 use gantrycd_inputs::published::{IndexKey, IndexUsage};
-use gantrycd_plan::{Doubt, Stack};
+use gantrycd_plan::{Stack, Uncertainty};
 use regex::Regex;
 
 use crate::organization_index::{RowToPublish, StackToPublish};
@@ -19,27 +19,27 @@ use super::publication::sort_rows;
 
 /// The reasons why the new rows of a stack may lack readers.
 #[derive(Default)]
-pub struct ReaderDoubts {
+pub struct ReaderUncertainties {
     /// The doubt about code that may read any output.
-    unread_code: Option<Doubt>,
+    unread_code: Option<Uncertainty>,
     /// The doubt about a data source that may read any state besides `known_states`.
-    unknown_state: Option<Doubt>,
+    unknown_state: Option<Uncertainty>,
     known_states: BTreeSet<StateAddress>,
     /// The recorded data sources that were not evaluated, by address. The flag is true if the block
     /// was read.
-    data_sources: BTreeMap<String, (Doubt, bool)>,
+    data_sources: BTreeMap<String, (Uncertainty, bool)>,
     /// The outputs that the stack may need.
-    outputs: BTreeMap<IndexKey, Doubt>,
+    outputs: BTreeMap<IndexKey, Uncertainty>,
 }
 
 /// The readers that a publication takes from the index.
 pub struct KeptReaders {
     pub count: usize,
     /// The reason for the first one.
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
-impl ReaderDoubts {
+impl ReaderUncertainties {
     /// Finds the reasons why a stack may read more than the analysis has found. Returns `None` if
     /// all readers of the stack were evaluated, or if it is destroyed.
     pub fn find(snapshot: &Snapshot, stack: &Stack) -> Option<Self> {
@@ -48,21 +48,24 @@ impl ReaderDoubts {
         }
         let states = stack.remote_states.iter();
         let outputs = stack.output_reads.iter().filter_map(|read| {
-            let doubt = read.doubt.clone()?;
-            Some((IndexSubject::output(&read.state, &read.name)?.key(), doubt))
+            let uncertainty = read.uncertainty.clone()?;
+            Some((
+                IndexSubject::output(&read.state, &read.name)?.key(),
+                uncertainty,
+            ))
         });
-        let mut doubts = Self {
+        let mut uncertainties = Self {
             unread_code: find_unread_code(stack).or_else(|| find_unknown_output_name(stack)),
             known_states: states.map(|state| state.address.clone()).collect(),
             outputs: outputs.collect(),
             ..Self::default()
         };
-        doubts.add_data_sources(snapshot, stack);
-        let has_doubt = doubts.unread_code.is_some()
-            || doubts.unknown_state.is_some()
-            || !doubts.data_sources.is_empty()
-            || !doubts.outputs.is_empty();
-        has_doubt.then_some(doubts)
+        uncertainties.add_data_sources(snapshot, stack);
+        let has_uncertainty = uncertainties.unread_code.is_some()
+            || uncertainties.unknown_state.is_some()
+            || !uncertainties.data_sources.is_empty()
+            || !uncertainties.outputs.is_empty();
+        has_uncertainty.then_some(uncertainties)
     }
 
     fn add_data_sources(&mut self, snapshot: &Snapshot, stack: &Stack) {
@@ -76,27 +79,30 @@ impl ReaderDoubts {
             if address.mode != Mode::Data || located.contains(&id) {
                 continue;
             }
-            let doubt = if let Some(id) = row.resource_id.filter(|it| state_readers.contains(it)) {
-                let block = stack.resource(id);
-                let doubt = if block.is_complete() {
-                    Doubt::UnknownArgument(format!("an argument of {}", quote(address)).into())
+            let uncertainty =
+                if let Some(id) = row.resource_id.filter(|it| state_readers.contains(it)) {
+                    let block = stack.resource(id);
+                    let uncertainty = if block.is_complete() {
+                        Uncertainty::UnknownArgument(
+                            format!("an argument of {}", quote(address)).into(),
+                        )
+                    } else {
+                        Uncertainty::for_syntax_error(stack, &block.base().file.path)
+                    };
+                    Some(&*self.unknown_state.insert(uncertainty))
+                } else if let Some(name) = &row.extras.lookup_name {
+                    name.uncertainty.as_ref()
                 } else {
-                    Doubt::for_syntax_error(stack, &block.base().file.path)
+                    if row.resource_id.is_none() {
+                        self.unread_code.as_ref()
+                    } else {
+                        None
+                    }
                 };
-                Some(&*self.unknown_state.insert(doubt))
-            } else if let Some(name) = &row.extras.lookup_name {
-                name.doubt.as_ref()
-            } else {
-                if row.resource_id.is_none() {
-                    self.unread_code.as_ref()
-                } else {
-                    None
-                }
-            };
-            if let Some(doubt) = doubt
+            if let Some(uncertainty) = uncertainty
                 && stack.record(id).is_some()
             {
-                let entry = (doubt.clone(), row.resource_id.is_some());
+                let entry = (uncertainty.clone(), row.resource_id.is_some());
                 self.data_sources.insert(address.to_string(), entry);
             }
         }
@@ -114,11 +120,15 @@ impl ReaderDoubts {
         let mut readers: BTreeMap<_, _> = readers.map(|row| (reader_key(&row), row)).collect();
         for old in published {
             let new = readers.get(&reader_key(&old));
-            let Some(doubt) = self.find_reason_to_keep(&old, new) else {
+            let Some(uncertainty) = self.find_reason_to_keep(&old, new) else {
                 continue;
             };
-            let doubt = doubt.clone();
-            kept.get_or_insert(KeptReaders { count: 0, doubt }).count += 1;
+            let uncertainty = uncertainty.clone();
+            kept.get_or_insert(KeptReaders {
+                count: 0,
+                uncertainty,
+            })
+            .count += 1;
             let object = new.map_or_else(|| old.object.clone(), |new| new.object.clone());
             readers.insert(reader_key(&old), RowToPublish { object, ..old });
         }
@@ -131,12 +141,12 @@ impl ReaderDoubts {
         &self,
         old: &RowToPublish,
         new: Option<&RowToPublish>,
-    ) -> Option<&Doubt> {
+    ) -> Option<&Uncertainty> {
         let IndexUsage::ReadsOutput { is_required } = old.details.usage else {
             // The state shows which object it has found, but only the block shows how it asks.
-            let (doubt, has_block) = self.data_sources.get(&old.address)?;
+            let (uncertainty, has_block) = self.data_sources.get(&old.address)?;
             let is_better = new.is_none_or(|new| new.key == old.key && !has_block);
-            return is_better.then_some(doubt);
+            return is_better.then_some(uncertainty);
         };
         let required = IndexUsage::ReadsOutput { is_required: true };
         if new.is_some_and(|new| !is_required || new.details.usage == required) {
@@ -152,8 +162,8 @@ impl ReaderDoubts {
         } else {
             self.unknown_state.as_ref()
         };
-        let doubt = self.outputs.get(&old.key).or(self.unread_code.as_ref());
-        doubt.or(unknown_state)
+        let uncertainty = self.outputs.get(&old.key).or(self.unread_code.as_ref());
+        uncertainty.or(unknown_state)
     }
 }
 
@@ -164,26 +174,26 @@ fn reader_key(row: &RowToPublish) -> (String, Option<IndexKey>) {
     (row.address.clone(), is_output.then_some(row.key))
 }
 
-fn find_unread_code(stack: &Stack) -> Option<Doubt> {
+fn find_unread_code(stack: &Stack) -> Option<Uncertainty> {
     let Some(tree) = &stack.tree else {
-        return Some(Doubt::NoConfiguration);
+        return Some(Uncertainty::NoConfiguration);
     };
     tree.nodes().iter_enumerated().find_map(|(id, node)| {
         if node.is_outdated {
-            return Some(Doubt::for_outdated_module(stack, id));
+            return Some(Uncertainty::for_outdated_module(stack, id));
         }
         if !node.module.is_complete() || node.module.has_invalid_blocks {
-            return Some(Doubt::for_incomplete_module(stack, &node.module));
+            return Some(Uncertainty::for_incomplete_module(stack, &node.module));
         }
         let mut calls = node.module.calls.iter().map(|(name, _)| name);
         let unread = calls.find(|name| tree.child(id, name).is_none())?;
-        Some(Doubt::for_unread_call(stack, id, unread))
+        Some(Uncertainty::for_unread_call(stack, id, unread))
     })
 }
 
 /// Returns a doubt if the stack reads an output by an unknown name. The analysis records no read
 /// for `outputs[var.name]` if the name is unknown.
-fn find_unknown_output_name(stack: &Stack) -> Option<Doubt> {
+fn find_unknown_output_name(stack: &Stack) -> Option<Uncertainty> {
     static COMPUTED_NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\.outputs\s*\[").expect("the pattern is valid"));
     if stack.remote_states.is_empty() {
@@ -208,5 +218,5 @@ fn find_unknown_output_name(stack: &Stack) -> Option<Doubt> {
                 .find_iter(&file.code())
                 .any(|found| !is_read(found.start()))
     });
-    has_unknown_name.then(|| Doubt::UnknownArgument("a key of `outputs`".into()))
+    has_unknown_name.then(|| Uncertainty::UnknownArgument("a key of `outputs`".into()))
 }

@@ -184,10 +184,10 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<
         Some((FutureUse::Echo, _)) => return None,
         future => matches!(future, Some((FutureUse::Ignored, _))),
     };
-    let usage = match used.mention.pointer {
-        Some(pointer) => IndexUsage::MentionsName {
+    let usage = match used.mention.target_types {
+        Some(target_types) => IndexUsage::MentionsName {
             id,
-            pointer,
+            target_types,
             region: used.place.region,
             is_ignored,
         },

@@ -418,7 +418,7 @@ async fn run_limited<T>(
     target: &FetchTarget,
     work: impl Future<Output = DirectResult<T>>,
 ) -> DirectResult<T> {
-    if let Some(failure) = context.silent_servers.find_failure(target) {
+    if let Some(failure) = context.unresponsive_servers.find_failure(target) {
         return Err(DirectError::Failed(failure));
     }
     // HCP Terraform allows few requests in a second.

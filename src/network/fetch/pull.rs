@@ -21,10 +21,10 @@ use super::direct::{
 use super::init::{initialise, initialise_unit_copy, not_initialised_message, owns_directory};
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state, write_inventory};
 use super::schemas::RequestedSchemas;
-use super::silent_servers::SilentServers;
 use super::targets::{FetchTarget, relative_directory};
-use super::terragrunt::{self, UnitTurns};
+use super::terragrunt::{self, UnitRunLock};
 use super::tool::InstalledTools;
+use super::unresponsive_servers::UnresponsiveServers;
 use super::workspaces::{
     initialise_and_list, search_other_workspaces, search_other_workspaces_directly,
     workspace_variable,
@@ -41,9 +41,9 @@ pub(super) struct FetchContext {
     pub(super) client: ServiceClient,
     pub(super) buffers: direct::BodyBuffers,
     pub(super) schemas: RequestedSchemas,
-    pub(super) unit_turns: UnitTurns,
+    pub(super) unit_turns: UnitRunLock,
     pub(super) shared_buckets: SharedBuckets,
-    pub(super) silent_servers: SilentServers,
+    pub(super) unresponsive_servers: UnresponsiveServers,
     /// Limits the stacks that run a program at the same time.
     pub(super) tool_turns: Semaphore,
     /// The number of stacks that are fetched at the same time.
@@ -315,7 +315,7 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
         ..target.clone()
     };
     let mut result = initialise_and_fetch(context, target).await;
-    (context.silent_servers).record(target, &obstacle, &result.outcome);
+    (context.unresponsive_servers).record(target, &obstacle, &result.outcome);
     result.explain(&obstacle);
     result
 }
@@ -616,7 +616,7 @@ pub(super) async fn run_program<T: Send + 'static>(
     deadline: Instant,
     read: impl FnOnce(&mut StdoutReader) -> T + Send + 'static,
 ) -> Result<T, FetchOutcome> {
-    if let Some(failure) = context.silent_servers.find_failure(target) {
+    if let Some(failure) = context.unresponsive_servers.find_failure(target) {
         return Err(failure.into());
     }
     let has_run_init = target.temporary.is_some() || target.stack.unit.is_some();

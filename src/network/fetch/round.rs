@@ -23,7 +23,7 @@ use super::targets::FetchTarget;
 use super::workspaces::listed_targets;
 use super::{CancelToken, FetchSummary, store};
 
-pub struct Round {
+pub struct PollRound {
     pub snapshot: Snapshot,
     pub targets: Vec<FetchTarget>,
     /// The result of [`FetchTarget::digest_backend`] for each target that the user has fetched.
@@ -35,7 +35,7 @@ pub struct Round {
     pub cancel: CancelToken,
 }
 
-impl Round {
+impl PollRound {
     /// Updates the stored states of the targets, without the tool and without input from the user.
     /// It must be called within tokio.
     pub async fn run(self) -> FetchSummary {

@@ -17,10 +17,10 @@ use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
 };
 use super::schemas::RequestedSchemas;
-use super::silent_servers::SilentServers;
 use super::targets::FetchTarget;
-use super::terragrunt::UnitTurns;
+use super::terragrunt::UnitRunLock;
 use super::tool::InstalledTools;
+use super::unresponsive_servers::UnresponsiveServers;
 use super::workspaces::{
     ResolvedTargets, discard_missing_default, discard_unlisted_workspaces, resolve_workspaces,
 };
@@ -81,11 +81,11 @@ impl FetchContext {
             tools: InstalledTools::from_environment(),
             client: ServiceClient::new(settings.timeout(), logins),
             shared_buckets: SharedBuckets::new(targets),
-            silent_servers: SilentServers::default(),
+            unresponsive_servers: UnresponsiveServers::default(),
             tool_turns: Semaphore::new(tools),
             parallelism: (tools * DOWNLOADS_PER_TOOL).min(MAX_DOWNLOADS).max(tools),
             schemas: RequestedSchemas::default(),
-            unit_turns: UnitTurns::default(),
+            unit_turns: UnitRunLock::default(),
             timeout: settings.timeout(),
             force: false,
             always_init: false,

@@ -42,7 +42,7 @@ const MAX_OUTPUT_BYTES: u64 = 2 << 30;
 /// Lets a unit that has failed run again alone. A reader runs Terraform in the directories of its dependencies too, which
 /// can disturb their own first `init`.
 #[derive(Default)]
-pub(super) struct UnitTurns(tokio::sync::RwLock<()>);
+pub(super) struct UnitRunLock(tokio::sync::RwLock<()>);
 
 /// Refuses a unit for which Terragrunt cannot run, or may write to the backend.
 pub(super) async fn check_unit(

@@ -335,7 +335,7 @@ impl WorkspaceResolver<'_> {
         }
         let mut resolved = self.resolve_with_tool(target).await;
         for result in &mut resolved.results {
-            (self.context.silent_servers).record(target, &obstacle, &result.outcome);
+            (self.context.unresponsive_servers).record(target, &obstacle, &result.outcome);
             result.explain(&obstacle);
         }
         match obstacle.denial() {

@@ -58,14 +58,14 @@ pub(super) fn document_json(graph: &Graph) -> Value {
 }
 
 fn harm_json(graph: &Graph, finding: &Finding) -> Value {
-    let victims = finding.conflict.iter().flat_map(|it| it.victim_stacks());
+    let consumers = finding.conflict.iter().flat_map(|it| it.consumer_stacks());
     json!({
         "harm": finding.harm(),
         "title": finding.text.title,
         "stack": finding.stack_name(),
         "address": finding.address,
         "source": location_json(graph.snapshot, &finding.location),
-        "victims": Vec::from_iter(victims.map(|it| node_id(graph.snapshot, it).name())),
+        "victims": Vec::from_iter(consumers.map(|it| node_id(graph.snapshot, it).name())),
     })
 }
 

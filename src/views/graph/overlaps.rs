@@ -31,7 +31,7 @@ pub(super) fn find_overlaps<'a>(
         (
             it.causes[0],
             relation_name(it),
-            it.victim_rows().collect::<Vec<_>>(),
+            it.consumer_rows().collect::<Vec<_>>(),
         )
     });
     overlaps
@@ -109,7 +109,7 @@ fn relation_name(overlap: &Conflict) -> &'static str {
 
 pub(super) fn overlap_json(graph: &Graph, overlap: &Conflict) -> Value {
     let others = overlap
-        .victim_rows()
+        .consumer_rows()
         .map(|row| stack_and_row_json(graph, row));
     json!({
         "relation": relation_name(overlap),

@@ -157,7 +157,7 @@ fn lens_within_workspace(
         let first = (rows[0].end.stack(), rows[0].shown_timing());
         if rows
             .iter()
-            .all(|it| (it.end.stack(), it.shown_timing()) == first && !it.grade.is_possible())
+            .all(|it| (it.end.stack(), it.shown_timing()) == first && !it.confidence.is_possible())
         {
             only_stack = Some(first);
         }
@@ -188,8 +188,8 @@ fn find_shown_rows(
         rows.retain(|it| !is_own(it));
     }
     // One title has one grade. The hover also lists the possible users.
-    if !rows.iter().all(|it| it.grade.is_possible()) {
-        rows.retain(|it| !it.grade.is_possible());
+    if !rows.iter().all(|it| it.confidence.is_possible()) {
+        rows.retain(|it| !it.confidence.is_possible());
     }
     (!rows.is_empty()).then_some(rows)
 }
@@ -225,7 +225,7 @@ fn title(
         {
             "managed by"
         }
-        _ if related.iter().all(|it| it.grade.is_possible()) => related[0].phrase(),
+        _ if related.iter().all(|it| it.confidence.is_possible()) => related[0].phrase(),
         _ => relation.phrase(),
     };
     let own_stacks: BTreeSet<StackId> = own.iter().map(|it| it.stack).collect();

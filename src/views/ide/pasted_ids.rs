@@ -111,10 +111,10 @@ fn find_word(text: &str, offset: usize) -> Option<Span> {
 
 fn to_definition(snapshot: &Snapshot, span: Span, links: &[Link]) -> Option<Definition> {
     // A guess adds nothing to an owner that is known.
-    let is_known = links.iter().any(|link| !link.grade.is_possible());
+    let is_known = links.iter().any(|link| !link.confidence.is_possible());
     let best = links
         .iter()
-        .filter(|it| !(is_known && it.grade.is_possible()));
+        .filter(|it| !(is_known && it.confidence.is_possible()));
     let targets = sorted_targets(
         snapshot,
         best.filter_map(|it| locate_end(&it.owner, snapshot)),

@@ -69,7 +69,7 @@ pub fn references(
 
 /// The victims of the findings at byte `offset` of their file, sorted. They stand in for the
 /// references of a deleted block. The finding of such a block matches anywhere in its line.
-pub fn victims_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
+pub fn consumers_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
     let snapshot = file.snapshot;
     let is_at_cursor = |anchor: &&Anchor| {
         let span = anchor.location.span;
@@ -81,13 +81,13 @@ pub fn victims_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
     let anchors = file.anchors.iter().filter(is_at_cursor);
     sorted_targets(
         snapshot,
-        anchors.flat_map(|it| victim_locations(snapshot, it)),
+        anchors.flat_map(|it| consumer_locations(snapshot, it)),
     )
 }
 
 /// Lists the locations of the victims, if the finding is shown at their cause. The findings can be
 /// older than the snapshot, so their rows are not looked up.
-fn victim_locations(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
+fn consumer_locations(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
     let Some(conflict) = &anchor.finding.conflict else {
         return Vec::new();
     };
@@ -100,10 +100,10 @@ fn victim_locations(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
     let is_at_cause = anchor
         .party()
         .is_some_and(|party| conflict.causes.contains(&party));
-    let victims = conflict.victims.iter().filter(|_| is_at_cause);
-    let locations = victims.filter_map(|victim| {
-        let location = victim.location.clone()?;
-        let block = if victim.party.row().is_some() {
+    let consumers = conflict.consumers.iter().filter(|_| is_at_cause);
+    let locations = consumers.filter_map(|consumer| {
+        let location = consumer.location.clone()?;
+        let block = if consumer.party.row().is_some() {
             snapshot.block_at(&location)
         } else {
             None

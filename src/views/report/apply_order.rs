@@ -8,7 +8,7 @@ use gantrycd_analysis::{
 use gantrycd_base::text::{describe_stacks, quote_briefly, shell_word};
 use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
 use gantrycd_claims::{
-    Conflict, Grade, StackDependency, Timing, Uncertainty, is_given_up, links_from,
+    Ambiguity, Confidence, Conflict, StackDependency, Timing, is_given_up, links_from,
 };
 use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
@@ -139,9 +139,9 @@ fn find_needed_objects(
         {
             continue;
         }
-        match link.grade {
-            Grade::Possible(Uncertainty::OnlyText) => {}
-            Grade::Proven | Grade::Named if link.timing == Timing::AfterApply => {
+        match link.confidence {
+            Confidence::Possible(Ambiguity::OnlyText) => {}
+            Confidence::Proven | Confidence::Named if link.timing == Timing::AfterApply => {
                 _ = certain.insert(pair)
             }
             _ => _ = possible.insert(pair),

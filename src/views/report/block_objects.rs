@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot, configured_uses};
-use gantrycd_claims::{Grade, Link, LinkEnd, RowRef, links_to_blocks};
+use gantrycd_claims::{Confidence, Link, LinkEnd, RowRef, links_to_blocks};
 use gantrycd_identity::{Address, Mode, ModulePath};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ModuleTree, NodeId, StackId};
@@ -158,7 +158,7 @@ pub(crate) fn list_state_readers(snapshot: &Snapshot, owners: &[StackId]) -> Vec
         });
         RelatedRow {
             end: LinkEnd::new(dependency.reader, block.as_ref()),
-            grade: Grade::Proven,
+            confidence: Confidence::Proven,
             relation: RowRelation::Reader,
             timing: dependency.timing,
             attributes: Vec::new(),

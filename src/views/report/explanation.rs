@@ -12,8 +12,8 @@ use gantrycd_inputs::project::{StackId, TagSupport};
 use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{
-    Doubt, Evidence, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ReplacementDoubt,
-    ResourceConfig, ResourceCoverage, Tag, find_support, may_ignore_tag_changes,
+    Evidence, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ReplacementUncertainty,
+    ResourceConfig, ResourceCoverage, Tag, Uncertainty, find_support, may_ignore_tag_changes,
 };
 
 use super::{
@@ -48,9 +48,9 @@ pub struct Explanation<'a> {
     /// Why it is not compared with other stacks.
     pub(crate) gap: Option<GapReason>,
     /// Why its next apply is unknown.
-    pub(crate) doubt: Option<Doubt>,
+    pub(crate) uncertainty: Option<Uncertainty>,
     /// Why its next apply may replace it. An unknown value counts only if another stack needs it.
-    pub(crate) replacement_doubt: Option<ReplacementDoubt>,
+    pub(crate) replacement_uncertainty: Option<ReplacementUncertainty>,
     /// The configured tags of a managed resource. A data source uses tags as a filter.
     pub(crate) tags: Option<ConfiguredTags>,
     /// Whether its type has tags, and how that is known.
@@ -173,10 +173,12 @@ impl<'a> Explanation<'a> {
                 .map(|row| snapshot.registry.rule_input(&row, is_opted_out).trace()),
             plan_reason,
             gap: coverage.and_then(ResourceCoverage::gap),
-            replacement_doubt: report.as_ref().and_then(ResourceReport::replacement_doubt),
-            doubt: target
+            replacement_uncertainty: report
+                .as_ref()
+                .and_then(ResourceReport::replacement_uncertainty),
+            uncertainty: target
                 .row
-                .and_then(|row| snapshot.row(row).extras.doubt.clone()),
+                .and_then(|row| snapshot.row(row).extras.uncertainty.clone()),
             tags,
             tag_support,
             provider_source,

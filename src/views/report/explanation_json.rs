@@ -31,7 +31,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
             .filter(|it| it.relation == relation);
         rows.map(|related| {
             let attributes =
-                json!({ "attributes": related.attributes, "grade": related.grade.as_str() });
+                json!({ "attributes": related.attributes, "grade": related.confidence.as_str() });
             merge_objects([end_json(&related.end, snapshot), attributes])
         })
         .collect::<Value>()
@@ -174,7 +174,7 @@ fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value>
     };
     let trace = explanation.planned_trace.as_ref();
     let steps = trace.map(|it| steps_json(snapshot, explanation, it));
-    let action = match explanation.replacement_doubt {
+    let action = match explanation.replacement_uncertainty {
         Some(_) if matches!(row.change.action, Action::Keep | Action::Update) => Action::Unknown,
         _ => row.change.action,
     };
@@ -184,7 +184,7 @@ fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value>
         "outcome": outcome,
         "why": explanation.plan_reason.map_or("plan", |reason| reason.name()),
         "action": action.as_str(),
-        "may_replace": explanation.replacement_doubt.map(|doubt| doubt.describe()),
+        "may_replace": explanation.replacement_uncertainty.map(|uncertainty| uncertainty.describe()),
         "cause": cause.map(|text| text.replace('`', "")),
         "moved_to": row.extras.moved_to.as_ref().map(|it| it.to_string()),
         "looks_up": looks_up.map(|identity| identity_json(Some(identity))),

@@ -91,7 +91,10 @@ impl ResourceReport<'_> {
         let change = &self.snapshot.row(self.row).change;
         let (verb, cause) = match change.action {
             Action::Replace => ("replaces", change.evidence.describe_cause()),
-            _ => ("may replace", Some(self.replacement_doubt()?.describe())),
+            _ => (
+                "may replace",
+                Some(self.replacement_uncertainty()?.describe()),
+            ),
         };
         let cause = cause.map(|cause| format!(", because {}", markup.reason(cause)));
         Some(format!(

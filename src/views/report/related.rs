@@ -6,7 +6,7 @@ use arcstr::ArcStr;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::{join_names, join_with};
 use gantrycd_claims::{
-    ClaimIndex, Duplicate, Grade, Link, LinkEnd, RowOrStack, RowRef, Timing, dependencies_on,
+    ClaimIndex, Confidence, Duplicate, Link, LinkEnd, RowOrStack, RowRef, Timing, dependencies_on,
     is_broken, links_from, links_to_blocks, links_to_row, overlapping_rows,
 };
 use gantrycd_identity::{Address, Identity, Mode};
@@ -24,7 +24,7 @@ use super::{BlockObjects, IdentityStatus, Relation, ResourceReport, timing_prefi
 pub struct RelatedRow {
     /// The related row. Only a link can have a block in its place.
     pub end: LinkEnd,
-    pub(crate) grade: Grade,
+    pub(crate) confidence: Confidence,
     /// How it uses the object.
     pub(crate) relation: RowRelation,
     /// When the relation holds.
@@ -54,9 +54,9 @@ impl RelatedRow {
 
     /// The words before it, such as `read by`.
     pub(crate) fn phrase(&self) -> &'static str {
-        match (self.relation, self.grade) {
-            (RowRelation::User, Grade::Possible(_)) => "may be used by",
-            (RowRelation::Used, grade) => grade.verb(),
+        match (self.relation, self.confidence) {
+            (RowRelation::User, Confidence::Possible(_)) => "may be used by",
+            (RowRelation::Used, confidence) => confidence.verb(),
             (relation, _) => relation.phrase(),
         }
     }
@@ -67,7 +67,10 @@ impl RelatedRow {
             return String::new();
         }
         let names = self.attributes.iter().map(|attribute| name(attribute));
-        format!(" {}", self.grade.describe_place(&join_with("and", names)))
+        format!(
+            " {}",
+            self.confidence.describe_place(&join_with("and", names))
+        )
     }
 }
 
@@ -215,10 +218,10 @@ pub(super) fn group_links(
             _ => link.owner,
         };
         let related = rows
-            .entry((end.clone(), link.grade.as_str()))
+            .entry((end.clone(), link.confidence.as_str()))
             .or_insert_with(|| RelatedRow {
                 end,
-                grade: link.grade,
+                confidence: link.confidence,
                 relation,
                 timing: link.timing,
                 attributes: Vec::new(),
@@ -249,7 +252,7 @@ pub(super) fn related_rows_in(
             }
             None => related.push(RelatedRow {
                 end: row.into(),
-                grade: Grade::Proven,
+                confidence: Confidence::Proven,
                 relation,
                 timing,
                 attributes: Vec::new(),
@@ -318,7 +321,7 @@ pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<&Relat
     for resource in related {
         let key = (
             resource.relation,
-            resource.grade.is_possible(),
+            resource.confidence.is_possible(),
             resource.shown_timing(),
         );
         groups.entry(key).or_default().push(resource);

@@ -39,11 +39,12 @@ impl<'a> StackReport<'a> {
             .partition(|finding| finding.stack() == Some(stack.id));
         let is_related = |finding: &&Finding| {
             let harmful = finding.conflict.iter().filter(|_| finding.harm().is_some());
-            let victims = harmful.flat_map(|it| it.victims.iter().map(|victim| &victim.party));
+            let consumers =
+                harmful.flat_map(|it| it.consumers.iter().map(|consumer| &consumer.party));
             finding
                 .parties
                 .iter()
-                .chain(victims)
+                .chain(consumers)
                 .any(|party| party.stack == stack.id)
         };
         let mut findings = own;

@@ -184,8 +184,8 @@ impl ReportPrinter<'_> {
                 "compared",
                 &format!("no, because {}", describe_gap_reason(reason)),
             );
-            if let Some(doubt) = &explanation.doubt {
-                self.write_field("uncertain", &doubt.to_string());
+            if let Some(uncertainty) = &explanation.uncertainty {
+                self.write_field("uncertain", &uncertainty.to_string());
             }
         }
         self.write_findings(explanation);

@@ -47,18 +47,18 @@ pub(crate) fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
 
 /// `uses OWNER in ATTRIBUTE`
 pub(crate) fn describe_use(link: &Link, snapshot: &Snapshot) -> String {
-    let verb = link.grade.verb();
+    let verb = link.confidence.verb();
     let owner = end_name(&link.owner, snapshot);
     format!(
         "{verb} {owner} {}",
-        link.grade.describe_place(&link.attribute)
+        link.confidence.describe_place(&link.attribute)
     )
 }
 
 pub(super) fn link_json(link: &Link, snapshot: &Snapshot) -> Value {
     json!({
         "kind": KIND,
-        "grade": link.grade.as_str(),
+        "grade": link.confidence.as_str(),
         "reader": end_json(&link.user, snapshot),
         "owner": end_json(&link.owner, snapshot),
         "attribute": link.attribute,
@@ -75,7 +75,7 @@ pub(crate) fn link_object_json(link: &Link, snapshot: &Snapshot) -> Value {
     };
     let fields = json!({
         "kind": KIND,
-        "grade": link.grade.as_str(),
+        "grade": link.confidence.as_str(),
         "type": owner.map(|address| address.resource_type),
         "attribute": link.attribute,
     });

@@ -7,7 +7,7 @@ use gantrycd_base::files::file_name;
 use gantrycd_base::text::{
     MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
 };
-use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{NodeId, StackId};
 use gantrycd_inputs::terragrunt::UnitQuestion;
@@ -239,7 +239,7 @@ impl<'a> ValueReport<'a> {
 
     fn hide_secrets(&self, value: &Value, marks: Marks) -> Value {
         let real = value.map_all(&mut |part| match part.as_text() {
-            Some(text) if has_stand_in(text) => Value::unknown().with_marks(part.marks),
+            Some(text) if has_placeholder(text) => Value::unknown().with_marks(part.marks),
             _ => part,
         });
         real.hidden_by_content(&[])

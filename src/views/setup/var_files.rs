@@ -215,7 +215,7 @@ impl VariableSearch<'_> {
                 .iter()
                 .any(|files| files.contains(*it))
         });
-        unclear.retain(|it| !self.has_nearer_namesake(it));
+        unclear.retain(|it| !self.has_nearer_file_with_name(it));
         if !self.backend.workspaces.is_empty() {
             // Terraform loads such a file for the configuration beside it.
             unclear.retain(|it| {
@@ -269,16 +269,16 @@ impl VariableSearch<'_> {
 
     /// Whether a file of another directory has the name of a file beside each backend file. That one
     /// is meant.
-    fn has_nearer_namesake(&self, file: &Path) -> bool {
-        let has_namesake = |(name, backend): (&str, &Path)| {
-            let namesake = backend.with_file_name(file_name(file));
+    fn has_nearer_file_with_name(&self, file: &Path) -> bool {
+        let has_sibling_with_name = |(name, backend): (&str, &Path)| {
+            let sibling = backend.with_file_name(file_name(file));
             !name.is_empty()
-                && namesake.starts_with(self.directory.path)
-                && self.repository.file(&namesake).is_some()
+                && sibling.starts_with(self.directory.path)
+                && self.repository.file(&sibling).is_some()
         };
         !file.starts_with(self.directory.path)
             && self.backend_files().next().is_some()
-            && self.backend_files().all(has_namesake)
+            && self.backend_files().all(has_sibling_with_name)
     }
 
     /// Whether a directory without named environments may still have several, of which only one

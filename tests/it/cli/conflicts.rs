@@ -1,10 +1,10 @@
 //! Each reader of a conflict gives the same answer: the paths of `check`, baselines, `allow`
 //! comments, Markdown and the graph.
 
-mod doubts;
+mod consumers;
 mod paths;
 mod pictures;
-mod victims;
+mod uncertainties;
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

@@ -140,7 +140,7 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
 fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
     let account = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }\n";
     let google = "provider \"google\" { region = \"europe-west1\" }\n";
-    for (provider, kind, arguments, doubt, asks) in [
+    for (provider, kind, arguments, uncertainty, asks) in [
         (
             "provider \"aws\" { profile = \"p\" }\n",
             "aws_sqs_queue",
@@ -185,7 +185,7 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
         );
         workspace.write("b/main.tf", format!("{provider}variable \"v\" {{}}\n"));
         let (mut editor, note) = type_block(&workspace, &block);
-        assert!(note.contains(&format!("; {doubt}")), "{note}");
+        assert!(note.contains(&format!("; {uncertainty}")), "{note}");
         let actions = json!(editor.code_actions("b/main.tf", [0, 3, 0, 3], None));
         assert_eq!(actions.to_string().contains("Declare"), asks, "{note}");
     }

@@ -7,7 +7,7 @@ use gantrycd_support::tools::full_or;
 
 use super::generate::Shape;
 use super::generate::pull_requests::{
-    PullRequest, VICTIM_COUNT, commit_all, copy_cache, count_callers, read_stat,
+    CONSUMER_COUNT, PullRequest, commit_all, copy_cache, count_callers, read_stat,
 };
 use super::generate::saved_workspace::SavedWorkspace;
 
@@ -74,7 +74,7 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
             PullRequest::OwnerArgument | PullRequest::ReaderArgument | PullRequest::NewOutput => {
                 ("plans", 4)
             }
-            PullRequest::Deletion => ("plans", 4 + 2 * VICTIM_COUNT),
+            PullRequest::Deletion => ("plans", 4 + 2 * CONSUMER_COUNT),
             PullRequest::ParameterValue | PullRequest::OutputValue => {
                 ("plans", 4 + 2 * stacks / 20)
             }

@@ -17,6 +17,6 @@ mod settings;
 mod shared_files;
 mod standalone_pages;
 mod state_age;
-mod stories;
+mod summaries;
 mod user_reports;
 mod ways_out;

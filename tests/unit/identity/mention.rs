@@ -1,8 +1,8 @@
 mod keys;
 mod names;
 mod plain_name;
-mod pointer;
 mod references;
+mod target_types;
 
 use gantrycd_identity::{IdHash, Mention, MentionKind, StateRow, find_ids, is_echo};
 use gantrycd_inputs::state;
@@ -229,7 +229,7 @@ fn flat_attributes_have_mentions() {
     assert_eq!(
         *row.attributes.mentions,
         [Mention {
-            pointer: None,
+            target_types: None,
             id,
             attribute,
             kind

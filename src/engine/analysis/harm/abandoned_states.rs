@@ -26,7 +26,8 @@ use crate::snapshot::Snapshot;
 impl AbandonedState {
     /// Whether its stack is still there, and has no backend any more.
     pub fn has_lost_backend(&self, snapshot: &Snapshot) -> bool {
-        self.heirs == [self.former] && snapshot.stacks.lazy(self.former).backend.is_none()
+        self.relocated_stacks == [self.former]
+            && snapshot.stacks.lazy(self.former).backend.is_none()
     }
 }
 
@@ -96,15 +97,18 @@ pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
     }
     // After a split, one heir can get the whole state, and the others are new environments.
     states.retain(|state| {
-        let mut heirs = state.heirs.iter().map(|id| snapshot.stacks.lazy(*id));
+        let mut relocated_stacks = state
+            .relocated_stacks
+            .iter()
+            .map(|id| snapshot.stacks.lazy(*id));
         // Without its backend, a directory may look like a module. It was a stack before.
-        let is_stack = |heir: &LazyStack| {
-            heir.completeness.is_root_module() || state.has_lost_backend(snapshot)
+        let is_stack = |relocated_stack: &LazyStack| {
+            relocated_stack.completeness.is_root_module() || state.has_lost_backend(snapshot)
         };
-        heirs
+        relocated_stacks
             .clone()
-            .all(|heir| is_stack(heir) && may_lack_state(heir))
-            && heirs.any(|heir| !imports_everything(heir))
+            .all(|relocated_stack| is_stack(relocated_stack) && may_lack_state(relocated_stack))
+            && relocated_stacks.any(|relocated_stack| !imports_everything(relocated_stack))
     });
     states
 }
@@ -175,16 +179,16 @@ fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
         if resource_count == 0 || written.contains(&address.digest) {
             continue;
         }
-        let heirs = find_heirs_of_copy(snapshot, stack);
-        if let Some(&heir) = heirs.first()
-            && !is_one_of_several_sources(snapshot, stack, snapshot.stacks.lazy(heir))
+        let relocated_stacks = find_stacks_relocated_from_copy(snapshot, stack);
+        if let Some(&relocated_stack) = relocated_stacks.first()
+            && !is_one_of_several_sources(snapshot, stack, snapshot.stacks.lazy(relocated_stack))
         {
             states.push(AbandonedState {
-                difference: find_missing_block(copy, snapshot.stacks.lazy(heir)),
+                difference: find_missing_block(copy, snapshot.stacks.lazy(relocated_stack)),
                 former: stack.id,
                 address: address.text.to_string(),
                 resource_count: Some(resource_count),
-                heirs,
+                relocated_stacks,
                 is_for_workspaces: false,
             });
         }
@@ -193,7 +197,7 @@ fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
 }
 
 /// The stacks that have the configuration of an [abandoned copy](Snapshot::abandoned_copy) now.
-pub fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackId> {
+pub fn find_stacks_relocated_from_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackId> {
     if former.foreign_state.is_some() {
         return vec![former.id];
     }
@@ -207,11 +211,13 @@ pub fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackI
         .stacks
         .iter_lazy()
         .filter(|it| it.tree.is_some() && it.local_state().is_none());
-    let heirs = others.filter(|other| {
+    let relocated_stacks = others.filter(|other| {
         let mut objects = snapshot.claims.facts(other.id).managed_ids();
         other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))
     });
-    heirs.map(|heir| heir.id).collect()
+    relocated_stacks
+        .map(|relocated_stack| relocated_stack.id)
+        .collect()
 }
 
 /// Whether a new stack has the objects of several deleted ones, and so must import those of `old`.
@@ -240,9 +246,15 @@ pub(super) fn is_one_of_several_sources(
             .any(|other| other.id != old.id && has_its_objects(other))
 }
 
-fn find_missing_block(copy: &StackState, heir: &LazyStack) -> Option<DeploymentDifference> {
+fn find_missing_block(
+    copy: &StackState,
+    relocated_stack: &LazyStack,
+) -> Option<DeploymentDifference> {
     let recorded: BTreeSet<_> = copy.file.managed_rows().map(|row| &row.address).collect();
-    let declared = select_declared(&heir.evaluation_context(), recorded.iter().copied());
+    let declared = select_declared(
+        &relocated_stack.evaluation_context(),
+        recorded.iter().copied(),
+    );
     let missing = recorded.difference(&declared).next()?;
     Some(DeploymentDifference::MissingBlock(missing.to_string()))
 }

@@ -29,9 +29,9 @@ use gantrycd_plan::{ExceededLimits, GapReason, GivenValues, LazyStack, Limited};
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use crate::harm::cut_searches::SearchResult;
+use crate::harm::truncated_searches::SearchResult;
 use crate::harm::uses::is_needed_by_others;
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 use consumer_plan::ConsumerPlan;
 use outputs::{digest_given_outputs, find_reached_readers, list_given_outputs, to_values};
@@ -67,16 +67,19 @@ pub enum ValueEffect {
 
 /// Lists the failures, the dropped instances, and the replacements of objects that hold data or
 /// that further stacks need. The result is sorted.
-pub(crate) fn find_value_harms(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<ValueHarm> {
-    let reached = find_reached_readers(snapshot, cuts);
+pub(crate) fn find_value_harms(
+    snapshot: &Snapshot,
+    truncated: &mut TruncatedSearches,
+) -> Vec<ValueHarm> {
+    let reached = find_reached_readers(snapshot, truncated);
     let by_consumer = snapshot
         .stacks
         .iter_lazy()
         .as_slice()
         .par_iter()
         .map(|stack| {
-            SearchResult::new(|cuts| {
-                let reads = list_reads(snapshot, stack, cuts);
+            SearchResult::new(|truncated| {
+                let reads = list_reads(snapshot, stack, truncated);
                 let outputs =
                     (reached.contains(&stack.id) && may_lose_much(snapshot, stack)).then(|| {
                         digest_given_outputs(snapshot, stack.id, Limit::PassingStacks.maximum())
@@ -87,14 +90,14 @@ pub(crate) fn find_value_harms(snapshot: &Snapshot, cuts: &mut CutSearches) -> V
                 let harms = snapshot.query(("value harms", outputs, &reads), stack, || {
                     try_next_values(snapshot, stack, &reads, outputs.is_some())
                 });
-                cuts.add(stack.id, &harms.limits);
+                truncated.add(stack.id, &harms.limits);
                 harms.found
             })
         });
     let mut harms = Vec::new();
     for result in by_consumer.collect::<Vec<_>>() {
         harms.extend(result.found);
-        cuts.0.extend(result.cuts.0);
+        truncated.0.extend(result.truncated.0);
     }
     harms.retain_mut(|harm| match harm.effect {
         ValueEffect::Fails(..) => true,

@@ -4,8 +4,8 @@
 //! index has no spans, so this module adds the location of each victim, such as its `data` block.
 
 use gantrycd_claims::{
-    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
-    find_new_read, ignored_losses, losing_rows, missing_outputs, reported_overlaps,
+    AffectedConsumer, AffectedConsumers, Conflict, ConflictSubject, IndexSubject, MissingOutput,
+    SharedKey, find_new_read, ignored_losses, losing_rows, missing_outputs, reported_overlaps,
 };
 
 use super::outputs::add_failing_readers;
@@ -39,14 +39,14 @@ pub fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Conflict> {
     for owner in losing_rows(&snapshot.claims, key) {
         conflicts.extend(find_harmed_users(snapshot, owner));
     }
-    locate_victims(snapshot, &mut conflicts);
+    locate_consumers(snapshot, &mut conflicts);
     if let SharedKey::State(state) = key {
         add_failing_readers(snapshot, state, &mut conflicts);
     }
     conflicts
 }
 
-fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
+fn locate_consumers(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
     let mut with_blocks = Vec::new();
     for conflict in conflicts {
         match &conflict.subject {
@@ -66,33 +66,33 @@ fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
             | ConflictSubject::IgnoredObject(_)
             | ConflictSubject::ReadObject(_)
             | ConflictSubject::UsedObject
-            | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.victims),
+            | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.consumers),
             ConflictSubject::Output(output) => {
                 let state = IndexSubject::state(&output.state);
                 if let Some(row) = state.and_then(|it| snapshot.use_elsewhere(output.owner, &it)) {
                     conflict.causes = [row.into()].into();
                 }
-                for victim in conflict.victims.to_mut() {
-                    locate_read(snapshot, output, victim);
+                for consumer in conflict.consumers.to_mut() {
+                    locate_read(snapshot, output, consumer);
                 }
             }
         }
     }
-    Victims::update_all(with_blocks.into_iter(), |victim| {
-        if victim.location.is_none() {
-            victim.location = match find_new_read(&snapshot.claims, victim) {
-                Some(read) => snapshot.read_location(victim.party.stack, read),
-                None => snapshot.target_location(victim.party),
+    AffectedConsumers::update_all(with_blocks.into_iter(), |consumer| {
+        if consumer.location.is_none() {
+            consumer.location = match find_new_read(&snapshot.claims, consumer) {
+                Some(read) => snapshot.read_location(consumer.party.stack, read),
+                None => snapshot.target_location(consumer.party),
             };
         }
     });
 }
 
 /// Finds the first read of an output. In another repository, that is a published row.
-fn locate_read(snapshot: &Snapshot, output: &MissingOutput, victim: &mut Victim) {
-    if let Some(reader) = snapshot.stacks.try_plan(victim.party.stack) {
+fn locate_read(snapshot: &Snapshot, output: &MissingOutput, consumer: &mut AffectedConsumer) {
+    if let Some(reader) = snapshot.stacks.try_plan(consumer.party.stack) {
         let reads = reader.reads_of_output(&output.state, &output.name);
-        let reads = reads.filter(|read| read.is_required || read.doubt.is_some());
+        let reads = reads.filter(|read| read.is_required || read.uncertainty.is_some());
         let read = reads.min_by_key(|read| !read.is_required);
         let location = read.map(|read| &read.location).or_else(|| {
             let mut reads = reader.possible_reads.iter();
@@ -102,10 +102,10 @@ fn locate_read(snapshot: &Snapshot, output: &MissingOutput, victim: &mut Victim)
                     .1,
             )
         });
-        victim.location = location.map(|location| snapshot.written_location(location.clone()));
+        consumer.location = location.map(|location| snapshot.written_location(location.clone()));
     } else if let Some(subject) = IndexSubject::output(&output.state, &output.name)
-        && let Some(row) = snapshot.use_elsewhere(victim.party.stack, &subject)
+        && let Some(row) = snapshot.use_elsewhere(consumer.party.stack, &subject)
     {
-        victim.party = row.into();
+        consumer.party = row.into();
     }
 }

@@ -120,9 +120,9 @@ fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
 /// An argument counts if it is the id, or if it is bound to the object. Other parts of a document,
 /// such as a permission, can name a future object.
 fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator<Item = Conflict> {
-    removal.victims.iter().filter_map(|victim| {
-        let user = victim.party.row()?;
-        let argument = victim.part.as_ref()?;
+    removal.consumers.iter().filter_map(|consumer| {
+        let user = consumer.party.row()?;
+        let argument = consumer.part.as_ref()?;
         let stack = snapshot.stack(user);
         let address = snapshot.planned_address(user);
         let value = argument_values(stack, [address], argument).next()??;
@@ -145,22 +145,22 @@ fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator
 /// new. Equal ids in two realms are two objects.
 fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let cause = conflict.causes[0].stack;
-    let victim = conflict.victims.first().party.stack;
+    let consumer = conflict.consumers.first().party.stack;
     let realms = |stack| &snapshot.stacks.lazy(stack).outline.realms;
     match &conflict.subject {
         ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
         ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
             let mut moves = stack_moves(snapshot).iter();
             snapshot.knows_all_rows(cause)
-                || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
+                || moves.any(|it| (it.from, it.to) == (consumer, cause) && it.seems_new())
         }
         ConflictSubject::Order(WaitReason::NewObject(read)) => {
             let own = realms(cause);
-            let other = realms(victim);
-            snapshot.knows_all_rows(victim)
+            let other = realms(consumer);
+            snapshot.knows_all_rows(consumer)
                 && (read.previous.is_some() || own == other || !own.is_disjoint(other))
         }
-        ConflictSubject::Order(WaitReason::NewId) => snapshot.knows_all_rows(victim),
+        ConflictSubject::Order(WaitReason::NewId) => snapshot.knows_all_rows(consumer),
         _ => true,
     }
 }
@@ -180,11 +180,11 @@ fn remove_repeated_rows(conflicts: &mut Vec<Conflict>) {
     conflicts.retain_mut(|conflict| {
         if let Some(cause) = conflict.causing_row() {
             let new = conflict
-                .victims
+                .consumers
                 .iter()
-                .filter(|victim| pairs.insert((cause, victim.party)));
-            conflict.victims = new.cloned().collect();
+                .filter(|consumer| pairs.insert((cause, consumer.party)));
+            conflict.consumers = new.cloned().collect();
         }
-        !conflict.victims.is_empty()
+        !conflict.consumers.is_empty()
     });
 }

@@ -15,7 +15,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{AppliedConfiguration, StackId};
 use gantrycd_plan::assumed::applied_configuration;
-use gantrycd_plan::moves::{MoveSign, select_declared};
+use gantrycd_plan::moves::{MoveFingerprint, select_declared};
 use gantrycd_plan::{Action, LazyStack, PendingImport, ResolvedRow};
 
 use crate::snapshot::Snapshot;
@@ -26,11 +26,11 @@ struct Removals(BTreeMap<Address, Action>);
 
 impl Removals {
     fn of(stack: &LazyStack) -> &BTreeMap<Address, Action> {
-        &stack.answers.get_or_init(|| Self::list(stack)).0
+        &stack.query_cache.get_or_init(|| Self::list(stack)).0
     }
 
     fn list(stack: &LazyStack) -> Self {
-        if !stack.outline.removes_objects && stack.outline.move_signs.leaving.is_empty() {
+        if !stack.outline.removes_objects && stack.outline.move_fingerprints.leaving.is_empty() {
             // This spares the plan of the older version.
             return Self(BTreeMap::new());
         }
@@ -94,7 +94,7 @@ pub fn has_stale_state(snapshot: &Snapshot, id: StackId) -> bool {
         _ => return false,
     };
     let find = || StateMismatch::find(in_base, declared);
-    in_base.answers.get_or_init(find).0
+    in_base.query_cache.get_or_init(find).0
 }
 
 /// The resources whose state already reflects the change, so that reverting it would destroy
@@ -187,8 +187,12 @@ pub fn is_import_added(
     address: &Address,
     import: &PendingImport,
 ) -> bool {
-    let by_id = import.id.iter().map(|id| MoveSign::for_import(address, id));
-    let mut signs = by_id.chain([MoveSign::for_block(address)]);
+    let by_id = import
+        .id
+        .iter()
+        .map(|id| MoveFingerprint::for_import(address, id));
+    let mut fingerprints = by_id.chain([MoveFingerprint::for_block(address)]);
     let revision = snapshot.revision.as_ref();
-    revision.is_some_and(|revision| signs.any(|sign| revision.adds(stack, &sign)))
+    revision
+        .is_some_and(|revision| fingerprints.any(|fingerprint| revision.adds(stack, &fingerprint)))
 }

@@ -22,12 +22,15 @@ use dashmap::DashMap;
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::quote;
 use gantrycd_claims::{
-    Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim, changed_output, unfit_outputs,
+    AffectedConsumer, Conflict, HarmUncertainty, MissingOutput, RowRef, SharedKey, changed_output,
+    unfit_outputs,
 };
 use gantrycd_inputs::project::{ReadableOutputs, RowId, StackId, StateAddress};
-use gantrycd_plan::{GapReason, LazyStack, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
+use gantrycd_plan::{
+    GapReason, LazyStack, OutputChanges, OutputSimulation, ReadVerdict, ReadVerdicts,
+};
 
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
 use crate::snapshot::shared_outputs::ReviewedReads;
@@ -53,17 +56,17 @@ pub(crate) fn add_failing_readers(
     let Some(owner) = find_applied_owner(snapshot, state) else {
         return;
     };
-    let mut victims = BTreeMap::<_, Vec<_>>::new();
+    let mut consumers = BTreeMap::<_, Vec<_>>::new();
     let mut misfits = Vec::new();
     let has_changes = !find_output_changes(snapshot, owner).changed.is_empty();
     for &reader in readers
         .iter()
         .filter(|reader| has_changes || is_reviewed(snapshot, state, **reader))
     {
-        let verdicts = rehearse(snapshot, reader);
+        let verdicts = simulate_next_outputs(snapshot, reader);
         for (name, verdict) in verdicts.changes_of(state) {
-            if let Some(victim) = to_victim(snapshot, reader, verdict.clone()) {
-                victims.entry(name.clone()).or_default().push(victim);
+            if let Some(consumer) = to_affected_consumer(snapshot, reader, verdict.clone()) {
+                consumers.entry(name.clone()).or_default().push(consumer);
             }
         }
         let is_unedited = snapshot
@@ -75,9 +78,9 @@ pub(crate) fn add_failing_readers(
             continue;
         }
         let misfit = verdicts.misfits.get(state).cloned();
-        misfits.extend(misfit.and_then(|verdict| to_victim(snapshot, reader, verdict)));
+        misfits.extend(misfit.and_then(|verdict| to_affected_consumer(snapshot, reader, verdict)));
     }
-    let new = victims.into_iter().filter_map(|(name, readers)| {
+    let new = consumers.into_iter().filter_map(|(name, readers)| {
         let output = MissingOutput {
             state: Arc::new(state.clone()),
             shape_change: find_output_changes(snapshot, owner).changed[&name].shape,
@@ -90,7 +93,7 @@ pub(crate) fn add_failing_readers(
     for new in new {
         let mut known = conflicts.iter_mut().filter(|it| it.subject == new.subject);
         match known.find(|it| std::ptr::eq(snapshot.claims_of(it), &snapshot.claims)) {
-            Some(known) => known.add_users(new.victims.iter().cloned().collect()),
+            Some(known) => known.add_users(new.consumers.iter().cloned().collect()),
             None => conflicts.push(new),
         }
     }
@@ -98,22 +101,26 @@ pub(crate) fn add_failing_readers(
     let named = conflicts
         .iter()
         .filter(|conflict| conflict.missing_output().is_some());
-    let named: BTreeSet<_> = named.flat_map(Conflict::victim_stacks).collect();
-    misfits.retain(|victim| !named.contains(&victim.party.stack));
+    let named: BTreeSet<_> = named.flat_map(Conflict::consumer_stacks).collect();
+    misfits.retain(|consumer| !named.contains(&consumer.party.stack));
     conflicts.extend(unfit_outputs(&snapshot.claims, owner, misfits));
 }
 
-fn to_victim(snapshot: &Snapshot, reader: StackId, verdict: ReadVerdict) -> Option<Victim> {
-    let ReadVerdict::Fails(mut location, doubt) = verdict else {
+fn to_affected_consumer(
+    snapshot: &Snapshot,
+    reader: StackId,
+    verdict: ReadVerdict,
+) -> Option<AffectedConsumer> {
+    let ReadVerdict::Fails(mut location, uncertainty) = verdict else {
         return None;
     };
     if let Some(source) = snapshot.source(&location.path) {
         location.span = source.first_line(location.span);
     }
-    Some(Victim {
-        doubt: doubt.map(HarmDoubt::Use),
+    Some(AffectedConsumer {
+        uncertainty: uncertainty.map(HarmUncertainty::Use),
         location: Some(snapshot.written_location(location)),
-        ..Victim::new(reader, false)
+        ..AffectedConsumer::new(reader, false)
     })
 }
 
@@ -123,7 +130,7 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
         return Vec::new();
     }
     let facts = snapshot.claims.facts(reader);
-    let verdicts = rehearse(snapshot, reader);
+    let verdicts = simulate_next_outputs(snapshot, reader);
     let mut unknown = Vec::new();
     for state in facts.read_states().collect::<BTreeSet<_>>() {
         let Some(owner) = find_output_owner(snapshot, state) else {
@@ -133,8 +140,8 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
             .changes_of(state)
             .filter(|(_, verdict)| **verdict == ReadVerdict::Unknown);
         // The owner's next apply can pass on the change of a third stack.
-        let mut names = rehearse(snapshot, owner).reshaped.clone();
-        names.retain(|name| facts.needs_rehearsal(snapshot.claims.facts(owner), state, name));
+        let mut names = simulate_next_outputs(snapshot, owner).reshaped.clone();
+        names.retain(|name| facts.needs_simulation(snapshot.claims.facts(owner), state, name));
         names.extend(changes.map(|(name, _)| name.clone()));
         if names.is_empty() && verdicts.misfits.get(state) == Some(&ReadVerdict::Unknown) {
             names.insert("outputs".into());
@@ -149,24 +156,28 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
 }
 
 /// Adds the limits in the rehearsal of a reader, and in the outputs of the stacks that it reads.
-pub(crate) fn add_cut_reads(snapshot: &Snapshot, reader: StackId, cuts: &mut CutSearches) {
+pub(crate) fn add_truncated_reads(
+    snapshot: &Snapshot,
+    reader: StackId,
+    truncated: &mut TruncatedSearches,
+) {
     if !snapshot.claims.has_stack(reader) {
         return;
     }
     let mut has_owner = false;
     for state in snapshot.claims.facts(reader).read_states() {
         if let Some(owner) = find_applied_owner(snapshot, state) {
-            cuts.add(owner, &find_output_changes(snapshot, owner).limits);
+            truncated.add(owner, &find_output_changes(snapshot, owner).limits);
             has_owner = true;
         }
     }
     if has_owner {
-        cuts.add(reader, &rehearse(snapshot, reader).limits);
+        truncated.add(reader, &simulate_next_outputs(snapshot, reader).limits);
     }
 }
 
 /// Evaluates a reader with the next outputs of its owners, once for each snapshot.
-fn rehearse(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {
+fn simulate_next_outputs(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {
     let known = &snapshot.outputs.verdicts;
     if let Some(verdicts) = known.get(&reader) {
         return verdicts.clone();
@@ -190,7 +201,7 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
         let changes = find_output_changes(snapshot, owner);
         let owner = snapshot.claims.facts(owner);
         let mut names: BTreeSet<_> = changes.changed.keys().collect();
-        names.retain(|name| facts.needs_rehearsal(owner, state, name));
+        names.retain(|name| facts.needs_simulation(owner, state, name));
         let is_reviewed = is_reviewed(snapshot, state, reader);
         let is_concerned = !names.is_empty()
             || changes.are_pending() && facts.uses_unrecorded_output(owner, state);
@@ -233,12 +244,12 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
                 snapshot.stacks.lazy(*owner).next_outputs(names),
             )
         });
-        let rehearsal = Rehearsal {
+        let simulation = OutputSimulation {
             states: next.collect(),
             edited: edited.clone(),
             has_readers,
         };
-        rehearsal.perform(&reader.pinned_input())
+        simulation.perform(&reader.pinned_input())
     })
 }
 
@@ -336,7 +347,8 @@ pub(crate) fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> O
 
 /// The stacks whose next apply may change an output from which a row has its planned id or key.
 pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<StackId> {
-    let cache: &DashMap<StackId, Arc<UnstableRows>> = snapshot.answers.get_or_init(DashMap::new);
+    let cache: &DashMap<StackId, Arc<UnstableRows>> =
+        snapshot.query_cache.get_or_init(DashMap::new);
     let known = cache.get(&row.stack);
     let unstable = known.map(|rows| Arc::clone(&rows)).unwrap_or_else(|| {
         let rows = Arc::new(find_unstable_rows(snapshot, row.stack).unwrap_or_default());
@@ -375,9 +387,9 @@ fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRow
 
 /// Whether a parameter carries one object before and after the next apply.
 fn is_parameter_kept(snapshot: &Snapshot, owner: StackId, parameter: &StateAddress) -> bool {
-    let carried = &snapshot.stacks.lazy(owner).argument_ids().carried;
+    let exported = &snapshot.stacks.lazy(owner).argument_ids().exported;
     let ids = &snapshot.claims.facts(owner).ids;
-    let mut objects = carried.iter().filter(|it| it.carrier.state == *parameter);
+    let mut objects = exported.iter().filter(|it| it.export.state == *parameter);
     objects.any(|it| {
         it.is_unchanged
             && it

@@ -8,10 +8,10 @@ use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashSet;
 
 use crate::harm::changed_values::{ValueHarm, find_value_harms};
-use crate::harm::cut_searches::{SearchResult, find_cut_searches};
 use crate::harm::stack_moves::{StackMove, find_stack_moves};
+use crate::harm::truncated_searches::{SearchResult, find_truncated_searches};
 use crate::harm::uses::find_second_matches;
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
 /// The objects that go from one stack to another, sorted by the old and the new stack.
@@ -20,34 +20,34 @@ pub fn stack_moves(snapshot: &Snapshot) -> &[StackMove] {
 }
 
 pub(crate) fn move_search(snapshot: &Snapshot) -> &SearchResult<StackMove> {
-    let search = || SearchResult::new(|cuts| find_stack_moves(snapshot, cuts));
-    snapshot.answers.get_or_init(search)
+    let search = || SearchResult::new(|truncated| find_stack_moves(snapshot, truncated));
+    snapshot.query_cache.get_or_init(search)
 }
 
 /// The failures and losses that changed outputs and parameters cause. See [`find_value_harms`].
 pub fn value_harms(snapshot: &Snapshot) -> &SearchResult<ValueHarm> {
-    let search = || SearchResult::new(|cuts| find_value_harms(snapshot, cuts));
-    snapshot.answers.get_or_compute(search)
+    let search = || SearchResult::new(|truncated| find_value_harms(snapshot, truncated));
+    snapshot.query_cache.get_or_compute(search)
 }
 
 /// The searches of data sources that get a second result. See [`find_second_matches`].
 pub fn second_matches(snapshot: &Snapshot) -> &SearchResult<Link> {
-    let search = || SearchResult::new(|cuts| find_second_matches(snapshot, cuts));
-    snapshot.answers.get_or_compute(search)
+    let search = || SearchResult::new(|truncated| find_second_matches(snapshot, truncated));
+    snapshot.query_cache.get_or_compute(search)
 }
 
 /// The searches for harm that have ended at a limit.
-pub fn cut_searches(snapshot: &Snapshot) -> &CutSearches {
+pub fn truncated_searches(snapshot: &Snapshot) -> &TruncatedSearches {
     snapshot
-        .answers
-        .get_or_compute(|| find_cut_searches(snapshot))
+        .query_cache
+        .get_or_compute(|| find_truncated_searches(snapshot))
 }
 
 /// Whether a stack may remove an object, read a removed one, or be a party of one-sided harm.
 /// It needs no plan.
 pub fn may_have_harm(snapshot: &Snapshot, stack: StackId) -> bool {
     snapshot
-        .answers
+        .query_cache
         .get_or_init(|| find_stacks_with_harm(snapshot))
         .contains(&stack)
 }

@@ -15,7 +15,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{ObjectKey, RowRef};
-use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{IdOrigin, Realm};
 use gantrycd_plan::Stack;
 use gantrycd_plan::predict::untagged_id;
@@ -60,7 +60,7 @@ impl ClaimedObjects {
         };
         match rows.iter().map(find_id).collect::<Option<BTreeSet<_>>>() {
             Some(ids) if ids.len() == 1 => Self::One,
-            Some(ids) if ids.len() == rows.len() && !ids.iter().any(|id| has_stand_in(id)) => {
+            Some(ids) if ids.len() == rows.len() && !ids.iter().any(|id| has_placeholder(id)) => {
                 Self::OneEach
             }
             _ => Self::Unknown,

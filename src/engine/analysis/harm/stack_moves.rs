@@ -8,7 +8,7 @@
 //! Without a `removed` block, `app` destroys the table. Without an `import` block, `db` tries to
 //! create it again.
 //!
-//! A [sign](MoveSign) is a hash that the old and the new resource share, such as that of their id
+//! A [sign](MoveFingerprint) is a hash that the old and the new resource share, such as that of their id
 //! or address. Common signs choose the pairs of stacks, and the planner pairs their resources. If
 //! an object fits several stacks, the best evidence wins.
 
@@ -24,17 +24,17 @@ use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::moves::{
-    Arrival, BlockLikeness, MoveEvidence, MoveSign, MovedObject, NewAddress, PastedBlock,
-    PlacementMatch, moved_objects, new_addresses,
+    BlockSimilarity, DestinationAction, MoveEvidence, MoveFingerprint, MovedObject, NewAddress,
+    PastedBlock, PlacementMatch, moved_objects, new_addresses,
 };
 use gantrycd_plan::{LazyStack, Limited};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abandoned_states::{find_abandoned_copy, is_one_of_several_sources};
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
-use matching::{Candidate, Neighbours, choose_candidates};
+use matching::{Candidate, StacksByNameWord, choose_candidates};
 
 pub use stack_move::StackMove;
 
@@ -42,15 +42,21 @@ pub use stack_move::StackMove;
 pub const UNFINISHED_MOVE: &str = "unfinished-move";
 
 /// Finds all moves, sorted by the old and then by the new stack.
-pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<StackMove> {
-    let mut moves = compare_pairs(snapshot, |_| true, cuts);
+pub(crate) fn find_stack_moves(
+    snapshot: &Snapshot,
+    truncated: &mut TruncatedSearches,
+) -> Vec<StackMove> {
+    let mut moves = compare_pairs(snapshot, |_| true, truncated);
     keep_best(snapshot, &mut moves);
-    moves.retain(|found| found.best_evidence() > MoveEvidence::Company);
+    moves.retain(|found| found.best_evidence() > MoveEvidence::AccompaniesMove);
     if let Some(revision) = &snapshot.revision {
-        cuts.0.extend(revision.cut_pastes.0.iter().cloned());
+        truncated
+            .0
+            .extend(revision.truncated_paste_searches.0.iter().cloned());
     }
-    cuts.0
-        .retain(|cut| has_unpaired_rows(snapshot, cut.stack, &moves));
+    truncated
+        .0
+        .retain(|search| has_unpaired_rows(snapshot, search.stack, &moves));
     for StackMove {
         to,
         objects,
@@ -59,7 +65,7 @@ pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> V
     } in &mut moves
     {
         accepted.extend(objects.extract_if(.., |object| {
-            object.arrival != Arrival::Imported
+            object.arrival != DestinationAction::Imported
                 && allows_new_object(snapshot, *to, &object.new_address)
         }));
     }
@@ -87,31 +93,32 @@ pub fn find_move_candidates(
     snapshot: &Snapshot,
     is_wanted: impl Fn([StackId; 2]) -> bool,
 ) -> Vec<StackMove> {
-    compare_pairs(snapshot, is_wanted, &mut CutSearches::default())
+    compare_pairs(snapshot, is_wanted, &mut TruncatedSearches::default())
 }
 
 fn compare_pairs(
     snapshot: &Snapshot,
     is_wanted: impl Fn([StackId; 2]) -> bool,
-    cuts: &mut CutSearches,
+    truncated: &mut TruncatedSearches,
 ) -> Vec<StackMove> {
-    let mut pairs = find_common_signs(snapshot, cuts);
+    let mut pairs = find_common_fingerprints(snapshot, truncated);
     pairs.retain(|&(from, to), _| is_wanted([from, to]));
-    let compare =
-        |((from, to), signs): (_, Vec<_>)| compare_stacks(snapshot, from, to, &signs, cuts);
+    let compare = |((from, to), fingerprints): (_, Vec<_>)| {
+        compare_stacks(snapshot, from, to, &fingerprints, truncated)
+    };
     pairs.into_iter().filter_map(compare).collect()
 }
 
 /// Finds the signs that leave one stack and arrive in another, by the old and the new stack.
-fn find_common_signs(
+fn find_common_fingerprints(
     snapshot: &Snapshot,
-    cuts: &mut CutSearches,
-) -> BTreeMap<(StackId, StackId), Vec<MoveSign>> {
+    truncated: &mut TruncatedSearches,
+) -> BTreeMap<(StackId, StackId), Vec<MoveFingerprint>> {
     let mut leaving = FxHashMap::<_, Vec<_>>::default();
     let stacks = snapshot.stacks.iter_lazy();
     for stack in stacks.filter(|it| !it.has_only_state() || is_deleted(snapshot, it)) {
-        for sign in &stack.outline.move_signs.leaving {
-            leaving.entry(sign).or_default().push(stack.id);
+        for fingerprint in &stack.outline.move_fingerprints.leaving {
+            leaving.entry(fingerprint).or_default().push(stack.id);
         }
     }
 
@@ -121,14 +128,14 @@ fn find_common_signs(
     }
     let mut arriving = BTreeMap::<_, Vec<_>>::new();
     for stack in snapshot.stacks.iter_lazy() {
-        let signs = stack.outline.move_signs.arriving.iter();
-        for sign in signs.filter(|sign| leaving.contains_key(sign)) {
-            arriving.entry(sign).or_default().push(stack.id);
+        let fingerprints = stack.outline.move_fingerprints.arriving.iter();
+        for fingerprint in fingerprints.filter(|fingerprint| leaving.contains_key(fingerprint)) {
+            arriving.entry(fingerprint).or_default().push(stack.id);
         }
     }
-    for (sign, mut targets) in arriving {
-        let sources = &leaving[sign];
-        let (limit, count) = if sign.is_type() {
+    for (fingerprint, mut targets) in arriving {
+        let sources = &leaving[fingerprint];
+        let (limit, count) = if fingerprint.is_type() {
             (Limit::StackPairs, sources.len() * targets.len())
         } else {
             (Limit::MoveOrigins, sources.len())
@@ -138,16 +145,18 @@ fn find_common_signs(
             // shared module.
             targets.retain(|to| {
                 sources.binary_search(to).is_err()
-                    && may_gain(snapshot, *to, sign, |it| leaving.contains_key(it))
+                    && may_gain(snapshot, *to, fingerprint, |it| leaving.contains_key(it))
             });
             if !targets.is_empty() {
-                sources.iter().for_each(|from| cuts.add_move(*from, limit));
+                sources
+                    .iter()
+                    .for_each(|from| truncated.add_move(*from, limit));
             }
-            if !sign.is_type() {
-                let neighbours = Neighbours::new(sources, |from| from);
+            if !fingerprint.is_type() {
+                let neighbours = StacksByNameWord::new(sources, |from| from);
                 for to in targets {
                     for from in neighbours.find(to) {
-                        common.entry((*from, to)).or_default().push(*sign);
+                        common.entry((*from, to)).or_default().push(*fingerprint);
                     }
                 }
             }
@@ -155,7 +164,7 @@ fn find_common_signs(
         }
         for from in sources {
             for to in &targets {
-                common.entry((*from, *to)).or_default().push(*sign);
+                common.entry((*from, *to)).or_default().push(*fingerprint);
             }
         }
     }
@@ -173,14 +182,22 @@ fn find_common_signs(
 fn may_gain(
     snapshot: &Snapshot,
     stack: StackId,
-    sign: &MoveSign,
-    is_leaving: impl Fn(&MoveSign) -> bool,
+    fingerprint: &MoveFingerprint,
+    is_leaving: impl Fn(&MoveFingerprint) -> bool,
 ) -> bool {
-    let arriving = &snapshot.stacks.lazy(stack).outline.move_signs.arriving;
+    let arriving = &snapshot
+        .stacks
+        .lazy(stack)
+        .outline
+        .move_fingerprints
+        .arriving;
     let blocks = || arriving.iter().filter(|it| it.is_block());
-    !sign.is_block()
+    !fingerprint.is_block()
         || snapshot.knows_all_rows(stack)
-        || snapshot.revision.iter().any(|it| it.adds(stack, sign))
+        || snapshot
+            .revision
+            .iter()
+            .any(|it| it.adds(stack, fingerprint))
         || 2 * blocks().filter(|it| is_leaving(it)).count() > blocks().count()
 }
 
@@ -190,8 +207,8 @@ fn compare_stacks(
     snapshot: &Snapshot,
     from: StackId,
     to: StackId,
-    signs: &[MoveSign],
-    cuts: &mut CutSearches,
+    fingerprints: &[MoveFingerprint],
+    truncated: &mut TruncatedSearches,
 ) -> Option<StackMove> {
     let old = snapshot.stacks.lazy(from);
     let new = snapshot.stacks.lazy(to);
@@ -207,22 +224,28 @@ fn compare_stacks(
     let pasted = pasted.map_or(&[][..], Vec::as_slice);
     // Without a state, each resource looks new. A stack that was split off consists mostly of the
     // blocks that leave the old one, but an example or another environment does not.
-    let count_blocks = |signs: &[MoveSign]| signs.iter().filter(|it| it.is_block()).count();
-    let is_split_off = 2 * count_blocks(signs) > count_blocks(&new.outline.move_signs.arriving);
+    let count_blocks =
+        |fingerprints: &[MoveFingerprint]| fingerprints.iter().filter(|it| it.is_block()).count();
+    let is_split_off =
+        2 * count_blocks(fingerprints) > count_blocks(&new.outline.move_fingerprints.arriving);
     let is_unapplied = !new.completeness.is_deployed();
     let is_pasted = pasted
         .iter()
-        .any(|it| it.likeness >= BlockLikeness::Imported);
+        .any(|it| it.similarity >= BlockSimilarity::Imported);
     let is_added = is_pasted
-        || revision.is_some_and(|revision| signs.iter().any(|sign| revision.adds(to, sign)));
+        || revision.is_some_and(|revision| {
+            fingerprints
+                .iter()
+                .any(|fingerprint| revision.adds(to, fingerprint))
+        });
     // A directory without a provider may be a module. The old stack loses a pasted block anyway.
     if !new.completeness.is_root_module() && !is_added {
         return None;
     }
     let is_new = snapshot.knows_all_rows(to) || is_added || is_unapplied && is_split_off;
-    let has_id = signs
+    let has_id = fingerprints
         .iter()
-        .any(|it| matches!(it, MoveSign::Id(_) | MoveSign::ImportId(_)));
+        .any(|it| matches!(it, MoveFingerprint::Id(_) | MoveFingerprint::ImportId(_)));
     let needed = if is_absorbed && !is_pasted {
         // The copy of a state can outlive its objects by months.
         MoveEvidence::Name
@@ -234,7 +257,7 @@ fn compare_stacks(
         return None;
     };
     let had_blocks = revision.is_some() && !is_added && !snapshot.knows_all_rows(to);
-    let mut objects = find_moved_objects(snapshot, old, new, pasted, cuts);
+    let mut objects = find_moved_objects(snapshot, old, new, pasted, truncated);
     // Another login is too weak to outweigh a pasted block, or to hide a loss.
     let loses_data = objects
         .iter()
@@ -297,14 +320,14 @@ fn find_moved_objects(
     new: &LazyStack,
     pasted: &[PastedBlock],
 
-    cuts: &mut CutSearches,
+    truncated: &mut TruncatedSearches,
 ) -> Vec<MovedObject> {
     let Limited {
         found: mut objects,
         limits,
     } = pair_objects(snapshot, old, new, pasted);
     for limit in limits.into_keys() {
-        cuts.add_move(old.id, limit);
+        truncated.add_move(old.id, limit);
     }
     // The further steps would plan both stacks.
     if objects.is_empty() {
@@ -453,7 +476,7 @@ fn keep_best(snapshot: &Snapshot, moves: &mut [StackMove]) {
     for found in &*moves {
         // Two environments have the same addresses. An object goes where its neighbours go.
         let keeps_environment = found.keeps_environment() == Some(true);
-        let company = (
+        let move_strength = (
             found.best_evidence(),
             found.objects.len(),
             keeps_environment,
@@ -465,7 +488,12 @@ fn keep_best(snapshot: &Snapshot, moves: &mut [StackMove]) {
             let counts = found.is_credible(object) && !allows_new_object(snapshot, found.to, new);
             candidates.push(Candidate {
                 ends: [(found.from, old), (found.to, new)],
-                rank: (object.is_certain(), company, object.has_import(), counts),
+                rank: (
+                    object.is_certain(),
+                    move_strength,
+                    object.has_import(),
+                    counts,
+                ),
             });
         }
     }

@@ -19,8 +19,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_claims::{
-    Conflict, ConflictSubject, Harm, IndexSubject, OtherUse, RowRef, Timing, Usage, Victim,
-    Victims, harm,
+    AffectedConsumer, AffectedConsumers, Conflict, ConflictSubject, Harm, IndexSubject, OtherUse,
+    RowRef, Timing, Usage, harm,
 };
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{
@@ -238,7 +238,7 @@ impl<'a> StateWriter<'a> {
     /// cache on disk.
     fn digest(&self) -> &ConfigurationDigest {
         self.stack
-            .answers
+            .query_cache
             .get_or_init(|| ConfigurationDigest::new(&self.stack.evaluation_context()))
     }
 
@@ -272,22 +272,24 @@ impl<'a> StateWriter<'a> {
 /// may destroy resources of some.
 fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflict> + use<> {
     let destroyed = losses.iter().flat_map(|(other, addresses)| {
-        addresses.iter().map(|address| Victim {
+        addresses.iter().map(|address| AffectedConsumer {
             part: Some(address.to_string().into()),
-            ..Victim::new(*other, false)
+            ..AffectedConsumer::new(*other, false)
         })
     });
-    let overwritten = losses.keys().map(|other| Victim::new(*other, false));
-    let by_harm: [(Harm, Victims); 2] = [
+    let overwritten = losses
+        .keys()
+        .map(|other| AffectedConsumer::new(*other, false));
+    let by_harm: [(Harm, AffectedConsumers); 2] = [
         (Harm::Destroys, destroyed.collect()),
         (Harm::Overwrites, overwritten.collect()),
     ];
     let by_harm = by_harm.into_iter().filter(|(_, it)| !it.is_empty());
-    by_harm.map(move |(harm, victims)| Conflict {
+    by_harm.map(move |(harm, consumers)| Conflict {
         subject: ConflictSubject::State,
         causes: [stack.into()].into(),
         harm: Some(harm),
-        victims,
+        consumers,
         timing: Timing::Always,
     })
 }
@@ -315,7 +317,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
         });
     let lost: Vec<_> = lost.into_iter().collect();
     // The first published row is the backend.
-    let victim = Victim::new(
+    let consumer = AffectedConsumer::new(
         RowRef {
             stack: other,
             row: RowId::new(0),
@@ -327,16 +329,16 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
             .is_some_and(|it| managed.contains(&it.id))
     });
     let destroyed: Vec<_> = destroyed
-        .map(|(record, _)| Victim {
+        .map(|(record, _)| AffectedConsumer {
             part: Some(record.row.address.to_string().into()),
-            ..victim.clone()
+            ..consumer.clone()
         })
         .collect();
     let mut new = stack.rows.unpack_all().iter().skip(stack.record_count());
-    let (harm, victims) = if !destroyed.is_empty() {
+    let (harm, consumers) = if !destroyed.is_empty() {
         (Harm::Destroys, destroyed)
     } else if !lost.is_empty() || new.any(|row| row.planned_claim().is_some()) {
-        (Harm::Overwrites, vec![victim])
+        (Harm::Overwrites, vec![consumer])
     } else {
         return None;
     };
@@ -344,7 +346,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
         subject: ConflictSubject::State,
         causes: [stack.id.into()].into(),
         harm: Some(harm),
-        victims: victims.into(),
+        consumers: consumers.into(),
         timing: Timing::Always,
     })
 }

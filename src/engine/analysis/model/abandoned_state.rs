@@ -12,7 +12,7 @@ pub struct AbandonedState {
     /// The number of its managed resources. `None` if only an older revision shows the state.
     pub resource_count: Option<usize>,
     /// The stacks that have its configuration now. Never empty. A split gives several.
-    pub heirs: Vec<StackId>,
+    pub relocated_stacks: Vec<StackId>,
     /// The reason why the first heir may not fit the state.
     pub difference: Option<DeploymentDifference>,
     /// Whether it stands for the states of all named workspaces, none of which is stored.

@@ -3,7 +3,7 @@
 use gantrycd_claims::ObjectKey;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::Doubt;
+use gantrycd_plan::Uncertainty;
 
 /// A block that needs an object which no stack manages any more.
 #[derive(Clone)]
@@ -17,5 +17,5 @@ pub struct OrphanedUse {
     /// Whether the block asks for this one object, so that its plan fails without it.
     pub is_read: bool,
     /// The reason why the block may not need the object.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }

@@ -72,7 +72,8 @@ fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<AbsorbedObje
             .get_lazy(from)
             .is_some_and(|it| it.knows_all_rows());
         // A whole stack that moves needs its state, and no imports.
-        let is_inherited = revision.heirs(from).contains(&to) && !snapshot.knows_all_rows(to);
+        let is_inherited =
+            revision.relocated_stacks(from).contains(&to) && !snapshot.knows_all_rows(to);
         let new = snapshot.stacks.lazy(to);
         if let Some(old) = revision.deleted.get(&from)
             && !has_state

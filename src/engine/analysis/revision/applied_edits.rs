@@ -23,10 +23,10 @@ use gantrycd_base::versions::Versions;
 use gantrycd_claims::OwnerlessReader;
 use gantrycd_identity::Address;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{find_change_sources, find_leader, locate_replacing_argument};
+use gantrycd_plan::causes::{find_change_sources, find_root_cause, locate_replacing_argument};
 
-use crate::revision::former_objects::Fate;
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress};
+use crate::revision::former_objects::ObjectChange;
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit};
 use crate::snapshot::Snapshot;
 
 impl StackEdit<'_> {
@@ -34,8 +34,8 @@ impl StackEdit<'_> {
         &self,
         reviewed: &Snapshot,
         ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
-    ) -> Vec<(Fate, VictimsByAddress)> {
-        let [mut gone, mut second, mut values]: [VictimsByAddress; 3] = Default::default();
+    ) -> Vec<(ObjectChange, ConsumersByAddress)> {
+        let [mut gone, mut second, mut values]: [ConsumersByAddress; 3] = Default::default();
         self.add_users_of_names(&mut gone);
         self.add_users_of_keys(&mut gone);
         self.add_recorded_readers(ownerless, &mut gone);
@@ -47,9 +47,9 @@ impl StackEdit<'_> {
         }
         self.add_readers_of_old_ids(&mut gone);
         vec![
-            (Fate::Gone, gone),
-            (Fate::SecondMatch, second),
-            (Fate::NewValue, values),
+            (ObjectChange::Gone, gone),
+            (ObjectChange::SecondMatch, second),
+            (ObjectChange::NewValue, values),
         ]
     }
 
@@ -69,16 +69,17 @@ impl StackEdit<'_> {
         else {
             return Vec::new();
         };
-        let leader = find_leader(&plan, row);
-        let sources = find_change_sources(&plan, leader, &|path| self.current.file(path).cloned());
+        let root_cause = find_root_cause(&plan, row);
+        let sources =
+            find_change_sources(&plan, root_cause, &|path| self.current.file(path).cloned());
         let block = plan
             .rows
-            .resource_id(leader)
+            .resource_id(root_cause)
             .map(|id| plan.resource(id).base().header_location());
         sources
             .iter()
             .map(|source| source.location.clone())
-            .chain(locate_replacing_argument(&plan, leader))
+            .chain(locate_replacing_argument(&plan, root_cause))
             .chain(block)
             .collect()
     }

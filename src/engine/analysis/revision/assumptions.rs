@@ -33,7 +33,7 @@ use super::OlderSnapshot;
 use super::defaults::{find_confirmed_defaults, find_edited_values};
 use super::searches::resolve_searches;
 use crate::harm::uses::users_of;
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::revision::searches::ResolvedSearch;
 use crate::snapshot::Snapshot;
 
@@ -286,8 +286,8 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
             User::Reader(reader) => reader.party.row().map(|row| row.stack),
             // A new object with the old id serves a new user, but not one that has data in the old
             // object.
-            User::Argument(party, argument, grade) => {
-                let is_open = argument.is_new && !grade.is_possible();
+            User::Argument(party, argument, confidence) => {
+                let is_open = argument.is_new && !confidence.is_possible();
                 (is_open && empties_object(&snapshot.claims, owner)).then_some(party.stack)
             }
             User::Search(_) | User::Mention(..) => None,
@@ -426,8 +426,8 @@ impl OlderSnapshot {
     }
 
     /// The limits that hide objects of the older revision, or the users of a deleted stack.
-    pub(super) fn find_cuts(&self) -> CutSearches {
-        let mut cuts = CutSearches::default();
+    pub(super) fn find_truncated_searches(&self) -> TruncatedSearches {
+        let mut truncated = TruncatedSearches::default();
         for (&id, old) in &self.revision.edited {
             if self.lacks_state(Versions {
                 old,
@@ -436,11 +436,11 @@ impl OlderSnapshot {
                 let limits = [&old.force().exceeded_limits(), &old.argument_ids().limits];
                 let limits = limits.into_iter().flat_map(|it| it.keys());
                 for limit in limits.filter(|limit| limit.hides_values()) {
-                    cuts.add_without_location(id, *limit);
+                    truncated.add_without_location(id, *limit);
                 }
             }
         }
-        cuts.add_users(&self.current, &self.revision.deleted_stacks().collect());
-        cuts
+        truncated.add_users(&self.current, &self.revision.deleted_stacks().collect());
+        truncated
     }
 }

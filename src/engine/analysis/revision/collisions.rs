@@ -38,12 +38,12 @@ impl OlderSnapshot {
                 found.extend(rows.map(|it| old.address(it.row).clone()));
             }
         }
-        found.extend(self.list_namesakes(old).cloned());
+        found.extend(self.list_colliding_addresses(old).cloned());
         found
     }
 
     /// The resources that want one name within their stack, if one of them still does.
-    fn list_namesakes<'a>(&self, old: &'a Stack) -> impl Iterator<Item = &'a Address> {
+    fn list_colliding_addresses<'a>(&self, old: &'a Stack) -> impl Iterator<Item = &'a Address> {
         let mut groups: HashMap<_, Vec<_>> = HashMap::new();
         for new in old.new_names.iter().filter(|new| new.is_exclusive) {
             groups

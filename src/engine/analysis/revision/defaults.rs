@@ -40,7 +40,7 @@ pub(super) fn confirm_older_defaults(
             new: old,
         };
         let used_defaults = confirm(current, stacks, |before, after| {
-            gets_doubt(before, after) || gets_unknown_id(before, after)
+            becomes_uncertain(before, after) || gets_unknown_id(before, after)
         });
         (!used_defaults.is_empty()).then_some((
             old.id,
@@ -59,7 +59,7 @@ pub(super) fn find_confirmed_defaults(
     versions: Versions<&LazyStack>,
 ) -> BTreeSet<Box<str>> {
     let old = versions.old;
-    let mut names = confirm(&older.current, versions, gets_doubt);
+    let mut names = confirm(&older.current, versions, becomes_uncertain);
     // Today's version has confirmed these.
     names.extend(
         older
@@ -74,11 +74,12 @@ pub(super) fn find_confirmed_defaults(
 /// Gets a row before and after the edit, and says whether it needs the values of its variables.
 type RowFilter = fn(before: &ResolvedRow, after: &ResolvedRow) -> bool;
 
-fn gets_doubt(before: &ResolvedRow, after: &ResolvedRow) -> bool {
+fn becomes_uncertain(before: &ResolvedRow, after: &ResolvedRow) -> bool {
     let before = &before.extras;
     let after = &after.extras;
-    after.doubt.is_some() && after.doubt != before.doubt
-        || after.replacement_doubt.is_some() && after.replacement_doubt != before.replacement_doubt
+    after.uncertainty.is_some() && after.uncertainty != before.uncertainty
+        || after.replacement_uncertainty.is_some()
+            && after.replacement_uncertainty != before.replacement_uncertainty
 }
 
 fn gets_unknown_id(before: &ResolvedRow, after: &ResolvedRow) -> bool {
@@ -142,7 +143,7 @@ fn confirm(
     }
     let old = old.force().temporary();
     let new = new.force().temporary();
-    names.extend(find_doubted_variables(&old, &new, is_open, &edits));
+    names.extend(find_uncertain_variables(&old, &new, is_open, &edits));
     names.retain(|name| {
         new.input_variables.needs_confirmation(name)
             && (is_new_in_unit(&old, name) || is_default_in_use(&old, name))
@@ -151,19 +152,19 @@ fn confirm(
 }
 
 /// The variables that keep an edited block from being compared. Both stacks have the same state.
-fn find_doubted_variables(
+fn find_uncertain_variables(
     old: &Stack,
     new: &Stack,
     is_open: RowFilter,
     edits: &UnplannedEdits,
 ) -> Vec<Box<str>> {
-    let mut doubtful: Vec<_> = new.rows.indices().take(new.record_count()).collect();
-    doubtful.retain(|id| {
+    let mut uncertain: Vec<_> = new.rows.indices().take(new.record_count()).collect();
+    uncertain.retain(|id| {
         let before = &old.rows.unpack_all()[*id];
         let after = &new.rows.unpack_all()[*id];
         is_open(before, after) || edits.objects.contains(&after.address)
     });
-    let mut names = deciding_variables(new, &doubtful, &edits.outputs);
+    let mut names = deciding_variables(new, &uncertain, &edits.outputs);
     // The edited block may tell values apart that gave the same state before.
     names.retain(|name| is_new_in_unit(old, name) || is_value_shown(old, name));
     names

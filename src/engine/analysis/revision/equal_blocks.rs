@@ -19,11 +19,11 @@ use gantrycd_base::limits::Limit;
 use gantrycd_identity::{Address, Mode, ResourceType};
 use gantrycd_inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
 use gantrycd_inputs::project::{ModuleTree, NodeId, StackId, StackInput, is_editable};
-use gantrycd_plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
+use gantrycd_plan::moves::{BlockLabels, BlockSimilarity, PastedBlock};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::harm::stack_moves::matching::Neighbours;
-use crate::model::CutSearches;
+use crate::harm::stack_moves::matching::StacksByNameWord;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::PastedBlocks;
 
@@ -73,7 +73,7 @@ pub(super) fn find_pasted_blocks(
     current: &Snapshot,
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
-    cuts: &mut CutSearches,
+    truncated: &mut TruncatedSearches,
 ) -> PastedBlocks {
     let mut deleted = BTreeMap::new();
     let mut predecessors = BTreeMap::new();
@@ -88,9 +88,9 @@ pub(super) fn find_pasted_blocks(
         successors,
         deleted,
     };
-    let cut = search.index_deleted_blocks();
+    let deleted_blocks = search.index_deleted_blocks();
     let mut pasted = PastedBlocks::new();
-    if cut.is_empty() {
+    if deleted_blocks.is_empty() {
         // Most changes delete no block, and need no list of their new ones.
         return pasted;
     }
@@ -98,7 +98,7 @@ pub(super) fn find_pasted_blocks(
     for &id in changed {
         let old = predecessors.get(&id).and_then(|it| find_tree(older, *it));
         for new in &list_own_blocks(id, find_tree(current, id), old) {
-            let Some(by_key) = cut.get(&new.resource_type()) else {
+            let Some(by_key) = deleted_blocks.get(&new.resource_type()) else {
                 continue;
             };
             for key in list_keys(new, search.has_import(new)) {
@@ -107,7 +107,7 @@ pub(super) fn find_pasted_blocks(
                     let may_move = origins
                         .iter()
                         .take(Limit::MoveOrigins.maximum() + 1)
-                        .any(|old| search.compare(old, new, &key) > Some(BlockLikeness::Common));
+                        .any(|old| search.compare(old, new, &key) > Some(BlockSimilarity::Common));
                     if !may_move {
                         continue;
                     }
@@ -115,21 +115,21 @@ pub(super) fn find_pasted_blocks(
                         for old in origins {
                             // A deleted stack has no place for a finding.
                             let stack = current.stacks.get_lazy(old.stack).map_or(id, |it| it.id);
-                            cuts.add_move(stack, Limit::MoveOrigins);
+                            truncated.add_move(stack, Limit::MoveOrigins);
                         }
-                        Neighbours::new(origins, |old| old.stack)
+                        StacksByNameWord::new(origins, |old| old.stack)
                     });
                     origins = neighbours.find(id);
                 }
                 for old in origins {
-                    if let Some(likeness) = search.compare(old, new, &key) {
+                    if let Some(similarity) = search.compare(old, new, &key) {
                         pasted
                             .entry((old.stack, id))
                             .or_default()
                             .push(PastedBlock {
                                 old: old.labels.clone(),
                                 new: new.labels.clone(),
-                                likeness,
+                                similarity,
                                 is_ambiguous: false,
                             });
                     }
@@ -221,7 +221,7 @@ impl PasteSearch<'_> {
         old: &ChangedBlock,
         new: &ChangedBlock,
         key: &BlockKey,
-    ) -> Option<BlockLikeness> {
+    ) -> Option<BlockSimilarity> {
         // A new and a deleted unit can have one module. Its blocks are then in the same file as
         // before.
         if old.stack == new.stack || old.block.base().file.path == new.block.base().file.path {
@@ -229,25 +229,25 @@ impl PasteSearch<'_> {
         }
         let is_in_call = old.is_in_changed_call || new.is_in_changed_call;
         Some(match key {
-            BlockKey::Description(_) => BlockLikeness::Likely,
-            BlockKey::Import => BlockLikeness::Imported,
+            BlockKey::Description(_) => BlockSimilarity::Likely,
+            BlockKey::Import => BlockSimilarity::Imported,
             BlockKey::Labels(_) if old.block.has_other_description(new.block) => {
-                BlockLikeness::OtherDescription
+                BlockSimilarity::OtherDescription
             }
             // A stack that absorbs a deleted one replaces its variables by their values.
             BlockKey::Labels(_)
                 if self.successors.get(&old.stack) == Some(&None) && !is_in_call =>
             {
-                BlockLikeness::Likely
+                BlockSimilarity::Likely
             }
             BlockKey::Labels(_) => return None,
-            BlockKey::Arguments(_) if is_in_call => BlockLikeness::Common,
+            BlockKey::Arguments(_) if is_in_call => BlockSimilarity::Common,
             BlockKey::Arguments(_) => match old.arguments().detail {
-                _ if old.labels == new.labels => BlockLikeness::Same,
-                WrittenDetail::Text => BlockLikeness::Same,
+                _ if old.labels == new.labels => BlockSimilarity::Same,
+                WrittenDetail::Text => BlockSimilarity::Same,
                 // Many passwords have one length. If this one moves, then so does its user.
-                WrittenDetail::Settings if !self.has_deleted_user(old) => BlockLikeness::Likely,
-                WrittenDetail::Settings | WrittenDetail::None => BlockLikeness::Common,
+                WrittenDetail::Settings if !self.has_deleted_user(old) => BlockSimilarity::Likely,
+                WrittenDetail::Settings | WrittenDetail::None => BlockSimilarity::Common,
             },
         })
     }
@@ -265,7 +265,7 @@ impl PasteSearch<'_> {
 
 /// Keeps the likest partners of each block. Among those, one with the same labels wins.
 fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
-    let rank = |pair: &PastedBlock| (pair.likeness, pair.old == pair.new);
+    let rank = |pair: &PastedBlock| (pair.similarity, pair.old == pair.new);
     pairs.sort_by_key(|pair| Reverse(rank(pair)));
     // Two blocks can share several keys.
     let mut seen = FxHashSet::default();

@@ -12,7 +12,8 @@ use std::cell::LazyCell;
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
-    Grade, RowRef, User, Victim, WeakUse, find_unfollowed_owner, list_ownerless_readers,
+    AffectedConsumer, Confidence, RowRef, User, WeakUse, find_unfollowed_owner,
+    list_ownerless_readers,
 };
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
@@ -22,23 +23,23 @@ use gantrycd_plan::assumed::applied_configuration;
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
 use super::unwritten_readers::add_unwritten_readers;
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
 pub struct FormerObject {
     pub owner: StackId,
     /// The address of a resource, a module call, or an output as `output.NAME`.
     pub address: ArcStr,
-    pub fate: Fate,
+    pub change_kind: ObjectChange,
     /// The harmed users, at least one. Each is a whole stack, because assumptions give its rows
     /// other numbers.
-    pub victims: Vec<Victim>,
+    pub consumers: Vec<AffectedConsumer>,
     /// The texts whose edit may have removed an object that is gone.
     pub causes: Vec<Location>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
+pub enum ObjectChange {
     /// The next apply takes it away.
     Leaving,
     /// The state of the owner no longer has it.
@@ -64,29 +65,29 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             old,
             new,
         };
-        let mut by_fate = Vec::new();
+        let mut by_change_kind = Vec::new();
         let mut leaving = find_former_outputs(older, reviewed, owner);
         if new.state.is_none() && older.lacks_state(Versions { old, new }) {
             edit.add_unplanned_users(&mut leaving);
             edit.add_recorded_readers(&ownerless, &mut leaving);
         } else if reviewed.stacks.lazy(owner).local_state().is_some() && old.has_same_state(new) {
-            by_fate = edit.find_applied_breaks(reviewed, &ownerless);
+            by_change_kind = edit.find_applied_breaks(reviewed, &ownerless);
         }
         edit.add_possible_duplicates(reviewed, &mut leaving);
         add_unwritten_readers(older, reviewed, owner, &mut leaving);
-        by_fate.push((Fate::Leaving, leaving));
-        for (fate, objects) in by_fate {
-            for (address, victims) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
+        by_change_kind.push((ObjectChange::Leaving, leaving));
+        for (change_kind, objects) in by_change_kind {
+            for (address, consumers) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
                 found.push(FormerObject {
                     owner,
-                    causes: if fate == Fate::Gone {
+                    causes: if change_kind == ObjectChange::Gone {
                         edit.locate_causes(&address)
                     } else {
                         Vec::new()
                     },
                     address,
-                    fate,
-                    victims,
+                    change_kind,
+                    consumers,
                 });
             }
         }
@@ -107,7 +108,7 @@ fn find_misnamed_objects(
         if let Some(owner) = find_unfollowed_owner(&reviewed.claims, reader, read)
             && older.revision.edits(owner.stack)
         {
-            let victim = to_victim(
+            let consumer = to_affected_consumer(
                 reader,
                 read.to_string(),
                 reviewed.read_location(reader, read),
@@ -115,9 +116,9 @@ fn find_misnamed_objects(
             found.push(FormerObject {
                 owner: owner.stack,
                 address: reviewed.planned_address(owner).to_string().into(),
-                fate: Fate::Leaving,
+                change_kind: ObjectChange::Leaving,
                 causes: Vec::new(),
-                victims: vec![weaken(victim, WeakUse::OtherName)],
+                consumers: vec![weaken(consumer, WeakUse::OtherName)],
             });
         }
     }
@@ -128,26 +129,32 @@ impl<'a> StackEdit<'a> {
     /// Adds the users of an ended name whose block is not planned, as in a module that is not
     /// installed. An assumed state has no row for such a block, so each link to it is only
     /// possible.
-    fn add_unplanned_users(&self, found: &mut VictimsByAddress) {
+    fn add_unplanned_users(&self, found: &mut ConsumersByAddress) {
         let rows = &applied_configuration(self.old, &self.current.registry).rows;
         for (address, names) in self.list_ended_names() {
             if Address::parse(address).is_some_and(|it| rows.contains_key(&it)) {
                 continue;
             }
             for user in self.list_users(&names) {
-                let (victim, grade) = match user {
-                    User::Argument(party, it, grade) if it.gap.is_none() => {
-                        (self.for_argument(party.stack, it), grade)
+                let (consumer, confidence) = match user {
+                    User::Argument(party, it, confidence) if it.gap.is_none() => {
+                        (self.for_argument(party.stack, it), confidence)
                     }
-                    User::Mention(row, _, grade) => (self.for_row(row), grade),
+                    User::Mention(row, _, confidence) => (self.for_row(row), confidence),
                     _ => continue,
                 };
-                let reason = match grade {
-                    Grade::Possible(reason) => WeakUse::Possible(reason),
-                    Grade::Proven | Grade::Named => WeakUse::UnknownObject,
+                let reason = match confidence {
+                    Confidence::Possible(reason) => WeakUse::Possible(reason),
+                    Confidence::Proven | Confidence::Named => WeakUse::UnknownObject,
                 };
-                let victim = weaken(Victim { grade, ..victim }, reason);
-                found.entry(address.clone()).or_default().push(victim);
+                let consumer = weaken(
+                    AffectedConsumer {
+                        confidence,
+                        ..consumer
+                    },
+                    reason,
+                );
+                found.entry(address.clone()).or_default().push(consumer);
             }
         }
     }
@@ -157,7 +164,7 @@ impl<'a> StackEdit<'a> {
 /// list is empty without a revision.
 pub fn former_objects(snapshot: &Snapshot) -> &[FormerObject] {
     snapshot
-        .answers
+        .query_cache
         .get::<Vec<FormerObject>>()
         .map_or(&[], Vec::as_slice)
 }

@@ -15,20 +15,20 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{SharedKey, Victim, WeakUse, output_readers};
+use gantrycd_claims::{AffectedConsumer, SharedKey, WeakUse, output_readers};
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::LazyStack;
 
 use super::OlderSnapshot;
 use crate::harm::conflicts::find_conflicts;
-use crate::revision::stack_edit::{VictimsByAddress, to_victim, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
 pub(super) fn find_former_outputs(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
     owner: StackId,
-) -> VictimsByAddress {
+) -> ConsumersByAddress {
     let facts = reviewed.claims.facts(owner);
     let old = &older
         .snapshot
@@ -39,7 +39,7 @@ pub(super) fn find_former_outputs(
         .planned()
         .filter(|name| facts.outputs.will_lack(name))
         .collect();
-    let mut found = VictimsByAddress::new();
+    let mut found = ConsumersByAddress::new();
     if deleted.is_empty() {
         return found;
     }
@@ -48,11 +48,11 @@ pub(super) fn find_former_outputs(
     let conflicts = keys.flat_map(|key| find_conflicts(reviewed, &key));
     let failing = conflicts.filter(|it| it.output_name().is_some());
     let skipped: BTreeSet<_> = failing
-        .flat_map(|it| it.victim_stacks())
+        .flat_map(|it| it.consumer_stacks())
         .chain([owner])
         .collect();
     let mut readers = list_possible_readers(reviewed, owner, &deleted);
-    readers.retain(|(_, victim)| !skipped.contains(&victim.party.stack));
+    readers.retain(|(_, consumer)| !skipped.contains(&consumer.party.stack));
     for state in facts.state.addresses() {
         for (name, stacks) in output_readers(&reviewed.claims, state) {
             if deleted.contains(name) {
@@ -61,23 +61,31 @@ pub(super) fn find_former_outputs(
             }
         }
     }
-    for (name, victim) in readers {
+    for (name, consumer) in readers {
         found
             .entry(format!("output.{name}").into())
             .or_default()
-            .push(victim);
+            .push(consumer);
     }
     found
 }
 
-fn with_fallback(snapshot: &Snapshot, reader: StackId, state: &StateAddress, name: &str) -> Victim {
+fn with_fallback(
+    snapshot: &Snapshot,
+    reader: StackId,
+    state: &StateAddress,
+    name: &str,
+) -> AffectedConsumer {
     let read = snapshot
         .stacks
         .plan(reader)
         .reads_of_output(state, name)
         .next();
     let location = read.map(|it| snapshot.written_location(it.location.clone()));
-    weaken(to_victim(reader, name, location), WeakUse::Fallback)
+    weaken(
+        to_affected_consumer(reader, name, location),
+        WeakUse::Fallback,
+    )
 }
 
 /// The readers of a state with the key of the owner, if another part of either address is unknown.
@@ -85,7 +93,7 @@ fn list_possible_readers<'a>(
     snapshot: &'a Snapshot,
     owner: StackId,
     deleted: &BTreeSet<&str>,
-) -> Vec<(&'a str, Victim)> {
+) -> Vec<(&'a str, AffectedConsumer)> {
     let mut readers = Vec::new();
     let may_write = |stack: &LazyStack, state: &StateAddress| {
         stack
@@ -105,8 +113,8 @@ fn list_possible_readers<'a>(
                 && !others.any(|other| may_write(other, &read.state))
             {
                 let location = snapshot.written_location(read.location.clone());
-                let victim = to_victim(reader.id, read.name.clone(), Some(location));
-                readers.push((read.name.as_str(), weaken(victim, WeakUse::UnknownState)));
+                let consumer = to_affected_consumer(reader.id, read.name.clone(), Some(location));
+                readers.push((read.name.as_str(), weaken(consumer, WeakUse::UnknownState)));
             }
         }
     }

@@ -13,12 +13,14 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_claims::{HarmDoubt, ObjectKey, RowRef, User, Victim, object_of, users_of};
+use gantrycd_claims::{
+    AffectedConsumer, HarmUncertainty, ObjectKey, RowRef, User, object_of, users_of,
+};
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::uses::find_search;
-use gantrycd_plan::{Doubt, GapReason, NewRead, Stack};
+use gantrycd_plan::{GapReason, NewRead, Stack, Uncertainty};
 
 use crate::harm::uses::{IdUsers, configured_uses};
 use crate::model::OrphanedUse;
@@ -103,7 +105,7 @@ pub(super) fn find_stacks_without_ids(revision: &Revision, older: &Snapshot) -> 
         let mut gaps = stack.outline.coverage.gaps.iter();
         stack.state.is_none()
             && stack.completeness.is_deployed()
-            && revision.heirs(*id).is_empty()
+            && revision.relocated_stacks(*id).is_empty()
             && gaps.any(|(reason, _)| *reason != GapReason::UnsupportedProvider)
     });
     deleted
@@ -117,7 +119,7 @@ impl Revision {
             .iter()
             .filter(|((old, _), _)| *old == object.owner);
         let mut blocks = pasted.flat_map(|(_, blocks)| blocks);
-        !self.heirs(object.owner).is_empty()
+        !self.relocated_stacks(object.owner).is_empty()
             || blocks.any(|it| it.find_new_address(object.address).is_some())
     }
 }
@@ -130,7 +132,9 @@ pub(super) fn find_uses(
     object: &OlderObject,
     users: Vec<User>,
 ) -> Vec<OrphanedUse> {
-    let to_use = |row, is_read, doubt| OrphanedUse::for_row(current, object, row, is_read, doubt);
+    let to_use = |row, is_read, uncertainty| {
+        OrphanedUse::for_row(current, object, row, is_read, uncertainty)
+    };
     let mut found = Vec::new();
     let mut contents = Vec::new();
     let mut ids = IdUsers::new(current, None, &object.key.resource_type, &object.key.id);
@@ -139,7 +143,7 @@ pub(super) fn find_uses(
             User::Manager(row) if current.row(row).planned_claim().is_some() => return Vec::new(),
             User::Manager(_) | User::IgnoredManager(_) => {}
             User::Reader(reader) => match (reader.party.row(), reader.new_read, reader.name) {
-                (Some(row), _, Some(name)) => found.extend(to_use(row, true, name.doubt)),
+                (Some(row), _, Some(name)) => found.extend(to_use(row, true, name.uncertainty)),
                 (_, Some(read), _) => {
                     found.extend(OrphanedUse::for_read(
                         current,
@@ -153,21 +157,23 @@ pub(super) fn find_uses(
             // Another object may match too, so it is unknown whether the plan fails.
             User::Search(row) => {
                 if let Some(search) = find_search(current.stack(row), row.row) {
-                    found.extend(to_use(row, false, search.doubt));
+                    found.extend(to_use(row, false, search.uncertainty));
                 }
             }
-            User::Mention(row, used, grade) => ids.add_mention(row, used, grade),
-            User::Argument(party, argument, grade) => ids.add_argument(party, argument, grade),
+            User::Mention(row, used, confidence) => ids.add_mention(row, used, confidence),
+            User::Argument(party, argument, confidence) => {
+                ids.add_argument(party, argument, confidence)
+            }
             User::Content(row, used) if used.stays() => {
-                contents.extend(to_use(row, false, used.doubt.as_deref().cloned()));
+                contents.extend(to_use(row, false, used.uncertainty.as_deref().cloned()));
             }
             User::Content(..) => {}
         }
     }
     if !ResourceType::find(&object.key.resource_type).users_survive {
         let [staying, _] = ids.finish();
-        let harmed = staying.into_iter().filter(Victim::is_harmed);
-        found.extend(harmed.filter_map(|victim| OrphanedUse::for_id(current, object, victim)));
+        let harmed = staying.into_iter().filter(AffectedConsumer::is_harmed);
+        found.extend(harmed.filter_map(|consumer| OrphanedUse::for_id(current, object, consumer)));
     }
     found.append(&mut contents);
     // The change may delete the user too, and leave only its stored state.
@@ -184,7 +190,7 @@ impl OrphanedUse {
             owner: object.owner,
             object: object.key.clone(),
             is_read: false,
-            doubt: None,
+            uncertainty: None,
         }
     }
 
@@ -193,12 +199,12 @@ impl OrphanedUse {
         object: &OlderObject,
         row: RowRef,
         is_read: bool,
-        doubt: Option<Doubt>,
+        uncertainty: Option<Uncertainty>,
     ) -> Option<Self> {
         let address = current.planned_address(row).to_string();
         Some(Self {
             is_read,
-            doubt,
+            uncertainty,
             ..Self::at(object, row.stack, address, current.target_location(row)?)
         })
     }
@@ -211,7 +217,7 @@ impl OrphanedUse {
     ) -> Option<Self> {
         Some(Self {
             is_read: true,
-            doubt: read.doubt.clone(),
+            uncertainty: read.uncertainty.clone(),
             ..Self::at(
                 object,
                 user,
@@ -221,19 +227,23 @@ impl OrphanedUse {
         })
     }
 
-    fn for_id(current: &Snapshot, object: &OlderObject, victim: Victim) -> Option<Self> {
-        let address = match victim.party.row() {
+    fn for_id(
+        current: &Snapshot,
+        object: &OlderObject,
+        consumer: AffectedConsumer,
+    ) -> Option<Self> {
+        let address = match consumer.party.row() {
             Some(row) => current.planned_address(row).to_string(),
             // A reader by rule has this address too, and is listed once.
-            None if victim.is_read => victim.part?.rsplit_once('.')?.0.to_owned(),
-            None => victim.part?.to_string(),
+            None if consumer.is_read => consumer.part?.rsplit_once('.')?.0.to_owned(),
+            None => consumer.part?.to_string(),
         };
-        let location = victim
+        let location = consumer
             .location
-            .or_else(|| current.target_location(victim.party))?;
-        let mut used = Self::at(object, victim.party.stack, address, location);
-        if let Some(HarmDoubt::Use(doubt)) = victim.doubt {
-            used.doubt = Some(doubt);
+            .or_else(|| current.target_location(consumer.party))?;
+        let mut used = Self::at(object, consumer.party.stack, address, location);
+        if let Some(HarmUncertainty::Use(uncertainty)) = consumer.uncertainty {
+            used.uncertainty = Some(uncertainty);
         }
         Some(used)
     }

@@ -13,39 +13,39 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::moves::MoveSign;
+use gantrycd_plan::moves::MoveFingerprint;
 
 use crate::snapshot::Snapshot;
-use crate::snapshot::revision::AddedSigns;
+use crate::snapshot::revision::AddedFingerprints;
 
-pub(super) fn find_added_signs(
+pub(super) fn find_added_fingerprints(
     older: &Snapshot,
     current: &Snapshot,
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
-) -> AddedSigns {
+) -> AddedFingerprints {
     let predecessors = successors
         .iter()
         .filter_map(|(old, new)| Some(((*new)?, *old)));
     let predecessors: BTreeMap<_, _> = predecessors.into_iter().collect();
-    let mut added = AddedSigns::new();
+    let mut added = AddedFingerprints::new();
     for stack in changed.iter().filter_map(|id| current.stacks.get_lazy(*id)) {
         let old = predecessors.get(&stack.id).map(|id| older.stacks.lazy(*id));
-        let signs = stack.outline.move_signs.arriving.iter();
-        for sign in signs.filter(|sign| !sign.is_type()) {
-            if old.is_none_or(|old| !has_sign(old, sign)) {
-                added.entry(*sign).or_default().insert(stack.id);
+        let fingerprints = stack.outline.move_fingerprints.arriving.iter();
+        for fingerprint in fingerprints.filter(|fingerprint| !fingerprint.is_type()) {
+            if old.is_none_or(|old| !has_fingerprint(old, fingerprint)) {
+                added.entry(*fingerprint).or_default().insert(stack.id);
             }
         }
     }
     added
 }
 
-fn has_sign(stack: &LazyStack, sign: &MoveSign) -> bool {
+fn has_fingerprint(stack: &LazyStack, fingerprint: &MoveFingerprint) -> bool {
     stack
         .outline
-        .move_signs
+        .move_fingerprints
         .arriving
-        .binary_search(sign)
+        .binary_search(fingerprint)
         .is_ok()
 }

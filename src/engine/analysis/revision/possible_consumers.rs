@@ -19,7 +19,7 @@ use gantrycd_claims::{
     NameOwner, NamingBlock, OwnerlessReader, list_blocks_declaring, list_blocks_mentioning,
     list_blocks_with_id, list_ownerless_readers, select_readers_of_name,
 };
-use gantrycd_identity::stand_in::UNKNOWN_PART;
+use gantrycd_identity::placeholder::UNKNOWN_PART;
 use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::assumed::ChangedValues;

@@ -15,7 +15,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_claims::{LinkEnd, RowOrStack, RowRef, Victim, links_between};
+use gantrycd_claims::{AffectedConsumer, LinkEnd, RowOrStack, RowRef, links_between};
 use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
@@ -96,8 +96,8 @@ pub(super) fn find_retirements(
         let owner = link.owner.party;
         let user = link.user.party;
         // A reader of an output that now has another object needs the owner's apply first.
-        let mut carried = configured_uses(current).carried_from(owner).iter();
-        if !carried.any(|it| it.user == user && it.is_certain()) {
+        let mut exported = configured_uses(current).exported_from(owner).iter();
+        if !exported.any(|it| it.user == user && it.is_certain()) {
             found.stacks.insert((owner.stack, user.stack));
         }
         if let Some((owner, user)) = owner
@@ -107,14 +107,18 @@ pub(super) fn find_retirements(
             && link.kind != MentionKind::Permission
             && !link.is_read
         {
-            found.users.entry(owner).or_default().push(Victim {
-                part: Some(link.attribute),
-                grade: link.grade,
-                ..Victim::new(user, false)
-            });
+            found
+                .users
+                .entry(owner)
+                .or_default()
+                .push(AffectedConsumer {
+                    part: Some(link.attribute),
+                    confidence: link.confidence,
+                    ..AffectedConsumer::new(user, false)
+                });
         }
     }
-    for used in &configured_uses(older).carried {
+    for used in &configured_uses(older).exported {
         if used.owner.row().is_none()
             && is_destroyed(used.owner, &used.block.address)
             && deleted.contains_key(&used.user.stack)
@@ -138,9 +142,9 @@ fn list_deleted_blocks<'a>(
     let [old, new] = [older, current].map(|snapshot| {
         let ids = snapshot.stacks.lazy(stack).argument_ids();
         let named = ids.declared.iter().map(|it| it.block.address.as_str());
-        let carried = ids.carried.iter().map(|it| it.block.address.as_str());
+        let exported = ids.exported.iter().map(|it| it.block.address.as_str());
         named
-            .chain(carried)
+            .chain(exported)
             .chain(snapshot.claims.facts(stack).outputs.planned())
             .collect::<BTreeSet<_>>()
     });

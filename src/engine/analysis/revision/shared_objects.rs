@@ -16,7 +16,7 @@
 //! duplicate.
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
-use gantrycd_identity::stand_in::is_stand_in;
+use gantrycd_identity::placeholder::is_placeholder;
 use gantrycd_plan::{Action, overlap_uses_of_row};
 
 use super::OlderSnapshot;
@@ -78,5 +78,5 @@ fn may_be_same_id(new: &str, old: &str) -> bool {
         && new
             .iter()
             .zip(old)
-            .all(|(new, old)| *new == old || is_stand_in(new))
+            .all(|(new, old)| *new == old || is_placeholder(new))
 }

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
-    HarmDoubt, NameOwner, RowRef, User, Victim, WeakUse, has_heir, users_of_name,
+    AffectedConsumer, HarmUncertainty, NameOwner, RowRef, User, WeakUse,
+    has_object_with_former_name, users_of_name,
 };
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
@@ -19,7 +20,7 @@ use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
 /// The victims by the address of their object.
-pub(crate) type VictimsByAddress = BTreeMap<ArcStr, Vec<Victim>>;
+pub(crate) type ConsumersByAddress = BTreeMap<ArcStr, Vec<AffectedConsumer>>;
 
 /// Both versions of one owner.
 pub(crate) struct StackEdit<'a> {
@@ -42,7 +43,7 @@ impl<'a> StackEdit<'a> {
             .collect();
         for name in self.old.argument_ids().declared.iter() {
             if !kept.contains(&name.name.id)
-                && !has_heir(
+                && !has_object_with_former_name(
                     &self.current.claims,
                     self.new.id,
                     &name.name,
@@ -83,38 +84,38 @@ impl<'a> StackEdit<'a> {
         effect.lost.contains(address)
     }
 
-    pub(crate) fn for_row(&self, row: RowRef) -> Victim {
+    pub(crate) fn for_row(&self, row: RowRef) -> AffectedConsumer {
         let address = self.current.planned_address(row).to_string();
-        to_victim(row.stack, address, self.current.target_location(row))
+        to_affected_consumer(row.stack, address, self.current.target_location(row))
     }
 
-    pub(crate) fn for_argument(&self, stack: StackId, argument: &IdArgument) -> Victim {
+    pub(crate) fn for_argument(&self, stack: StackId, argument: &IdArgument) -> AffectedConsumer {
         let location = argument
             .location
             .clone()
             .map(|it| self.current.written_location(it));
-        Victim {
+        AffectedConsumer {
             is_read: argument.is_read,
-            ..to_victim(stack, argument.block.address.clone(), location)
+            ..to_affected_consumer(stack, argument.block.address.clone(), location)
         }
     }
 }
 
-pub(crate) fn to_victim(
+pub(crate) fn to_affected_consumer(
     stack: StackId,
     block: impl Into<ArcStr>,
     location: Option<Location>,
-) -> Victim {
-    Victim {
+) -> AffectedConsumer {
+    AffectedConsumer {
         part: Some(block.into()),
         location,
-        ..Victim::new(stack, false)
+        ..AffectedConsumer::new(stack, false)
     }
 }
 
-pub(crate) fn weaken(victim: Victim, reason: WeakUse) -> Victim {
-    Victim {
-        doubt: Some(HarmDoubt::Weak(reason)),
-        ..victim
+pub(crate) fn weaken(consumer: AffectedConsumer, reason: WeakUse) -> AffectedConsumer {
+    AffectedConsumer {
+        uncertainty: Some(HarmUncertainty::Weak(reason)),
+        ..consumer
     }
 }

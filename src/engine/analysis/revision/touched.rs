@@ -226,7 +226,7 @@ impl<'a> UserSearch<'a> {
         }
         for link in links_to_blocks(claims, stack.id, configured_uses(snapshot), |_| true) {
             if let Some(block) = link.owner.block.as_ref()
-                && !link.grade.is_possible()
+                && !link.confidence.is_possible()
             {
                 let users = search
                     .without_row

@@ -16,7 +16,7 @@ use gantrycd_inputs::project::StackId;
 
 use super::OlderSnapshot;
 use crate::harm::uses::users_of;
-use crate::revision::stack_edit::{VictimsByAddress, to_victim, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
 /// Adds the data sources without a block that have read an object which the change takes away.
@@ -24,7 +24,7 @@ pub(super) fn add_unwritten_readers(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
     owner: StackId,
-    found: &mut VictimsByAddress,
+    found: &mut ConsumersByAddress,
 ) {
     for row in older.list_harmful_rows(reviewed, owner) {
         let planned = reviewed.row(row);
@@ -47,10 +47,14 @@ pub(super) fn add_unwritten_readers(
                     .all(|it| lacks_block(it, reader))
             {
                 let block = reviewed.address(reader).to_string();
-                let victim = to_victim(reader.stack, block, reviewed.target_location(reader.stack));
-                let victims = found.entry(planned.address.to_string().into()).or_default();
-                victims.push(weaken(victim, WeakUse::OnlyInState));
-                victims.dedup();
+                let consumer = to_affected_consumer(
+                    reader.stack,
+                    block,
+                    reviewed.target_location(reader.stack),
+                );
+                let consumers = found.entry(planned.address.to_string().into()).or_default();
+                consumers.push(weaken(consumer, WeakUse::OnlyInState));
+                consumers.dedup();
             }
         }
     }

@@ -29,7 +29,7 @@ impl Snapshot {
     {
         let question = Digest::new(question);
         let recent = stack
-            .answers
+            .query_cache
             .get_or_init(Mutex::<VecDeque<(Digest, T)>>::default);
         if let Some((_, answer)) = recent.lock().iter().find(|(known, _)| *known == question) {
             return answer.clone();

@@ -41,7 +41,7 @@ impl Snapshot {
         shared.extend(update_searched_stacks(self));
         shared.extend(keys_of_readers(&self.claims, &changed));
         self.outputs.verdicts = Arc::default();
-        self.answers = Arc::default();
+        self.query_cache = Arc::default();
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,

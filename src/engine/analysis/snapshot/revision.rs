@@ -7,9 +7,9 @@ use gantrycd_base::files::Overlay;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::moves::{MoveSign, PastedBlock, select_declared};
+use gantrycd_plan::moves::{MoveFingerprint, PastedBlock, select_declared};
 
-use crate::model::{AbandonedState, CutSearches, OrphanedUse, Retirements};
+use crate::model::{AbandonedState, OrphanedUse, Retirements, TruncatedSearches};
 use crate::snapshot::bases::BaseRevisions;
 use crate::snapshot::edited_texts::EditedTexts;
 
@@ -35,12 +35,12 @@ pub struct Revision {
     pub(crate) abandoned_states: BTreeMap<StateAddress, StackId>,
     /// Those of these states whose configuration lives on at another address.
     pub(crate) inherited_states: Vec<AbandonedState>,
-    pub(crate) added: AddedSigns,
+    pub(crate) added: AddedFingerprints,
     pub(crate) pasted: PastedBlocks,
     /// The stacks whose blocks `pasted` may lack.
-    pub(crate) cut_pastes: CutSearches,
+    pub(crate) truncated_paste_searches: TruncatedSearches,
     /// The limits that have hidden objects from the assumed states.
-    pub(crate) cut_assumptions: CutSearches,
+    pub(crate) truncated_assumptions: TruncatedSearches,
     pub(crate) retirements: Retirements,
     pub orphaned_uses: Vec<OrphanedUse>,
     /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
@@ -69,9 +69,9 @@ impl Revision {
     }
 
     /// The stacks that have the configuration of an older stack now.
-    pub fn heirs(&self, older: StackId) -> Vec<StackId> {
+    pub fn relocated_stacks(&self, older: StackId) -> Vec<StackId> {
         match self.inherited_states.iter().find(|it| it.former == older) {
-            Some(state) => state.heirs.clone(),
+            Some(state) => state.relocated_stacks.clone(),
             None => self.successor(older).into_iter().collect(),
         }
     }
@@ -82,8 +82,10 @@ impl Revision {
     }
 
     /// Whether the change adds a resource with this sign, such as the hash of its id, to a stack.
-    pub(crate) fn adds(&self, stack: StackId, sign: &MoveSign) -> bool {
-        self.added.get(sign).is_some_and(|it| it.contains(&stack))
+    pub(crate) fn adds(&self, stack: StackId, fingerprint: &MoveFingerprint) -> bool {
+        self.added
+            .get(fingerprint)
+            .is_some_and(|it| it.contains(&stack))
     }
 
     /// The older stack that had a state address, and has certainly given it up.
@@ -117,8 +119,8 @@ impl Revision {
             return addresses.collect();
         };
         let mut older = select_declared(&old.evaluation_context(), addresses);
-        for (sign, address) in stack.force().arriving_signs() {
-            if self.adds(stack.id, &sign) {
+        for (fingerprint, address) in stack.force().arriving_fingerprints() {
+            if self.adds(stack.id, &fingerprint) {
                 older.remove(address);
             }
         }
@@ -127,7 +129,7 @@ impl Revision {
 }
 
 /// The stacks that gain a new resource with each sign.
-pub(crate) type AddedSigns = BTreeMap<MoveSign, BTreeSet<StackId>>;
+pub(crate) type AddedFingerprints = BTreeMap<MoveFingerprint, BTreeSet<StackId>>;
 
 /// The pairs of blocks by today's ids of the old and the new stack, the most alike first. A deleted
 /// stack has its older id.

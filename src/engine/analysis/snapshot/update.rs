@@ -260,7 +260,7 @@ impl AnalysisCache {
                 sources: Arc::default(),
                 outputs: Default::default(),
                 cache: None,
-                answers: Arc::default(),
+                query_cache: Arc::default(),
                 unread_paths: Arc::default(),
                 missing_content: Arc::default(),
                 unused_directories: Arc::default(),

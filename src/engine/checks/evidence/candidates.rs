@@ -61,7 +61,7 @@ impl<'a> Candidate<'a> {
         }
         let (mut likely, mut unlikely): (Vec<_>, Vec<_>) =
             Anchor::causes(finding).partition(is_likely);
-        if !follows_leader(finding, &likely) {
+        if !is_cascaded_change(finding, &likely) {
             // A module that many stacks call can lose a block, although each call is confirmed.
             if finding.causes.deleted.is_some()
                 || !is_caused_elsewhere(
@@ -135,12 +135,12 @@ pub(crate) fn is_confirmed(anchor: &Anchor) -> bool {
 }
 
 /// Whether a resource only changes because another one does, as a subnet does with its VPC.
-pub(crate) fn follows_leader(finding: &Finding, causes: &[Anchor]) -> bool {
+pub(crate) fn is_cascaded_change(finding: &Finding, causes: &[Anchor]) -> bool {
     finding
         .causes
         .impact
         .as_ref()
-        .is_some_and(|impact| impact.leader.is_some())
+        .is_some_and(|impact| impact.root_cause.is_some())
         && finding.parties.len() == 1
         && !causes.is_empty()
         && causes

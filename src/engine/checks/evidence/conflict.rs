@@ -19,19 +19,20 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, unstable_output_owners};
 use gantrycd_base::text::{describe_stacks, quote};
 use gantrycd_claims::{
-    Conflict, Harm, HarmDoubt, RowOrStack, RowRef, Timing, Uncertainty, Victim, WeakUse,
+    AffectedConsumer, Ambiguity, Conflict, Harm, HarmUncertainty, RowOrStack, RowRef, Timing,
+    WeakUse,
 };
 use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::published::IndexRow;
-use gantrycd_plan::Doubt;
+use gantrycd_plan::Uncertainty;
 
 use super::calls::add_call_sites;
 use super::sites::add_changing_parties;
 use super::state_age::{format_age, published_age};
 use crate::model::{
-    Audience, Finding, FindingNote, MAX_NOTES, Phrase, RelatedLocation, Severity, advise_on_doubt,
-    limit_related,
+    Finding, FindingNote, MAX_NOTES, NoteVisibility, Phrase, RelatedLocation, Severity,
+    advise_on_uncertainty, limit_related,
 };
 
 impl Finding {
@@ -52,7 +53,7 @@ impl Finding {
         self.conflict = Some(Arc::new(conflict.clone()));
         self = self
             .with_caveats(describe_ignore_comment(snapshot, conflict))
-            .with_doubts(snapshot, conflict)
+            .with_uncertainties(snapshot, conflict)
             .with_table_evidence(snapshot, conflict)
             .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict);
@@ -79,38 +80,48 @@ impl Finding {
 
     /// Limits the severity by the doubts of the victims. The finding is an error only if the harm
     /// is proven for a victim. Notes give the reasons.
-    fn with_doubts(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
-        if conflict.victims.iter().all(|victim| victim.doubt.is_none()) {
+    fn with_uncertainties(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
+        if conflict
+            .consumers
+            .iter()
+            .all(|consumer| consumer.uncertainty.is_none())
+        {
             return self;
         }
         let is_at_cause = conflict.causes.contains(&self.parties[0]);
-        let victims = conflict
-            .victims
+        let consumers = conflict
+            .consumers
             .iter()
-            .filter(|victim| is_at_cause || victim.party == self.parties[0]);
-        let limits = victims.clone().map(|victim| match victim.doubt {
-            None => Severity::Error,
-            Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_) | HarmDoubt::Ignored) => {
-                Severity::Warning
-            }
-            Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)) => Severity::Information,
-        });
+            .filter(|consumer| is_at_cause || consumer.party == self.parties[0]);
+        let limits = consumers
+            .clone()
+            .map(|consumer| match consumer.uncertainty {
+                None => Severity::Error,
+                Some(
+                    HarmUncertainty::Use(_)
+                    | HarmUncertainty::Successor(_)
+                    | HarmUncertainty::Ignored,
+                ) => Severity::Warning,
+                Some(HarmUncertainty::EmptyState | HarmUncertainty::Weak(_)) => {
+                    Severity::Information
+                }
+            });
         let limit = limits.max().unwrap_or(Severity::Error);
         let is_lowered = limit < self.severity;
         self.severity = self.severity.min(limit);
         let cause = conflict.causes[0].stack;
         // A weak use says nothing about a stack that is harmed in another way.
-        let harmed = victims.clone().filter(|victim| victim.is_harmed());
-        let harmed: BTreeSet<_> = harmed.map(|victim| victim.party.stack).collect();
-        let victims = victims.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
+        let harmed = consumers.clone().filter(|consumer| consumer.is_harmed());
+        let harmed: BTreeSet<_> = harmed.map(|consumer| consumer.party.stack).collect();
+        let consumers = consumers.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
         let mut caveats = BTreeSet::new();
         let mut needless = BTreeSet::new();
-        for victim in victims {
+        for consumer in consumers {
             let is_needless = match &snapshot.revision {
                 // The finding rests on the harm of another stack.
-                _ if !victim.is_harmed() && !harmed.is_empty() => true,
-                _ if !has_recorded_use(snapshot, victim) => false,
-                Some(revision) => !revision.edits(victim.party.stack),
+                _ if !consumer.is_harmed() && !harmed.is_empty() => true,
+                _ if !has_recorded_use(snapshot, consumer) => false,
+                Some(revision) => !revision.edits(consumer.party.stack),
                 // The stack may have changed, which only matters if it decides the severity.
                 None => !is_lowered,
             };
@@ -119,10 +130,13 @@ impl Finding {
             } else {
                 &mut caveats
             };
-            notes.extend(describe_doubt(snapshot, victim, cause));
+            notes.extend(describe_uncertainty(snapshot, consumer, cause));
         }
         self.with_caveats(caveats.into_iter().take(MAX_NOTES))
-            .with_notes_for(Audience::Messages, needless.into_iter().take(MAX_NOTES))
+            .with_notes_for(
+                NoteVisibility::Messages,
+                needless.into_iter().take(MAX_NOTES),
+            )
     }
 
     /// Lowers an error to a warning if only a replacement from the table of a provider leads to it.
@@ -168,10 +182,10 @@ impl Finding {
             let notes: Option<Vec<_>> = parties.map(describe).collect();
             notes?.into_iter().next()
         };
-        let victims = conflict.victims.iter().map(|victim| victim.party);
+        let consumers = conflict.consumers.iter().map(|consumer| consumer.party);
         let note = describe(self.parties[0])
             .or_else(|| describe_all(&mut conflict.causes.iter().copied()))
-            .or_else(|| describe_all(&mut victims.filter(|party| *party != self.parties[0])));
+            .or_else(|| describe_all(&mut consumers.filter(|party| *party != self.parties[0])));
         if note.is_some() {
             self.severity = Severity::Warning;
         }
@@ -179,17 +193,17 @@ impl Finding {
     }
 
     /// Adds the victims as related locations.
-    pub(crate) fn with_victims(
+    pub(crate) fn with_consumers(
         mut self,
         conflict: &Conflict,
-        describe: impl Fn(&Victim) -> String,
+        describe: impl Fn(&AffectedConsumer) -> String,
     ) -> Self {
         let located = conflict
-            .victims
+            .consumers
             .iter()
-            .filter_map(|victim| Some((victim, victim.location.as_ref()?)));
-        self.text.related = limit_related(located, |(victim, location)| {
-            RelatedLocation::new(describe(victim), location.clone())
+            .filter_map(|consumer| Some((consumer, consumer.location.as_ref()?)));
+        self.text.related = limit_related(located, |(consumer, location)| {
+            RelatedLocation::new(describe(consumer), location.clone())
         });
         self
     }
@@ -210,10 +224,11 @@ impl Finding {
         rows.dedup();
         let published = rows.into_iter().filter_map(|it| snapshot.row_elsewhere(it));
         self.elsewhere = published.cloned().collect();
-        let is_own_and_new = |victim: &Victim| victim.is_new && victim.party == self.parties[0];
+        let is_own_and_new =
+            |consumer: &AffectedConsumer| consumer.is_new && consumer.party == self.parties[0];
         let is_planned = self.is_cause()
             || conflict.timing == Timing::AfterApply
-            || conflict.victims.iter().any(is_own_and_new);
+            || conflict.consumers.iter().any(is_own_and_new);
         self.severity = self.severity.min(if is_planned {
             Severity::Warning
         } else {
@@ -230,11 +245,11 @@ impl Finding {
 }
 
 /// Whether the state of a victim proves its use, and only its configuration leaves a doubt.
-fn has_recorded_use(snapshot: &Snapshot, victim: &Victim) -> bool {
-    let stack = snapshot.stacks.get_lazy(victim.party.stack);
-    matches!(victim.doubt, Some(HarmDoubt::Use(_)))
-        && victim.party.row().is_some()
-        && !victim.is_new
+fn has_recorded_use(snapshot: &Snapshot, consumer: &AffectedConsumer) -> bool {
+    let stack = snapshot.stacks.get_lazy(consumer.party.stack);
+    matches!(consumer.uncertainty, Some(HarmUncertainty::Use(_)))
+        && consumer.party.row().is_some()
+        && !consumer.is_new
         && stack.is_some_and(|stack| stack.state.is_some() && stack.assumed.is_none())
 }
 
@@ -247,8 +262,8 @@ fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<S
         .then(|| "an ignore comment doesn't suppress findings about removing an object".to_owned())
 }
 
-fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<String> {
-    let row = victim.party.row()?;
+fn describe_ignored_consumer(snapshot: &Snapshot, consumer: &AffectedConsumer) -> Option<String> {
+    let row = consumer.party.row()?;
     let block = snapshot
         .row(row)
         .resource_id
@@ -265,48 +280,52 @@ fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<Strin
 }
 
 /// The reason why a victim may suffer no harm, and the step that decides it.
-fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Option<FindingNote> {
-    let stack = victim.party.stack;
-    let explain = |text: String, doubt: &Doubt, stack| {
-        let note = FindingNote::from(text).because(doubt);
-        match advise_on_doubt(doubt, stack) {
+fn describe_uncertainty(
+    snapshot: &Snapshot,
+    consumer: &AffectedConsumer,
+    cause: StackId,
+) -> Option<FindingNote> {
+    let stack = consumer.party.stack;
+    let explain = |text: String, uncertainty: &Uncertainty, stack| {
+        let note = FindingNote::from(text).because(uncertainty);
+        match advise_on_uncertainty(uncertainty, stack) {
             Some(remedy) => note.followed_by(Phrase::from("To be sure, ").then(remedy)),
             None => note,
         }
     };
-    Some(match victim.doubt.as_ref()? {
+    Some(match consumer.uncertainty.as_ref()? {
         // Other resources in the stack may certainly be affected, so name the one in doubt.
-        HarmDoubt::Use(doubt @ Doubt::UnknownName(address)) => explain(
+        HarmUncertainty::Use(uncertainty @ Uncertainty::UnknownName(address)) => explain(
             format!(
                 "couldn't determine whether {} in {stack} still refers to it",
                 quote(address)
             ),
-            doubt,
+            uncertainty,
             stack,
         ),
-        HarmDoubt::Use(doubt) => explain(
+        HarmUncertainty::Use(uncertainty) => explain(
             format!("couldn't determine whether {stack} still needs it"),
-            doubt,
+            uncertainty,
             stack,
         ),
-        HarmDoubt::Successor(doubt) => explain(
+        HarmUncertainty::Successor(uncertainty) => explain(
             format!("{cause} may create an object with the same name"),
-            doubt,
+            uncertainty,
             cause,
         ),
-        HarmDoubt::Ignored => describe_ignored_victim(snapshot, victim)?.into(),
-        HarmDoubt::EmptyState => {
+        HarmUncertainty::Ignored => describe_ignored_consumer(snapshot, consumer)?.into(),
+        HarmUncertainty::EmptyState => {
             format!("the state of {stack} is empty, so this matters only if it is applied again")
                 .into()
         }
-        HarmDoubt::Weak(weak) => {
-            let doubt = describe_weak_use(*weak, stack)?;
+        HarmUncertainty::Weak(weak) => {
+            let uncertainty = describe_weak_use(*weak, stack)?;
             match weak {
-                WeakUse::Possible(Uncertainty::UnknownScope) => {
-                    FindingNote::for_unknown_scope(&doubt)
+                WeakUse::Possible(Ambiguity::UnknownScope) => {
+                    FindingNote::for_unknown_scope(&uncertainty)
                 }
-                WeakUse::Edited => FindingNote::from(doubt).because("check its plan"),
-                _ => doubt.into(),
+                WeakUse::Edited => FindingNote::from(uncertainty).because("check its plan"),
+                _ => uncertainty.into(),
             }
         }
     })
@@ -361,23 +380,23 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
                                    is based on the name alone"
             .to_owned(),
         WeakUse::InList => format!("{stack} only reads it as part of a list, and may not need it"),
-        WeakUse::Possible(Uncertainty::UnknownScope) => format!(
+        WeakUse::Possible(Ambiguity::UnknownScope) => format!(
             "{stack} may refer to a different object with that name, because one stack's account \
              or server is unknown"
         ),
-        WeakUse::Possible(Uncertainty::OtherParent) => {
+        WeakUse::Possible(Ambiguity::OtherParent) => {
             format!(
                 "{stack} doesn't specify the object's parent, so the name may refer to a \
                  different object"
             )
         }
-        WeakUse::Possible(Uncertainty::SeveralObjects) => {
+        WeakUse::Possible(Ambiguity::SeveralObjects) => {
             format!("several objects match, so {stack} may refer to a different one")
         }
-        WeakUse::Possible(Uncertainty::UnknownValues) => {
+        WeakUse::Possible(Ambiguity::UnknownValues) => {
             format!("{stack} builds the name the same way, but from unknown values")
         }
-        WeakUse::Possible(Uncertainty::OnlyText) => {
+        WeakUse::Possible(Ambiguity::OnlyText) => {
             format!("{stack} contains the same string, which may refer to something else")
         }
         WeakUse::NoDirectory => return None,

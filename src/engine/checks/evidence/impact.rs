@@ -29,7 +29,7 @@ impl Impact {
         snapshot: &Snapshot,
         finding: &Finding,
         own: NamedChange,
-        (stack, leader): (StackId, Option<RowRef>),
+        (stack, root_cause): (StackId, Option<RowRef>),
     ) -> Self {
         let conflict = finding.conflict.as_deref();
         let is_emptied = |it: &Conflict| {
@@ -40,8 +40,8 @@ impl Impact {
             stack,
             own,
             is_emptied: conflict.is_some_and(|it| it.harm == Some(Harm::Breaks) && is_emptied(it)),
-            leader: leader.map(|row| NamedChange::for_row(snapshot, row)),
-            victim_nouns: conflict.map_or_else(Vec::new, |it| list_victim_nouns(snapshot, it)),
+            root_cause: root_cause.map(|row| NamedChange::for_row(snapshot, row)),
+            consumer_nouns: conflict.map_or_else(Vec::new, |it| list_consumer_nouns(snapshot, it)),
         }
     }
 }
@@ -164,7 +164,7 @@ impl DeletedBlock {
     }
 }
 
-fn list_victim_nouns(snapshot: &Snapshot, conflict: &Conflict) -> Vec<Box<str>> {
+fn list_consumer_nouns(snapshot: &Snapshot, conflict: &Conflict) -> Vec<Box<str>> {
     let has_own_objects = matches!(
         conflict.relation(),
         Some(OverlapRelation::Parent | OverlapRelation::List)
@@ -176,9 +176,9 @@ fn list_victim_nouns(snapshot: &Snapshot, conflict: &Conflict) -> Vec<Box<str>> 
         return Vec::new();
     }
     let nouns = conflict
-        .victims
+        .consumers
         .iter()
-        .map(|victim| match victim.party.row() {
+        .map(|consumer| match consumer.party.row() {
             Some(row) => snapshot.noun(row).into(),
             None => "resource".into(),
         });

@@ -42,10 +42,11 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let id = stack.id;
-        let doubt = format!("the directory of {id} no longer exists or contains no configuration");
+        let uncertainty =
+            format!("the directory of {id} no longer exists or contains no configuration");
         finding
             .text
-            .add_caveat(FindingNote::from(doubt).followed_by(format!(
+            .add_caveat(FindingNote::from(uncertainty).followed_by(format!(
                 "If that stack was destroyed, delete its cached state with \
                  `gantrycd-ls refresh --force {}`",
                 shell_word(&snapshot.name_in_repository(stack))
@@ -78,9 +79,9 @@ pub(crate) fn find_former_owner<'a>(
     let cause = conflict.causes[0].stack;
     let own = cached_at(cause)?;
     let is_older = conflict
-        .victims
+        .consumers
         .iter()
         .take(MAX_PARTIES)
-        .any(|victim| cached_at(victim.party.stack) > Some(own));
+        .any(|consumer| cached_at(consumer.party.stack) > Some(own));
     is_older.then(|| &**snapshot.stacks.lazy(cause))
 }

@@ -19,8 +19,8 @@ use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, RowRef};
 use gantrycd_inputs::project::is_editable;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{
-    ChangeSource, Likelihood, changes_object, find_change_sources, find_leader,
-    find_leader_of_output, find_output_sources,
+    ChangeSource, Likelihood, changes_object, find_change_sources, find_output_sources,
+    find_root_cause, find_root_cause_of_output,
 };
 
 use super::impact::find_deleted_block;
@@ -97,7 +97,7 @@ fn find_sources(
         (Some(row), _) => (NamedChange::for_row(snapshot, row), Some(row.row)),
         (None, name) => (
             NamedChange::for_output(stack, name?),
-            find_leader_of_output(stack, name?),
+            find_root_cause_of_output(stack, name?),
         ),
     };
     let Some(row) = row else {
@@ -109,10 +109,10 @@ fn find_sources(
     };
     let first = RowRef {
         stack: stack.id,
-        row: find_leader(stack, row),
+        row: find_root_cause(stack, row),
     };
-    let leader = Some(first).filter(|first| party.row() != Some(*first));
-    let impact = Impact::new(snapshot, finding, own, (stack.id, leader));
+    let root_cause = Some(first).filter(|first| party.row() != Some(*first));
+    let impact = Impact::new(snapshot, finding, own, (stack.id, root_cause));
     let mut sources = find_change_sources(stack, first.row, &files).to_vec();
     if !changes_object(stack, first.row) {
         // No search explains a new tag, but it may come from a call.
@@ -130,8 +130,12 @@ fn find_sources(
             .iter_mut()
             .for_each(|it| it.likelihood = Likelihood::Unlikely);
     }
-    if let Some(location) = impact.leader.as_ref().and_then(|it| it.location.clone()) {
-        add_leader_block(&mut sources, location);
+    if let Some(location) = impact
+        .root_cause
+        .as_ref()
+        .and_then(|it| it.location.clone())
+    {
+        add_root_cause_block(&mut sources, location);
     }
     Some((impact, sources))
 }
@@ -184,7 +188,7 @@ pub(crate) fn add_known_site(finding: &mut Finding, location: Location, likeliho
 
 /// Adds the block of the first resource in a chain of removals as a source. Unless a value is
 /// confirmed, the user may have edited that block.
-fn add_leader_block(sources: &mut Vec<ChangeSource>, location: Location) {
+fn add_root_cause_block(sources: &mut Vec<ChangeSource>, location: Location) {
     let position = sources.partition_point(|it| it.likelihood != Likelihood::Unlikely);
     let likelihood = match sources[..position].first().map(|it| it.likelihood) {
         None => Likelihood::Confirmed,
@@ -204,7 +208,9 @@ fn find_other_calls(snapshot: &Snapshot, conflict: &Conflict, own: RowRef) -> Ve
     if !conflict.is_about_managed_object() {
         return Vec::new();
     }
-    let others = conflict.victim_rows().filter(|row| row.stack != own.stack);
+    let others = conflict
+        .consumer_rows()
+        .filter(|row| row.stack != own.stack);
     let calls = others.take(MAX_PARTIES).filter_map(|row| {
         let stack = snapshot.stacks.get_lazy(row.stack)?;
         let call = snapshot.written_location(stack.module_call_location(snapshot.address(row))?);

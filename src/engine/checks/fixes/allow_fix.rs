@@ -34,7 +34,7 @@ pub(crate) fn allow_fix(
     location: &Location,
 ) -> Option<Fix> {
     // At the backend, the comment would also hide the findings of every deleted block.
-    let is_misplaced = finding.listed_victims().is_some() && finding.lacks_block(snapshot);
+    let is_misplaced = finding.listed_consumers().is_some() && finding.lacks_block(snapshot);
     if is_misplaced || finding.harm() > Some(Harm::Overwrites) {
         return None;
     }

@@ -134,8 +134,8 @@ impl RemovalEdits {
         edit: Option<Edit>,
     ) -> Result<(), ForgetObstacle> {
         // Terraform refuses an import into a resource that is not declared.
-        let answers = &snapshot.stacks.lazy(stack.id).answers;
-        let ImportBlocks(imports) = answers.get_or_init(|| index_imports(stack));
+        let query_cache = &snapshot.stacks.lazy(stack.id).query_cache;
+        let ImportBlocks(imports) = query_cache.get_or_init(|| index_imports(stack));
         let imports = imports.get(&address).into_iter().flatten();
         let deletions = imports.map(|import| {
             delete_block(snapshot, import).ok_or_else(|| {

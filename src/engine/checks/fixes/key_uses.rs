@@ -34,7 +34,7 @@ pub(crate) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
     };
     let is_in_stack = |id: StackId| {
         let stack = snapshot.stacks.lazy(id);
-        let SearchedKeys(known) = stack.answers.get_or_init(SearchedKeys::default);
+        let SearchedKeys(known) = stack.query_cache.get_or_init(SearchedKeys::default);
         let search = || list_paths(stack).any(has_key);
         *known.lock().entry(key.into()).or_insert_with(search)
     };

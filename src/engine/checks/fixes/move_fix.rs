@@ -36,7 +36,7 @@ use gantrycd_identity::ProviderRules;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UNIT_FILES;
-use gantrycd_plan::moves::{Arrival, PlacementMatch};
+use gantrycd_plan::moves::{DestinationAction, PlacementMatch};
 use gantrycd_plan::{Action, LazyStack, Stack};
 
 use super::forget_fix::{append_block, takes_blocks};
@@ -273,11 +273,11 @@ fn find_unfinished<'a>(moves: impl Iterator<Item = &'a StackMove>) -> Obstacles 
         for object in &found.objects {
             let obstacle = match &object.arrival {
                 _ if object.is_destroyed => MoveObstacle::StillDestroyed(found.from),
-                Arrival::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
-                Arrival::Created(_) | Arrival::ImportedInPart => {
+                DestinationAction::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
+                DestinationAction::Created(_) | DestinationAction::ImportedInPart => {
                     MoveObstacle::NotImported(found.to)
                 }
-                Arrival::Imported => continue,
+                DestinationAction::Imported => continue,
             };
             obstacles.add(&object.new_address, obstacle);
         }

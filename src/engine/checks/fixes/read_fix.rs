@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_analysis::{ClaimedObjects, ModuleNodeRef, Snapshot};
 use gantrycd_base::text::Span;
 use gantrycd_claims::{ClaimIndex, ObjectKey, RowRef};
-use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
 use gantrycd_inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use gantrycd_inputs::project::StackId;
@@ -327,7 +327,7 @@ impl<'a> ReadableResource<'a> {
             claim if claim.origin != IdOrigin::Declared => &claim.id,
             _ => stack.record(at.row)?.row.attributes.arn.as_ref()?,
         };
-        (Arn::parse(arn).is_ok() && !has_stand_in(arn)).then_some(arn)
+        (Arn::parse(arn).is_ok() && !has_placeholder(arn)).then_some(arn)
     }
 }
 

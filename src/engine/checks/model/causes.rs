@@ -85,9 +85,9 @@ pub(crate) struct Impact {
     /// The change that does the harm.
     pub(crate) own: NamedChange,
     /// The change that it follows, if there is one.
-    pub(crate) leader: Option<NamedChange>,
+    pub(crate) root_cause: Option<NamedChange>,
     /// The noun for each victim, if the harm is done to its own object.
-    pub(crate) victim_nouns: Vec<Box<str>>,
+    pub(crate) consumer_nouns: Vec<Box<str>>,
     /// Whether an empty object gets the id of the removed one.
     pub(crate) is_emptied: bool,
 }
@@ -95,7 +95,7 @@ pub(crate) struct Impact {
 impl Impact {
     /// The change with which the harm starts.
     pub(crate) fn first(&self) -> &NamedChange {
-        self.leader.as_ref().unwrap_or(&self.own)
+        self.root_cause.as_ref().unwrap_or(&self.own)
     }
 }
 

@@ -18,7 +18,7 @@ use internment::Intern;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::causes::Causes;
-use super::{Audience, Check, FindingNote, Fix, RelatedLocation, Text};
+use super::{Check, FindingNote, Fix, NoteVisibility, RelatedLocation, Text};
 
 /// How serious a finding is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -195,11 +195,11 @@ impl Finding {
     }
 
     pub(crate) fn with_notes(self, notes: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
-        self.with_notes_for(Audience::All, notes)
+        self.with_notes_for(NoteVisibility::All, notes)
     }
 
     pub(crate) fn with_essentials(self, notes: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
-        self.with_notes_for(Audience::Essential, notes)
+        self.with_notes_for(NoteVisibility::Essential, notes)
     }
 
     /// Adds a note that editors leave out.
@@ -208,25 +208,25 @@ impl Finding {
     }
 
     pub(crate) fn with_details(self, details: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
-        self.with_notes_for(Audience::Reports, details)
+        self.with_notes_for(NoteVisibility::Reports, details)
     }
 
     pub(crate) fn with_notes_for(
         mut self,
-        audience: Audience,
+        visibility: NoteVisibility,
         notes: impl IntoIterator<Item: Into<FindingNote>>,
     ) -> Self {
-        self.text.add_notes(audience, notes);
+        self.text.add_notes(visibility, notes);
         self
     }
 
     /// Adds a note that related locations make needless.
     pub(crate) fn with_summary(self, summary: impl Into<String>) -> Self {
-        self.with_notes_for(Audience::Messages, [summary])
+        self.with_notes_for(NoteVisibility::Messages, [summary])
     }
 
     pub(crate) fn with_caveats(self, caveats: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
-        self.with_notes_for(Audience::Caveat, caveats)
+        self.with_notes_for(NoteVisibility::Caveat, caveats)
     }
 
     pub(crate) fn with_choices(mut self, fixes: impl IntoIterator<Item = Fix>) -> Self {

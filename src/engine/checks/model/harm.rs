@@ -5,12 +5,13 @@
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::{
-    ClaimIndex, ConflictSubject, Duplicate, Harm, ObjectKey, RowOrStack, Victims, WaitReason,
+    AffectedConsumers, ClaimIndex, ConflictSubject, Duplicate, Harm, ObjectKey, RowOrStack,
+    WaitReason,
 };
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
 
-use super::steps::{Learn, Step};
+use super::steps::{Investigate, Step};
 use super::{Finding, Severity, codes};
 
 /// Recognises a finding in another version of the files, also if it has other victims there.
@@ -75,8 +76,10 @@ impl Finding {
             .conflict
             .iter()
             .filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
-        let entries = list.flat_map(|conflict| conflict.victims.iter());
-        let new = entries.filter(|victim| victim.is_new).map(|it| &it.party);
+        let entries = list.flat_map(|conflict| conflict.consumers.iter());
+        let new = entries
+            .filter(|consumer| consumer.is_new)
+            .map(|it| &it.party);
         let stacks = self.parties.iter().chain(new).map(|party| party.stack);
         let stacks = stacks.chain(self.moved_stacks.iter().copied());
         stacks.filter(|stack| !stack.is_elsewhere())
@@ -108,10 +111,10 @@ impl Finding {
     }
 
     /// The victims, if they are the related locations.
-    pub fn listed_victims(&self) -> Option<&Victims> {
+    pub fn listed_consumers(&self) -> Option<&AffectedConsumers> {
         let conflict = self.conflict.as_ref()?;
         let is_listing = conflict.relation().is_some() || conflict.harm == Some(Harm::Breaks);
-        (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&conflict.victims)
+        (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&conflict.consumers)
     }
 
     /// The object of a duplicate. All findings with the same object are one problem.
@@ -172,7 +175,10 @@ impl Finding {
 
     /// Whether it waits for a stack that isn't ready to be applied.
     pub fn is_held_back(&self) -> bool {
-        matches!(self.text.step(), Some(Step::Learn(Learn::NotReady { .. })))
+        matches!(
+            self.text.step(),
+            Some(Step::Investigate(Investigate::NotReady { .. }))
+        )
     }
 
     pub fn is_data_loss(&self) -> bool {

@@ -19,7 +19,7 @@ pub struct FindingNote {
     pub(crate) fact: Phrase,
     /// The reason or the remedy that follows the fact.
     pub(crate) rest: Phrase,
-    pub(crate) audience: Audience,
+    pub(crate) visibility: NoteVisibility,
     /// Whether the rest is advice about `scopes`, which a fetch of the states makes needless.
     pub(crate) advises_scopes: bool,
 }
@@ -29,7 +29,7 @@ impl<Fact: Into<Phrase>> From<Fact> for FindingNote {
         Self {
             fact: fact.into(),
             rest: Phrase::default(),
-            audience: Audience::All,
+            visibility: NoteVisibility::All,
             advises_scopes: false,
         }
     }
@@ -37,10 +37,10 @@ impl<Fact: Into<Phrase>> From<Fact> for FindingNote {
 
 impl FindingNote {
     /// A doubt that the setting `scopes` decides.
-    pub(crate) fn for_unknown_scope(doubt: &str) -> Self {
+    pub(crate) fn for_unknown_scope(uncertainty: &str) -> Self {
         Self {
             advises_scopes: true,
-            ..Self::from(doubt).followed_by("To be sure, set `scopes` in `gantrycd.hcl`")
+            ..Self::from(uncertainty).followed_by("To be sure, set `scopes` in `gantrycd.hcl`")
         }
     }
 
@@ -63,22 +63,24 @@ impl FindingNote {
     }
 
     pub(crate) fn is_caveat(&self) -> bool {
-        self.audience == Audience::Caveat
+        self.visibility == NoteVisibility::Caveat
     }
 
-    pub(crate) fn is_shown_in(&self, output: Audience) -> bool {
-        match self.audience {
-            Audience::All | Audience::Essential | Audience::Caveat => true,
-            Audience::Reports => output != Audience::Editors,
-            Audience::OnlyReports => output == Audience::Reports,
-            Audience::Editors | Audience::Messages | Audience::Stories => output == self.audience,
+    pub(crate) fn is_shown_in(&self, output: NoteVisibility) -> bool {
+        match self.visibility {
+            NoteVisibility::All | NoteVisibility::Essential | NoteVisibility::Caveat => true,
+            NoteVisibility::Reports => output != NoteVisibility::Editors,
+            NoteVisibility::OnlyReports => output == NoteVisibility::Reports,
+            NoteVisibility::Editors | NoteVisibility::Messages | NoteVisibility::Stories => {
+                output == self.visibility
+            }
         }
     }
 }
 
 /// Selects where a note appears.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(crate) enum Audience {
+pub(crate) enum NoteVisibility {
     /// For a consequence. An editor has the first in its message, and more if they fit.
     All,
     /// For a consequence that the message in an editor needs more than the first.

@@ -8,7 +8,7 @@ use std::fmt;
 use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
-use gantrycd_plan::Doubt;
+use gantrycd_plan::Uncertainty;
 use serde::{Deserialize, Serialize};
 
 /// The title of the editor's action that runs `refresh`.
@@ -136,15 +136,15 @@ impl fmt::Display for Phrase {
 
 /// The step that resolves a doubt about a stack. `None` if the doubt implies it, or if no step
 /// helps.
-pub(crate) fn advise_on_doubt(doubt: &Doubt, stack: StackId) -> Option<Phrase> {
-    Some(match doubt {
-        Doubt::ModuleNotInstalled(_)
-        | Doubt::OutdatedModule(_)
-        | Doubt::UnreadUnit(UnitGap::NotDownloaded | UnitGap::OutdatedDownload) => {
+pub(crate) fn advise_on_uncertainty(uncertainty: &Uncertainty, stack: StackId) -> Option<Phrase> {
+    Some(match uncertainty {
+        Uncertainty::ModuleNotInstalled(_)
+        | Uncertainty::OutdatedModule(_)
+        | Uncertainty::UnreadUnit(UnitGap::NotDownloaded | UnitGap::OutdatedDownload) => {
             Command::download([stack.name()]).into()
         }
-        Doubt::UnknownVariable(_) => format!("set it for {stack} in `gantrycd.hcl`").into(),
-        Doubt::UnrecordedName => Command::fetch([stack.name()]).into(),
+        Uncertainty::UnknownVariable(_) => format!("set it for {stack} in `gantrycd.hcl`").into(),
+        Uncertainty::UnrecordedName => Command::fetch([stack.name()]).into(),
         _ => return None,
     })
 }

@@ -3,12 +3,12 @@
 //! A false positive costs a minute, but bad advice can cost a production table. Even "revert the
 //! edit" destroys something once that edit has been applied, and cached state can never prove that
 //! it hasn't. So a rule picks a step and supplies the names, and only this module writes the
-//! sentence. `remedies` checks the preconditions, and falls back to [`Learn`] when one fails.
+//! sentence. `remedies` checks the preconditions, and falls back to [`Investigate`] when one fails.
 
 mod add;
 mod apply;
 mod backend;
-mod learn;
+mod investigate;
 mod recipe;
 mod revise;
 mod take_fix;
@@ -22,7 +22,7 @@ use super::Phrase;
 pub use add::{Add, ConsumerUpdate, SPLIT_THE_CHANGE};
 pub use apply::{Apply, ApplyTime};
 pub use backend::{Backend, KeyEvidence};
-pub use learn::{Learn, Refusal};
+pub use investigate::{Investigate, Refusal};
 pub use recipe::Recipe;
 pub use revise::{Alternative, Revise, Revision, Target};
 pub use take_fix::TakeFix;
@@ -51,7 +51,7 @@ macro_rules! steps {
     };
 }
 
-steps!(Learn, Add, Revise, TakeFix, Apply, Backend);
+steps!(Investigate, Add, Revise, TakeFix, Apply, Backend);
 
 /// Advice must leave no stack out, so a long list is referred to rather than shortened.
 pub(crate) fn name_stacks(stacks: &[StackId]) -> String {

@@ -11,7 +11,7 @@ use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
 use super::steps::Step;
-use super::{Audience, FindingNote, Help, Medium, Phrase};
+use super::{FindingNote, Help, Medium, NoteVisibility, Phrase};
 
 /// The title starts like a sentence. Labels, notes and help start in lower case, as in `rustc`.
 /// None of them ends with a full stop.
@@ -37,7 +37,7 @@ impl Text {
             None => self.title.clone(),
         };
         let notes = self
-            .notes_for(Audience::Messages)
+            .notes_for(NoteVisibility::Messages)
             .map(|note| format!("Note: {note}"));
         let help = self.help().map(|help| format!("Help: {help}"));
         let parts = once(start).chain(notes).chain(help);
@@ -80,31 +80,31 @@ impl Text {
     /// Words the notes. The first related location stands beside them, so none repeats that.
     fn describe_notes(&self, medium: Medium) -> impl Iterator<Item = String> {
         let shown = self.related.first().map(|related| &related.message);
-        self.notes_for(Audience::Reports)
+        self.notes_for(NoteVisibility::Reports)
             .map(move |note| note.describe(medium))
             .filter(move |note| Some(note) != shown)
     }
 
-    fn notes_for(&self, audience: Audience) -> impl Iterator<Item = Phrase> {
+    fn notes_for(&self, visibility: NoteVisibility) -> impl Iterator<Item = Phrase> {
         self.notes
             .iter()
-            .filter(move |note| note.is_shown_in(audience))
+            .filter(move |note| note.is_shown_in(visibility))
             .map(FindingNote::whole)
     }
 
     pub(crate) fn add_notes(
         &mut self,
-        audience: Audience,
+        visibility: NoteVisibility,
         notes: impl IntoIterator<Item: Into<FindingNote>>,
     ) {
         let notes = notes.into_iter().map(Into::into);
         self.notes
-            .extend(notes.map(|note| FindingNote { audience, ..note }));
+            .extend(notes.map(|note| FindingNote { visibility, ..note }));
     }
 
     /// Adds a reason to doubt the finding.
     pub fn add_caveat(&mut self, note: impl Into<FindingNote>) {
-        self.add_notes(Audience::Caveat, [note]);
+        self.add_notes(NoteVisibility::Caveat, [note]);
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::collections::HashSet;
 
-use crate::model::{Audience, Medium, Text};
+use crate::model::{Medium, NoteVisibility, Text};
 
 /// The second line takes further notes while it has at most this many characters.
 const LINE_WIDTH: usize = 125;
@@ -23,16 +23,19 @@ pub struct DiagnosticText {
 impl Text {
     /// Adds a consequence to the second line, which keeps the one that it has.
     pub(super) fn add_essential(&mut self, note: String) {
-        let find = |audience| self.notes.iter().position(|it| it.audience == audience);
-        if let Some(shown) = find(Audience::Essential).or(find(Audience::All)) {
-            self.notes[shown].audience = Audience::Essential;
+        let find = |visibility| self.notes.iter().position(|it| it.visibility == visibility);
+        if let Some(shown) = find(NoteVisibility::Essential).or(find(NoteVisibility::All)) {
+            self.notes[shown].visibility = NoteVisibility::Essential;
         }
-        self.add_notes(Audience::Essential, [note]);
+        self.add_notes(NoteVisibility::Essential, [note]);
     }
 
     pub fn diagnostic_text(&self) -> DiagnosticText {
-        let notes = |audience: Audience| {
-            let notes = self.notes.iter().filter(move |it| it.audience == audience);
+        let notes = |visibility: NoteVisibility| {
+            let notes = self
+                .notes
+                .iter()
+                .filter(move |it| it.visibility == visibility);
             notes.map(|note| note.whole().describe(Medium::Editor))
         };
         let mut seen = HashSet::new();
@@ -44,10 +47,10 @@ impl Text {
             .into_iter()
             .collect();
 
-        let mut others = notes(Audience::All)
-            .chain(notes(Audience::Editors))
+        let mut others = notes(NoteVisibility::All)
+            .chain(notes(NoteVisibility::Editors))
             .peekable();
-        let mut parts: Vec<_> = notes(Audience::Essential).collect();
+        let mut parts: Vec<_> = notes(NoteVisibility::Essential).collect();
         if parts.is_empty() {
             // A note with several ids of Azure would push the help out of sight.
             parts.extend(others.next_if(|note| note.len() <= 2 * LINE_WIDTH));

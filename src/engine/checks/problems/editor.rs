@@ -128,7 +128,7 @@ impl EditorProblems {
                 problem.text.set_step(fallback);
             }
         }
-        self.with_doubts(file)
+        self.with_uncertainties(file)
     }
 
     fn list_reviewed<'a>(
@@ -142,11 +142,11 @@ impl EditorProblems {
             .iter()
             .filter(|entry| is_wanted(&entry.finding))
             .map(|entry| (&entry.finding, entry.edit.as_ref()));
-        self.with_doubts(FileProblems::with_edits(&review.snapshot, path, findings))
+        self.with_uncertainties(FileProblems::with_edits(&review.snapshot, path, findings))
     }
 
     /// Says where a state may be older than what is deployed.
-    fn with_doubts<'a>(&self, mut file: FileProblems<'a>) -> FileProblems<'a> {
+    fn with_uncertainties<'a>(&self, mut file: FileProblems<'a>) -> FileProblems<'a> {
         for problem in &mut file.problems {
             if let Some(note) = self.describe_old_states(file.snapshot, problem) {
                 problem.text.add_caveat(note);

@@ -9,7 +9,7 @@ use std::ptr;
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, may_share_scope};
-use gantrycd_claims::{Grade, Uncertainty, Victim};
+use gantrycd_claims::{AffectedConsumer, Ambiguity, Confidence};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::LazyStack;
 
@@ -222,28 +222,30 @@ fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
         && finding
             .conflict
             .iter()
-            .flat_map(|it| it.victims.iter())
-            .any(|victim| is_likely_reader(victim) && !logs_in_apart(snapshot, finding, victim))
+            .flat_map(|it| it.consumers.iter())
+            .any(|consumer| {
+                is_likely_reader(consumer) && !logs_in_apart(snapshot, finding, consumer)
+            })
 }
 
 /// Whether a data source asks for the type and the name of the object, and only states could prove
 /// it.
-fn is_likely_reader(victim: &Victim) -> bool {
-    use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
-    (victim.is_read || victim.is_from_read)
+fn is_likely_reader(consumer: &AffectedConsumer) -> bool {
+    use Ambiguity::{OtherParent, UnknownScope, UnknownValues};
+    (consumer.is_read || consumer.is_from_read)
         && matches!(
-            victim.grade,
-            Grade::Possible(UnknownScope | OtherParent | UnknownValues)
+            consumer.confidence,
+            Confidence::Possible(UnknownScope | OtherParent | UnknownValues)
         )
 }
 
 /// Whether a reader with an unknown account has another login than the owner of the object.
-fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &Victim) -> bool {
+fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &AffectedConsumer) -> bool {
     let Some(row) = finding.parties[0].row() else {
         return false;
     };
     let resource_type = &snapshot.address(row).resource_type;
-    reader.grade == Grade::Possible(Uncertainty::UnknownScope)
+    reader.confidence == Confidence::Possible(Ambiguity::UnknownScope)
         && snapshot
             .stacks
             .get_lazy(reader.party.stack)

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::text::{count_noun, describe_stacks_up_to, join_with, with_article};
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
 
@@ -55,31 +55,31 @@ impl Effect {
         if stacks == 1 { one } else { several }
     }
 
-    fn find(conflict: &Conflict, victim: &Victim) -> Self {
+    fn find(conflict: &Conflict, consumer: &AffectedConsumer) -> Self {
         let is_parent = conflict.relation() == Some(OverlapRelation::Parent);
         match (&conflict.subject, conflict.harm) {
             (ConflictSubject::Order(_), _) => Self::ComesFirst,
-            _ if !victim.is_harmed() => Self::MayUse,
+            _ if !consumer.is_harmed() => Self::MayUse,
             (ConflictSubject::OutputValue(_) | ConflictSubject::PassedValue, _)
-                if victim.party.row().is_some() =>
+                if consumer.party.row().is_some() =>
             {
                 Self::Loses
             }
-            (_, Some(Harm::Destroys | Harm::Renames)) if !victim.is_new => Self::Loses,
-            (_, Some(Harm::Fails)) if is_parent && !victim.is_new => Self::BlocksDeletion,
+            (_, Some(Harm::Destroys | Harm::Renames)) if !consumer.is_new => Self::Loses,
+            (_, Some(Harm::Fails)) if is_parent && !consumer.is_new => Self::BlocksDeletion,
             _ if conflict.relation() == Some(OverlapRelation::List) => Self::Loses,
-            (_, Some(Harm::Fails | Harm::TakesOver)) if !is_parent && victim.is_new => {
+            (_, Some(Harm::Fails | Harm::TakesOver)) if !is_parent && consumer.is_new => {
                 Self::AlsoCreates
             }
             (_, Some(Harm::Fails | Harm::TakesOver)) if !is_parent => Self::AlreadyHas,
             (_, Some(Harm::Overwrites)) => Self::AlsoManages,
             (ConflictSubject::SearchedObjects, _) => Self::CannotRead,
             (ConflictSubject::ReadObject(_) | ConflictSubject::Output(_), _)
-                if victim.part.is_none() && victim.doubt.is_none() =>
+                if consumer.part.is_none() && consumer.uncertainty.is_none() =>
             {
                 Self::CannotRead
             }
-            _ if victim.is_read && victim.doubt.is_none() => Self::CannotRead,
+            _ if consumer.is_read && consumer.uncertainty.is_none() => Self::CannotRead,
             _ => Self::Uses,
         }
     }
@@ -87,7 +87,10 @@ impl Effect {
 
 /// Whether every object that the victims lose is deleted along with its parent.
 pub(super) fn loses_only_by_cascade(conflict: &Conflict) -> bool {
-    let mut effects = conflict.victims.iter().map(|it| Effect::find(conflict, it));
+    let mut effects = conflict
+        .consumers
+        .iter()
+        .map(|it| Effect::find(conflict, it));
     conflict.relation() == Some(OverlapRelation::Parent) && conflict.harm == Some(Harm::Destroys)
         || effects.all(|effect| effect != Effect::Loses)
 }
@@ -101,7 +104,7 @@ pub(super) enum ObjectName<'a> {
     Resource(StackId, &'a str),
     /// A single output is named, because its noun says nothing. With whether the output stays.
     Output(&'a str, bool),
-    Victim(RowOrStack),
+    AffectedConsumer(RowOrStack),
 }
 
 impl<'a> ObjectList<'a> {
@@ -189,15 +192,15 @@ impl<'a> StackEffects<'a> {
             // A loss of data has no victim.
             return;
         };
-        for (position, victim) in conflict.victims.iter().enumerate() {
-            let effect = match Effect::find(conflict, victim) {
+        for (position, consumer) in conflict.consumers.iter().enumerate() {
+            let effect = match Effect::find(conflict, consumer) {
                 Effect::CannotRead | Effect::Uses if impact.is_emptied => Effect::FindsEmpty,
                 effect => effect,
             };
             // Stacks that create one object are victims of each other, and can share one conflict.
-            let party = match victim.party {
+            let party = match consumer.party {
                 own if Some(own) != anchor.party() => own,
-                _ if conflict.victims.len() == 1 => conflict.causes[0],
+                _ if conflict.consumers.len() == 1 => conflict.causes[0],
                 _ => continue,
             };
             let parent = (effect == Effect::BlocksDeletion).then_some(&*impact.own.noun);
@@ -207,10 +210,10 @@ impl<'a> StackEffects<'a> {
                 .or_default()
                 .entry((effect, parent))
                 .or_default();
-            match (effect, impact.victim_nouns.get(position)) {
+            match (effect, impact.consumer_nouns.get(position)) {
                 (Effect::ComesFirst, _) => {}
                 (Effect::Loses | Effect::BlocksDeletion, Some(noun)) => {
-                    objects.add(noun, ObjectName::Victim(party));
+                    objects.add(noun, ObjectName::AffectedConsumer(party));
                 }
                 _ => objects.add_change(impact.stack, &impact.own),
             }

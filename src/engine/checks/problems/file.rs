@@ -205,7 +205,7 @@ impl<'a> ProblemKey<'a> {
 
 /// Returns the text to underline. The harm of a block stands at its edit, if it has only one.
 fn narrow(snapshot: &Snapshot, anchor: &Anchor) -> Location {
-    if (anchor.finding.is_harmful() || anchor.finding.listed_victims().is_some())
+    if (anchor.finding.is_harmful() || anchor.finding.listed_consumers().is_some())
         && let [edit] = &anchor.list_edits(snapshot)[..]
         && edit.span.start > anchor.location.span.end
         && !edit.span.is_empty()

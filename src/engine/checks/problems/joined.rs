@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashSet};
 use gantrycd_base::text::{MAX_NAMES, count_noun, describe_stacks_up_to};
 
 use crate::evidence::anchors::Anchor;
-use crate::model::{Audience, MAX_NOTES, RelatedLocation, Text, limit_related};
+use crate::model::{MAX_NOTES, NoteVisibility, RelatedLocation, Text, limit_related};
 
 /// The text of the first site, with the stacks, the locations and the doubts of the others.
 pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
@@ -37,7 +37,10 @@ pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
     if !stacks.is_empty() {
         text.title += &format!(" (also in {})", count_noun(stacks.len(), "more stack"));
         let names = describe_stacks_up_to(MAX_NAMES, stacks);
-        text.add_notes(Audience::Reports, [format!("the same applies to {names}")]);
+        text.add_notes(
+            NoteVisibility::Reports,
+            [format!("the same applies to {names}")],
+        );
     }
 
     let notes: BTreeSet<_> = others
@@ -45,7 +48,9 @@ pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
         // The notes about other resources would seem to describe this one.
         .filter(|other| other.address() == first.address())
         .flat_map(|other| &other.finding.text.notes)
-        .filter(|note| note.is_shown_in(Audience::Editors) && note.is_shown_in(Audience::Reports))
+        .filter(|note| {
+            note.is_shown_in(NoteVisibility::Editors) && note.is_shown_in(NoteVisibility::Reports)
+        })
         .filter(|note| !text.notes.contains(note))
         .collect();
     text.notes

@@ -18,7 +18,7 @@ use gantrycd_language::eval::Location;
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::calls::is_shown_at_calls;
 use crate::evidence::candidates::{
-    Candidate, follows_leader, is_caused_elsewhere, is_confirmed, is_likely,
+    Candidate, is_cascaded_change, is_caused_elsewhere, is_confirmed, is_likely,
 };
 use crate::model::{Check, Finding, Severity};
 use crate::run::allow::is_accepted_for;
@@ -166,7 +166,7 @@ impl<'a> Suspects<'a> {
     fn replace_block(&self, snapshot: &Snapshot) -> bool {
         let own = &self.finding.location;
         let is_in_file = |cause: &Anchor| cause.location.path == own.path;
-        if follows_leader(self.finding, &self.causes) {
+        if is_cascaded_change(self.finding, &self.causes) {
             return true;
         }
         if self.explain_all() {

@@ -11,7 +11,7 @@ use gantrycd_claims::Harm;
 use gantrycd_language::eval::Location;
 
 use super::joined::join_texts;
-use super::story::{Account, sort_worst_first, tell};
+use super::summary::{MessageKind, describe_problem, sort_worst_first};
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
 use crate::fixes::allow_fix::acceptance_fix;
@@ -29,7 +29,7 @@ pub struct Problem<'a> {
     pub anchors: Vec<Anchor<'a>>,
     /// The findings, the worst first. Never empty.
     pub parts: Vec<FindingGroup<'a>>,
-    pub(super) account: Account,
+    pub(super) message_kind: MessageKind,
     /// Its worst harm to another stack. `None` also if an editor counts that at a likelier cause.
     pub counted_harm: Option<Harm>,
 }
@@ -53,7 +53,7 @@ impl<'a> Problem<'a> {
             text: anchor.text(),
             anchors: vec![anchor],
             parts,
-            account: Account::Finding,
+            message_kind: MessageKind::Finding,
             counted_harm: None,
         }
     }
@@ -72,7 +72,7 @@ impl<'a> Problem<'a> {
         sort_worst_first(&mut anchors);
         let mut problem = Self::at(anchors[0].clone(), parts);
         if anchors[0].impact().is_some() {
-            (problem.text, problem.account) = tell(&anchors, comment_target);
+            (problem.text, problem.message_kind) = describe_problem(&anchors, comment_target);
         } else if anchors.len() > 1 {
             problem.text = join_texts(&anchors);
         }
@@ -91,7 +91,7 @@ impl<'a> Problem<'a> {
 
     /// Whether its text sums up several findings. Its notes then name the victims.
     pub fn is_summary(&self) -> bool {
-        matches!(self.account, Account::Summary { .. })
+        matches!(self.message_kind, MessageKind::Summary { .. })
     }
 
     /// Whether its text leaves out findings or their locations.
@@ -111,8 +111,8 @@ impl<'a> Problem<'a> {
 
     /// Writes the comment that accepts the harm of a summary or a replacement.
     pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
-        let (Account::Summary { acceptable_codes } | Account::Replacement { acceptable_codes }) =
-            &self.account
+        let (MessageKind::Summary { acceptable_codes }
+        | MessageKind::Replacement { acceptable_codes }) = &self.message_kind
         else {
             return None;
         };
@@ -144,7 +144,7 @@ impl<'a> Problem<'a> {
         let mut stacks = BTreeSet::new();
         for &user in users {
             if self.findings().any(|own| ends_with_move(user, own)) {
-                stacks.extend(user.conflict.iter().flat_map(|it| it.victim_stacks()));
+                stacks.extend(user.conflict.iter().flat_map(|it| it.consumer_stacks()));
                 self.severity = self.severity.max(user.severity);
                 self.text.related.extend_from_slice(&user.text.related);
                 self.parts.push(FindingGroup::alone(user));
@@ -176,13 +176,13 @@ pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'
 /// Whether the finding at an edit only repeats the finding of the edited resource. Two new
 /// resources in one slot each get a finding. At the edit of one, both say the same.
 fn repeats(anchor: &Anchor, own: &Anchor) -> bool {
-    let harms = |cause: &Anchor, victim: &Anchor| {
+    let harms = |cause: &Anchor, consumer: &Anchor| {
         cause
             .finding
             .conflict
             .iter()
-            .flat_map(|it| it.victim_rows())
-            .any(|row| victim.parties().contains(&row.into()))
+            .flat_map(|it| it.consumer_rows())
+            .any(|row| consumer.parties().contains(&row.into()))
     };
     !matches!(own.role, Role::Edit)
         && own.finding.code == anchor.finding.code

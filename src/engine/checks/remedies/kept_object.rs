@@ -18,7 +18,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
 use crate::fixes::keep_fix::{keep_step, move_step};
-use crate::model::steps::{Add, ConsumerUpdate, Learn, Revision, Step, Target};
+use crate::model::steps::{Add, ConsumerUpdate, Investigate, Revision, Step, Target};
 use crate::model::{Finding, Remedy};
 
 /// Gives a finding the fix "Keep the object" for each destroyed row.
@@ -42,7 +42,7 @@ pub(crate) fn offer_to_keep(
 /// The step that prevents the next apply from destroying the object of a resource.
 pub(crate) fn advise_on_loss(snapshot: &Snapshot, row: RowRef) -> Step {
     if row.stack.is_elsewhere() {
-        return Learn::AskOwners(row.stack).into();
+        return Investigate::AskOwners(row.stack).into();
     }
     match keep_step(snapshot, row) {
         Some(step) => step.into(),

@@ -19,7 +19,7 @@
 
 use gantrycd_analysis::{AbsorbedStack, Snapshot, StackMove};
 use gantrycd_plan::Action;
-use gantrycd_plan::moves::{Arrival, MovedObject};
+use gantrycd_plan::moves::{DestinationAction, MovedObject};
 
 use super::kept_object::advise_on_loss;
 use crate::fixes::move_fix::{DirectoryMove, MoveRefusal};
@@ -29,14 +29,14 @@ use crate::model::{Finding, Remedy};
 const NO_FIX: &str = "the move can't be finished automatically yet";
 
 /// The way to finish one move.
-pub(crate) struct Handover<'a> {
+pub(crate) struct MoveAdvisor<'a> {
     snapshot: &'a Snapshot,
     found: &'a StackMove,
     /// The reason why the move has no fix.
     refusal: Option<MoveRefusal>,
 }
 
-impl<'a> Handover<'a> {
+impl<'a> MoveAdvisor<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot, found: &'a StackMove) -> Self {
         Self {
             snapshot,
@@ -60,7 +60,7 @@ impl<'a> Handover<'a> {
             None => finding.with_step(self.to_step()),
             // The user has written the import, and the other half needs no id.
             Some(MoveRefusal::NoState(_))
-                if object.arrival == Arrival::Imported && !self.found.is_absorbed =>
+                if object.arrival == DestinationAction::Imported && !self.found.is_absorbed =>
             {
                 finding.with_step(advise_on_loss(self.snapshot, self.found.old_row(object)))
             }
@@ -102,7 +102,7 @@ pub(crate) fn advise_on_absorption(snapshot: &Snapshot, finding: &Finding) -> Op
     }
     let old = snapshot
         .stacks
-        .get_lazy(conflict.victims.first().party.stack)?;
+        .get_lazy(conflict.consumers.first().party.stack)?;
     let cause = conflict
         .causing_row()
         .filter(|it| !it.stack.is_elsewhere())?;

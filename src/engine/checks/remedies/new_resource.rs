@@ -8,7 +8,7 @@ use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_inputs::project::StackId;
 
 use super::target::find_block;
-use crate::model::steps::{Alternative, Learn, Revision, Step, Target};
+use crate::model::steps::{Alternative, Investigate, Revision, Step, Target};
 
 /// Suggests another name for the resource. A setting such as a bucket policy has no name of its
 /// own, so it is merged into `owner` instead. `arguments` are those that identify the object.
@@ -20,7 +20,7 @@ pub(crate) fn advise_on_new_resource(
     alternative: Option<Alternative>,
 ) -> Step {
     if row.stack.is_elsewhere() {
-        return Learn::AskOwners(row.stack).into();
+        return Investigate::AskOwners(row.stack).into();
     }
     let target = Target::for_row(snapshot, row);
     if snapshot.stack(row).record(row.row).is_some() {

@@ -26,7 +26,7 @@ use gantrycd_plan::Action;
 
 use super::shared_object::{MAX_EXAMINED_ROWS, is_keeper};
 use crate::fixes::move_fix::DirectoryMove;
-use crate::model::steps::{Backend, Learn, Revise, Step};
+use crate::model::steps::{Backend, Investigate, Revise, Step};
 use crate::model::{Finding, Help, Remedy, Severity};
 
 /// The reason why a removal may not be the user's own edit.
@@ -73,7 +73,12 @@ impl<'a> EditEvidence<'a> {
         }
     }
 
-    fn find_fallback(&self, revise: &Revise, finding: &Finding, is_new: bool) -> Option<Learn> {
+    fn find_fallback(
+        &self,
+        revise: &Revise,
+        finding: &Finding,
+        is_new: bool,
+    ) -> Option<Investigate> {
         let target = &revise.target;
         let stack = target.stack;
         if self.snapshot.base_of(stack).is_none() || finding.is_tentative {
@@ -82,10 +87,10 @@ impl<'a> EditEvidence<'a> {
         let address = target.address.as_ref();
         if revise.is_about_new_resource() {
             let is_own = is_new && adds_resource(self.snapshot, stack, address?);
-            return (!is_own).then(|| Learn::NotYourResource(target.clone()));
+            return (!is_own).then(|| Investigate::NotYourResource(target.clone()));
         }
         let applied_in = address.and_then(|it| self.find_applier(it));
-        (!is_new || applied_in.is_some()).then_some(Learn::MayBeApplied { stack, applied_in })
+        (!is_new || applied_in.is_some()).then_some(Investigate::MayBeApplied { stack, applied_in })
     }
 
     fn find_applier(&self, address: &Address) -> Option<StackId> {
@@ -107,7 +112,7 @@ pub fn advise_on_stale_state(snapshot: &Snapshot, stack: StackId) -> Option<Step
         return None;
     }
     let base = snapshot.base_of(stack)?.to_owned();
-    Some(Learn::StaleState { stack, base }.into())
+    Some(Investigate::StaleState { stack, base }.into())
 }
 
 /// Withdraws the remedy of a finding and adapts its help, if a colleague's apply may be the cause.
@@ -133,8 +138,10 @@ fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
         };
         match missing {
             MissingProof::NoBase => finding.text.help = Some(Help::for_author(step)),
-            MissingProof::InBase(base) => finding.text.set_step(Learn::AlreadyInBase(base)),
-            MissingProof::OldSubmodule(path) => finding.text.set_step(Learn::OldSubmodule(path)),
+            MissingProof::InBase(base) => finding.text.set_step(Investigate::AlreadyInBase(base)),
+            MissingProof::OldSubmodule(path) => {
+                finding.text.set_step(Investigate::OldSubmodule(path))
+            }
             MissingProof::OtherState(stack) => {
                 finding.text.set_step(Backend::RestoreAddress(stack));
                 if finding.is_data_loss() && !finding.has_custom_severity {

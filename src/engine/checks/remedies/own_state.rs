@@ -16,15 +16,15 @@
 use gantrycd_analysis::{AbandonedState, Snapshot};
 use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
 
-use crate::model::steps::{Backend, KeyEvidence, Learn, Step};
+use crate::model::steps::{Backend, Investigate, KeyEvidence, Step};
 
 /// The stack that must leave a shared state.
-pub(crate) enum Departure {
+pub(crate) enum StackToRelocate {
     Proven(StackId, KeyEvidence),
     Unknown { has_state: bool },
 }
 
-impl Departure {
+impl StackToRelocate {
     /// Decides which stack must leave the state. `stranger` is the only one of the `stacks` whose
     /// apply destroys recorded resources of the other.
     pub(crate) fn prove(
@@ -35,7 +35,9 @@ impl Departure {
     ) -> Self {
         let revision = snapshot.revision.as_ref();
         let is_edited = |id: &&StackId| {
-            abandoned.iter().any(|state| state.heirs == [**id])
+            abandoned
+                .iter()
+                .any(|state| state.relocated_stacks == [**id])
                 || revision.is_some_and(|it| it.edits_address(snapshot.stacks.lazy(**id)))
         };
         let is_new = |id: &&StackId| revision.is_some_and(|it| it.is_new_stack(**id));
@@ -80,7 +82,7 @@ impl Departure {
                 is_passed: stack.unit.is_none() && stack.backend_arguments.contains_key(argument),
             }
             .into(),
-            Self::Unknown { has_state } => Learn::WhoseState { has_state }.into(),
+            Self::Unknown { has_state } => Investigate::WhoseState { has_state }.into(),
         }
     }
 }

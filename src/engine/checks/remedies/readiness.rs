@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use gantrycd_inputs::project::StackId;
 
-use crate::model::steps::{Learn, Step};
+use crate::model::steps::{Investigate, Step};
 use crate::model::{Finding, Severity, codes};
 
 /// The stacks that shouldn't be applied yet, each with the code of a finding that says why.
@@ -36,7 +36,7 @@ impl UnreadyStacks {
         else {
             return;
         };
-        finding.text.set_step(Learn::NotReady {
+        finding.text.set_step(Investigate::NotReady {
             stack,
             code: code.to_owned(),
         });

@@ -19,7 +19,7 @@ use gantrycd_inputs::project::{StackId, is_editable};
 use super::target::{find_block, has_other_callers};
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::can_forget;
-use crate::model::steps::{Learn, Recipe, Step, TakeFix, Target};
+use crate::model::steps::{Investigate, Recipe, Step, TakeFix, Target};
 use crate::model::{Finding, Remedy};
 
 /// Each resource of a group has a finding, so a longer search would take quadratic time.
@@ -38,9 +38,9 @@ pub(crate) fn advise_release(
     match others.iter().find(|it| is_keeper(snapshot, **it)) {
         Some(keeper) => advise_handover(snapshot, row, keeper.stack),
         None if others.iter().all(|it| snapshot.knows_all_rows(it.stack)) => {
-            Learn::Recipe(Recipe::ChooseOwner).into()
+            Investigate::Recipe(Recipe::ChooseOwner).into()
         }
-        None => Learn::WhichStateOwns.into(),
+        None => Investigate::WhichStateOwns.into(),
     }
 }
 
@@ -48,19 +48,19 @@ pub(crate) fn advise_release(
 /// applies to every instance and caller, so anything shared needs a recipe instead.
 pub(crate) fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Step {
     if row.stack.is_elsewhere() {
-        return Learn::Recipe(Recipe::OtherRepository).into();
+        return Investigate::Recipe(Recipe::OtherRepository).into();
     }
     let target = Target::for_row(snapshot, row);
     let has_own_block =
         find_block(snapshot, row).is_some_and(|it| is_editable(&it.base().file.path));
     if has_other_callers(snapshot, row) {
-        Learn::SharedBlock(target, Recipe::SharedModule).into()
+        Investigate::SharedBlock(target, Recipe::SharedModule).into()
     } else if target.is_shared {
-        Learn::SharedBlock(target, Recipe::OneInstance).into()
+        Investigate::SharedBlock(target, Recipe::OneInstance).into()
     } else if has_own_block && can_forget(snapshot.stack(row)) {
         TakeFix::Release { target, keeper }.into()
     } else {
-        Learn::Recipe(Recipe::ForgetByHand).into()
+        Investigate::Recipe(Recipe::ForgetByHand).into()
     }
 }
 

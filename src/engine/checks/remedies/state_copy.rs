@@ -36,7 +36,7 @@ const RENAME_STEPS: [&str; 2] = [
 
 /// One state fits one new address, which no other stack has.
 pub(crate) struct StateCopy {
-    heir: StackId,
+    relocated_stack: StackId,
     /// The fetch that must first show that the new address is empty.
     check: Option<Command>,
 }
@@ -49,24 +49,33 @@ impl StateCopy {
         state: &AbandonedState,
         all: &[AbandonedState],
     ) -> Result<Self, Backend> {
-        if let Some(doubt) = find_doubt(snapshot, state, all) {
-            return Err(Backend::RestoreOrCompare(doubt));
+        if let Some(uncertainty) = find_uncertainty(snapshot, state, all) {
+            return Err(Backend::RestoreOrCompare(uncertainty));
         }
-        let heir = state.heirs[0];
+        let relocated_stack = state.relocated_stacks[0];
         let check = if state.is_for_workspaces {
-            Some(Command::fetch([heir.name(), "--all-workspaces"]))
-        } else if StateContent::new(snapshot.stacks.lazy(heir)) == StateContent::Empty {
+            Some(Command::fetch([relocated_stack.name(), "--all-workspaces"]))
+        } else if StateContent::new(snapshot.stacks.lazy(relocated_stack)) == StateContent::Empty {
             None
         } else {
-            Some(Command::fetch([heir.name()]))
+            Some(Command::fetch([relocated_stack.name()]))
         };
-        Ok(Self { heir, check })
+        Ok(Self {
+            relocated_stack,
+            check,
+        })
     }
 
     pub(crate) fn advise(self, finding: Finding) -> Finding {
-        let Self { heir, check } = self;
+        let Self {
+            relocated_stack,
+            check,
+        } = self;
         finding
-            .with_step(Backend::Copy { heir, check })
+            .with_step(Backend::Copy {
+                relocated_stack,
+                check,
+            })
             .with_details(COPY_STEPS)
     }
 
@@ -81,48 +90,50 @@ impl StateCopy {
 }
 
 /// Finds a reason why the state may not fit its heir, as a clause after "because".
-fn find_doubt(
+fn find_uncertainty(
     snapshot: &Snapshot,
     state: &AbandonedState,
     all: &[AbandonedState],
 ) -> Option<String> {
-    let [heir] = state.heirs[..] else {
+    let [relocated_stack] = state.relocated_stacks[..] else {
         return Some("its resources are now declared in several stacks".to_owned());
     };
     if let Some(other) = all
         .iter()
-        .find(|it| it.former != state.former && it.heirs.contains(&heir))
+        .find(|it| it.former != state.former && it.relocated_stacks.contains(&relocated_stack))
     {
         return Some(format!(
-            "{heir} also contains the configuration of {}",
+            "{relocated_stack} also contains the configuration of {}",
             other.former
         ));
     }
     if !state.is_for_workspaces
-        && let Some(other) = find_other_owner(snapshot, heir)
+        && let Some(other) = find_other_owner(snapshot, relocated_stack)
     {
         return Some(format!("the new address also belongs to {other}"));
     }
-    let cached = snapshot.stacks.lazy(heir).foreign_state.as_ref();
+    let cached = snapshot.stacks.lazy(relocated_stack).foreign_state.as_ref();
     if state.resource_count.is_none() && cached.is_some_and(|it| !it.file.rows.is_empty()) {
         return Some("it was last fetched from a third address, and may still be there".to_owned());
     }
     Some(match state.difference.as_ref()? {
-        DeploymentDifference::Place => format!("{heir} uses a different account or region"),
-        DeploymentDifference::Login => format!("{heir} uses different credentials"),
+        DeploymentDifference::Place => {
+            format!("{relocated_stack} uses a different account or region")
+        }
+        DeploymentDifference::Login => format!("{relocated_stack} uses different credentials"),
         DeploymentDifference::Input(name) => format!("{} has a different value", quote(name)),
         DeploymentDifference::MissingBlock(address) => {
             format!(
-                "{heir} doesn't declare {} and would destroy it",
+                "{relocated_stack} doesn't declare {} and would destroy it",
                 quote(address)
             )
         }
     })
 }
 
-/// Another stack that has the address of `heir`, or had it before the change.
-fn find_other_owner(snapshot: &Snapshot, heir: StackId) -> Option<StackId> {
-    let address = snapshot.stacks.lazy(heir).find_state_address()?;
+/// Another stack that has the address of `relocated_stack`, or had it before the change.
+fn find_other_owner(snapshot: &Snapshot, relocated_stack: StackId) -> Option<StackId> {
+    let address = snapshot.stacks.lazy(relocated_stack).find_state_address()?;
     let former = snapshot
         .revision
         .as_ref()
@@ -132,5 +143,5 @@ fn find_other_owner(snapshot: &Snapshot, heir: StackId) -> Option<StackId> {
         .flat_map(|claims| claims.states.owners(&address))
         .copied()
         .chain(former)
-        .find(|owner| *owner != heir)
+        .find(|owner| *owner != relocated_stack)
 }

@@ -17,14 +17,14 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, has_newly_unread_code};
 use gantrycd_base::text::{describe_stacks, join_briefly};
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack};
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::LazyStack;
 
 use crate::fixes::keep_fix::move_step;
 use crate::model::causes::Causes;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
-use crate::model::steps::Learn;
+use crate::model::steps::Investigate;
 use crate::model::{Finding, Remedy, Severity, codes};
 
 /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
@@ -108,7 +108,10 @@ fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
         | Subject::MissingImport
         | Subject::Order(_) => {
             stack.scopes.has_assumption()
-                && conflict.victims.iter().any(|it| !it.grade.is_possible())
+                && conflict
+                    .consumers
+                    .iter()
+                    .any(|it| !it.confidence.is_possible())
         }
         Subject::Output(_)
         | Subject::OutputValue(_)
@@ -152,7 +155,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
              that created it"
                 .to_owned(),
         );
-        finding.text.set_step(Learn::WhichStateOwns);
+        finding.text.set_step(Investigate::WhichStateOwns);
         return true;
     }
     limit_severity(finding);
@@ -173,16 +176,16 @@ pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
     let Some(conflict) = &finding.conflict else {
         return;
     };
-    let is_unread = |victim: &Victim| {
-        has_newly_unread_code(snapshot, victim.party.stack)
-            && match victim.party.row() {
+    let is_unread = |consumer: &AffectedConsumer| {
+        has_newly_unread_code(snapshot, consumer.party.stack)
+            && match consumer.party.row() {
                 Some(row) => snapshot.row(row).resource_id.is_none(),
-                None => victim.doubt.is_some(),
+                None => consumer.uncertainty.is_some(),
             }
     };
     if !finding.has_custom_severity
-        && !conflict.victims.is_empty()
-        && conflict.victims.iter().all(is_unread)
+        && !conflict.consumers.is_empty()
+        && conflict.consumers.iter().all(is_unread)
     {
         finding.severity = finding.severity.min(Severity::Information);
     }
@@ -204,7 +207,7 @@ fn needs_second_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     (is_removal || conflict.harm == Some(Harm::Overwrites))
         && (conflict.causes.iter().copied().all(has_collided)
             || conflict
-                .victims
+                .consumers
                 .iter()
-                .all(|victim| has_collided(victim.party)))
+                .all(|consumer| has_collided(consumer.party)))
 }

@@ -101,7 +101,7 @@ impl Baseline {
                 || backend_fingerprints(snapshot, finding)
                     .iter()
                     .any(|it| self.fingerprints.contains(it));
-            is_uncertain |= is_known && self.conflicts.is_none() && has_unhashed_victims(finding);
+            is_uncertain |= is_known && self.conflicts.is_none() && has_unhashed_consumers(finding);
             !is_known || finding.stops_apply()
         });
         is_uncertain
@@ -139,13 +139,13 @@ impl Baseline {
 }
 
 /// Whether a finding can gain a victim and keep its fingerprint.
-fn has_unhashed_victims(finding: &Finding) -> bool {
+fn has_unhashed_consumers(finding: &Finding) -> bool {
     finding.is_cause()
         && finding
             .conflict
             .as_ref()
             .is_some_and(|conflict| match conflict.subject {
-                ConflictSubject::State => conflict.victims.len() > 1,
-                _ => conflict.victims.len() > MAX_RELATED,
+                ConflictSubject::State => conflict.consumers.len() > 1,
+                _ => conflict.consumers.len() > MAX_RELATED,
             })
 }

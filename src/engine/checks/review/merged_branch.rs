@@ -101,8 +101,8 @@ fn describe_newer_text(snapshot: &Snapshot, finding: &Finding) -> Option<Finding
     let tip = snapshot.base_at(&newer.clone().next()?.path)?;
     let paths: BTreeSet<_> = newer.map(|it| snapshot.relative(&it.path)).collect();
     let names = quote_briefly(paths.len(), &paths);
-    let doubt = format!("this involves code in {names} that only exists in {tip}");
-    Some(FindingNote::from(doubt).because(format!("merge {tip} first")))
+    let uncertainty = format!("this involves code in {names} that only exists in {tip}");
+    Some(FindingNote::from(uncertainty).because(format!("merge {tip} first")))
 }
 
 /// Whether the user has the text at a location of the merge.

@@ -6,7 +6,7 @@
 use std::collections::{HashMap, HashSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_claims::{HarmDoubt, RowOrStack, WeakUse};
+use gantrycd_claims::{HarmUncertainty, RowOrStack, WeakUse};
 
 use super::assumptions::limit_to_revision;
 use super::baseline::Baseline;
@@ -104,11 +104,14 @@ fn ends_uses_of(finding: &Finding, proof: &Finding) -> bool {
         return false;
     };
     let has_edited_use = own
-        .victims
+        .consumers
         .iter()
-        .any(|victim| victim.doubt == Some(HarmDoubt::Weak(WeakUse::Edited)));
-    let leaving = own.victim_stacks();
+        .any(|consumer| consumer.uncertainty == Some(HarmUncertainty::Weak(WeakUse::Edited)));
+    let leaving = own.consumer_stacks();
     (finding.code == codes::APPLY_ORDER || has_edited_use)
         && (&own.subject, &own.causes) == (&other.subject, &other.causes)
-        && other.victim_stacks().iter().all(|it| leaving.contains(it))
+        && other
+            .consumer_stacks()
+            .iter()
+            .all(|it| leaving.contains(it))
 }

@@ -12,7 +12,7 @@
 
 use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::Span;
-use gantrycd_claims::{ConflictSubject, RowOrStack, Victims};
+use gantrycd_claims::{AffectedConsumers, ConflictSubject, RowOrStack};
 use gantrycd_inputs::config::AllowComment;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -31,7 +31,7 @@ pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
         || is_shown_at_calls(finding)
             && Anchor::calls(finding).all(|call| has_comment(snapshot, &call))
         || is_accepted_at_causes(snapshot, finding)
-        || is_accepted_by_victims(snapshot, finding)
+        || is_accepted_by_consumers(snapshot, finding)
         || is_accepted_at_other_side(snapshot, finding)
         || is_ignored_at_call(snapshot, finding, &finding.parties)
 }
@@ -58,7 +58,7 @@ pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
     finding.causes.locations().next().is_some()
         || finding.causes.deleted.is_some()
         || finding.asks_for_scope()
-        || list_victims(finding).is_some()
+        || list_consumers(finding).is_some()
         || find_other_side(finding).is_some()
         || finding.cycle.is_some()
         || ignorable_conflict(finding).is_some()
@@ -101,10 +101,10 @@ fn has_comment_at_cause(snapshot: &Snapshot, finding: &Finding, party: RowOrStac
 }
 
 /// Whether each reader or resource that an apply harms has a comment.
-fn is_accepted_by_victims(snapshot: &Snapshot, finding: &Finding) -> bool {
-    list_victims(finding).is_some_and(|victims| {
-        victims.iter().all(|victim| {
-            victim
+fn is_accepted_by_consumers(snapshot: &Snapshot, finding: &Finding) -> bool {
+    list_consumers(finding).is_some_and(|consumers| {
+        consumers.iter().all(|consumer| {
+            consumer
                 .location
                 .as_ref()
                 .is_some_and(|it| is_allowed_at(snapshot, finding, it))
@@ -112,14 +112,14 @@ fn is_accepted_by_victims(snapshot: &Snapshot, finding: &Finding) -> bool {
     })
 }
 
-fn list_victims(finding: &Finding) -> Option<&Victims> {
+fn list_consumers(finding: &Finding) -> Option<&AffectedConsumers> {
     let conflict = finding.conflict.as_ref()?;
     // Without a state, the removal of an output has victims, but no proven harm.
     let removes_output = conflict
         .missing_output()
         .is_some_and(|output| !output.is_recorded && finding.stack() == Some(output.owner));
-    (removes_output || finding.is_cause() && finding.listed_victims().is_some())
-        .then_some(&conflict.victims)
+    (removes_output || finding.is_cause() && finding.listed_consumers().is_some())
+        .then_some(&conflict.consumers)
 }
 
 /// Whether the change accepts a move, a shared state or a cycle in another stack. An older comment

@@ -183,7 +183,7 @@ impl FindingStore {
         let conflict = findings.and_then(|findings| findings.first()?.conflict.as_ref());
         files
             .len()
-            .max(conflict.map_or(0, |conflict| conflict.victims.len()))
+            .max(conflict.map_or(0, |conflict| conflict.consumers.len()))
     }
 
     /// Makes the next commit update the files whose lists depend on a comment in another file.

@@ -19,7 +19,7 @@ use rayon::prelude::*;
 use crate::evidence::anchors::{Anchor, Role};
 use crate::fixes::call_fix;
 use crate::fixes::generated_code::into_written;
-use crate::fixes::trial::{Trial, needs_no_plan, try_fix};
+use crate::fixes::validator::{FixValidator, needs_no_plan, try_fix};
 use crate::model::{Check, Edit, Finding, Fix, FixData, Severity};
 use crate::rules::tags::declaration_does_not_reach;
 
@@ -46,7 +46,7 @@ type FixSource = (&'static str, Location, Option<Arc<Path>>);
 pub struct FixLister<'a> {
     snapshot: &'a Snapshot,
     repeated: HashMap<FixSource, Vec<Fix>>,
-    trial: Trial<'a>,
+    validator: FixValidator<'a>,
     /// One stack for each resource of the file that a tag does not reach.
     unreached: BTreeSet<StackId>,
 }
@@ -56,7 +56,7 @@ impl<'a> FixLister<'a> {
         Self {
             snapshot,
             repeated: HashMap::new(),
-            trial: Trial::new(snapshot),
+            validator: FixValidator::new(snapshot),
             unreached: BTreeSet::new(),
         }
     }
@@ -79,7 +79,7 @@ impl<'a> FixLister<'a> {
     /// earlier finding had.
     pub fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         let mut fixes = self.untried_fixes(finding);
-        fixes.retain(|fix| self.trial.passes(fix));
+        fixes.retain(|fix| self.validator.passes(fix));
         fixes
     }
 
@@ -93,7 +93,7 @@ impl<'a> FixLister<'a> {
         if let Role::Call(call) = anchor.role {
             let comment =
                 call_fix(snapshot, finding, &call.location).and_then(|fix| finish(snapshot, fix));
-            fixes.extend(comment.filter(|fix| self.trial.passes(fix)));
+            fixes.extend(comment.filter(|fix| self.validator.passes(fix)));
             // A local module takes the ignore comment only at its resource.
             has_own_block = finding.is_harmful()
                 || call.location == finding.location
@@ -117,7 +117,7 @@ impl<'a> FixLister<'a> {
     pub fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
         self.untried_fixes(finding)
             .into_iter()
-            .find(|fix| fix.is_safe && self.trial.passes(fix))
+            .find(|fix| fix.is_safe && self.validator.passes(fix))
     }
 
     /// Returns the first fix that can be applied without asking. It edits a linked file under the
@@ -189,8 +189,8 @@ impl Finding {
     /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
     pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
         let mut fixes = list_untried(snapshot, self);
-        let mut trial = Trial::new(snapshot);
-        fixes.retain(|fix| trial.passes(fix));
+        let mut validator = FixValidator::new(snapshot);
+        fixes.retain(|fix| validator.passes(fix));
         fixes
     }
 }
@@ -345,9 +345,9 @@ fn is_further_reader(finding: &Finding) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|conflict| {
         conflict.missing_output().is_some()
-            && conflict.victims.len() * BYTES_PER_EDIT > MAX_REPEATED_BYTES
+            && conflict.consumers.len() * BYTES_PER_EDIT > MAX_REPEATED_BYTES
             && !conflict.causes.contains(&finding.parties[0])
-            && !finding.parties.contains(&conflict.victims.first().party)
+            && !finding.parties.contains(&conflict.consumers.first().party)
     })
 }
 

@@ -50,9 +50,9 @@ pub(super) fn is_ignored_at_call(
     }
     // As with a comment at a resource, one side is enough to end the conflict.
     let Some(duplicate) = duplicate else {
-        let mut victims = conflict.victims.iter();
+        let mut consumers = conflict.consumers.iter();
         return conflict.causes.iter().all(is_ignored) && !conflict.causes.is_empty()
-            || victims.all(|victim| is_ignored(&victim.party));
+            || consumers.all(|consumer| is_ignored(&consumer.party));
     };
     let mut remaining = duplicate
         .claimants()

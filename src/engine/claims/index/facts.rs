@@ -13,8 +13,8 @@ use gantrycd_identity::{Address, IdOrigin, Identity, Mode, Realm};
 use gantrycd_inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
 use gantrycd_plan::uses::StackIds;
 use gantrycd_plan::{
-    Action, Doubt, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead,
-    RowServers, Stack, StackOutputs, Successors,
+    Action, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead, RowServers,
+    Stack, StackOutputs, Successors, Uncertainty,
 };
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +23,7 @@ use crate::index::packed_uses::PackedUses;
 use crate::index::scoped_names::{ScopedNames, UnscopedName};
 use crate::index::search_results::SearchFacts;
 use crate::index::short_ids::ShortIds;
-use crate::model::{HarmDoubt, ObjectKey, Timing};
+use crate::model::{HarmUncertainty, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -173,11 +173,11 @@ impl StackFacts {
     }
 
     /// The reason why the stack may survive the removal of an object or an output that it reads.
-    pub fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
+    pub fn reader_uncertainty(&self, uncertainty: Option<&Uncertainty>) -> Option<HarmUncertainty> {
         if self.has_empty_state {
-            return Some(HarmDoubt::EmptyState);
+            return Some(HarmUncertainty::EmptyState);
         }
-        doubt.cloned().map(HarmDoubt::Use)
+        uncertainty.cloned().map(HarmUncertainty::Use)
     }
 
     /// Whether a row certainly uses another server than a row of another stack.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_inputs::project::StateAddress;
-use gantrycd_plan::{Action, Doubt, PossibleRead, Stack, find_recorded_reads};
+use gantrycd_plan::{Action, PossibleRead, Stack, Uncertainty, find_recorded_reads};
 use serde::{Deserialize, Serialize};
 
 use crate::index::facts::StackFacts;
@@ -18,8 +18,8 @@ pub(crate) struct OutputUse {
     /// Whether the stack's plan certainly fails without the output.
     pub is_required: bool,
     pub is_mocked_without_outputs: bool,
-    /// See [`OutputRead::doubt`](gantrycd_plan::OutputRead::doubt).
-    pub doubt: Option<Doubt>,
+    /// See [`OutputRead::uncertainty`](gantrycd_plan::OutputRead::uncertainty).
+    pub uncertainty: Option<Uncertainty>,
 }
 
 impl OutputUse {
@@ -39,7 +39,7 @@ pub(crate) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
         name: read.name.clone(),
         is_required: read.is_required,
         is_mocked_without_outputs: read.is_mocked_without_outputs,
-        doubt: read.doubt.clone(),
+        uncertainty: read.uncertainty.clone(),
     });
     uses.into_iter()
         .collect::<BTreeSet<_>>()
@@ -59,24 +59,26 @@ pub(crate) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
 impl StackFacts {
     /// The states whose outputs the stack uses as one value.
     pub(crate) fn escaping_states(&self) -> impl Iterator<Item = &StateAddress> {
-        let escaping = self.possible_reads.iter().filter(|it| it.doubt.is_none());
+        let escaping = self
+            .possible_reads
+            .iter()
+            .filter(|it| it.uncertainty.is_none());
         escaping.map(|read| &*read.state)
     }
 
     /// Whether the stack may use a changed output, and no reference decides by its name alone.
-    pub fn needs_rehearsal(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
+    pub fn needs_simulation(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
         let mut uses = self
             .uses_of_state(state)
             .iter()
             .filter(|used| used.name == name);
         let is_decided = owner.outputs.will_lack(name)
-            && (uses
-                .clone()
-                .any(|used| (used.is_required || used.doubt.is_some()) && !used.is_mocked(owner))
-                || self
-                    .possible_reads
-                    .iter()
-                    .any(|read| read.may_read(state, name)));
+            && (uses.clone().any(|used| {
+                (used.is_required || used.uncertainty.is_some()) && !used.is_mocked(owner)
+            }) || self
+                .possible_reads
+                .iter()
+                .any(|read| read.may_read(state, name)));
         !is_decided && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
     }
 

@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::Address;
-use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::placeholder::last_name;
 use gantrycd_inputs::project::{ResourceId, is_editable};
 use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
 use rustc_hash::FxBuildHasher;

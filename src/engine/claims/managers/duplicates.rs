@@ -27,7 +27,8 @@ use rustc_hash::FxHashSet;
 use crate::index::facts::StatePresence;
 use crate::index::object_uses::Claimant;
 use crate::model::{
-    Claimants, Conflict, ConflictSubject, Duplicate, Harm, ObjectKey, RowRef, Timing, Victim,
+    AffectedConsumer, Claimants, Conflict, ConflictSubject, Duplicate, Harm, ObjectKey, RowRef,
+    Timing,
 };
 
 impl Duplicate {
@@ -57,7 +58,9 @@ impl Duplicate {
             subject: ConflictSubject::Duplicate(key.clone()),
             causes: rows().map(Into::into).collect(),
             harm: None,
-            victims: rows().map(|row| Victim::new(row, false)).collect(),
+            consumers: rows()
+                .map(|row| AffectedConsumer::new(row, false))
+                .collect(),
             timing: Timing::AfterApply,
         };
         planned.are_several().then(|| Self {
@@ -100,10 +103,10 @@ impl Duplicate {
             let claims = self.claimants().clone();
             self.conflicts = vec![Conflict {
                 causes: claims.rows.iter().map(|row| (*row).into()).collect(),
-                victims: claims
+                consumers: claims
                     .rows
                     .iter()
-                    .map(|row| Victim::new(*row, false))
+                    .map(|row| AffectedConsumer::new(*row, false))
                     .collect(),
                 harm: None,
                 ..self.conflicts.swap_remove(0)
@@ -202,14 +205,14 @@ impl DuplicateSearch<'_> {
             .map(|causes| {
                 let harm = causes[0].1;
                 let keepers = self.keepers.iter().copied();
-                let victims = match causes {
+                let consumers = match causes {
                     [(only, _)] if harm.is_loss() => {
                         keepers.filter(|it| it.row() != *only).collect()
                     }
                     _ if harm.is_loss() => keepers.collect(),
                     _ => keepers.filter(is_blameless).collect(),
                 };
-                self.conflict(causes.iter().map(|it| it.0), Some(harm), victims, claims)
+                self.conflict(causes.iter().map(|it| it.0), Some(harm), consumers, claims)
             })
             .collect();
         // A further stack that creates the object changes nothing for those that share it already.
@@ -218,8 +221,13 @@ impl DuplicateSearch<'_> {
         let others: Vec<_> = claims.iter().copied().filter(is_blameless).collect();
         if !concerns_all && !others.is_empty() {
             let harm = self.is_unresolved().then_some(Harm::Overwrites);
-            let victims = others.iter().copied().filter(needs_object).collect();
-            conflicts.push(self.conflict(others.iter().map(Claimant::row), harm, victims, claims));
+            let consumers = others.iter().copied().filter(needs_object).collect();
+            conflicts.push(self.conflict(
+                others.iter().map(Claimant::row),
+                harm,
+                consumers,
+                claims,
+            ));
         }
         conflicts
     }
@@ -234,21 +242,26 @@ impl DuplicateSearch<'_> {
         self.planned.len() > 1 || may_destroy && !self.keepers.is_empty()
     }
 
-    /// Builds one conflict of the duplicate. If `victims` is empty, all claims are harmed.
+    /// Builds one conflict of the duplicate. If `consumers` is empty, all claims are harmed.
     fn conflict(
         &self,
         causes: impl Iterator<Item = RowRef>,
         harm: Option<Harm>,
-        victims: Vec<Claimant>,
+        consumers: Vec<Claimant>,
         all: &[Claimant],
     ) -> Conflict {
-        let victim = |it: &Claimant| Victim::new(it.row(), !it.object.timing.is_recorded());
-        let victims = if victims.is_empty() { all } else { &victims };
+        let consumer =
+            |it: &Claimant| AffectedConsumer::new(it.row(), !it.object.timing.is_recorded());
+        let consumers = if consumers.is_empty() {
+            all
+        } else {
+            &consumers
+        };
         Conflict {
             subject: ConflictSubject::Duplicate(self.key.clone()),
             causes: causes.map(Into::into).collect(),
             harm,
-            victims: victims.iter().map(victim).collect(),
+            consumers: consumers.iter().map(consumer).collect(),
             timing: self.timing,
         }
     }

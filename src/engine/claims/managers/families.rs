@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use gantrycd_identity::ParentObject;
 
 use crate::index::ClaimIndex;
-use crate::model::{Duplicate, Family, ObjectKey, RowRef};
+use crate::model::{Duplicate, DuplicateFamily, ObjectKey, RowRef};
 
 /// Updates the families of changed duplicates. Returns all their members, because the finding
 /// of each depends on the others.
@@ -66,7 +66,7 @@ pub fn is_listed_setting(claims: &ClaimIndex, setting: &Duplicate) -> bool {
     parents.any(|key| lists(&claims.duplicates[key], setting))
 }
 
-fn find_family<'a>(claims: &'a ClaimIndex, group: &Duplicate) -> Option<&'a Family> {
+fn find_family<'a>(claims: &'a ClaimIndex, group: &Duplicate) -> Option<&'a DuplicateFamily> {
     claims.families.get(&ParentObject::for_claim(
         &group.key.resource_type,
         &group.key.id,

@@ -17,7 +17,9 @@ use gantrycd_plan::Action;
 use crate::index::ClaimIndex;
 use crate::index::object_uses::Claimant;
 use crate::index::reach::can_reach;
-use crate::model::{Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, Timing, Victim};
+use crate::model::{
+    AffectedConsumer, Conflict, ConflictSubject, HarmUncertainty, ObjectKey, RowRef, Timing,
+};
 
 pub(crate) fn ignored_managers<'a>(
     claims: &'a ClaimIndex,
@@ -50,17 +52,17 @@ pub fn ignored_losses(
         let harmed = keepers.iter().filter(|keeper| {
             is_other_resource(claims, cause, keeper) && !are_separate([cause.row(), keeper.row()])
         });
-        let victims: Vec<_> = harmed
-            .map(|keeper| Victim {
-                doubt: Some(HarmDoubt::Ignored),
-                ..Victim::new(keeper.row(), !keeper.object.timing.is_recorded())
+        let consumers: Vec<_> = harmed
+            .map(|keeper| AffectedConsumer {
+                uncertainty: Some(HarmUncertainty::Ignored),
+                ..AffectedConsumer::new(keeper.row(), !keeper.object.timing.is_recorded())
             })
             .collect();
-        (!victims.is_empty()).then(|| Conflict {
+        (!consumers.is_empty()).then(|| Conflict {
             subject: ConflictSubject::IgnoredObject(key.clone()),
             causes: [cause.row().into()].into(),
             harm: Some(harm),
-            victims: victims.into(),
+            consumers: consumers.into(),
             timing: Timing::AfterApply,
         })
     };

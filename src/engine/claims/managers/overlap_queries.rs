@@ -35,11 +35,11 @@ pub fn reported_overlaps(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<
         }
         let cause = overlap.causes[0].stack;
         let compared = overlap
-            .victims
+            .consumers
             .iter()
-            .filter(|victim| claims.compares(cause, victim.party.stack));
-        overlap.victims = compared.cloned().collect();
-        (!overlap.victims.is_empty()).then_some(overlap)
+            .filter(|consumer| claims.compares(cause, consumer.party.stack));
+        overlap.consumers = compared.cloned().collect();
+        (!overlap.consumers.is_empty()).then_some(overlap)
     })
 }
 
@@ -56,8 +56,8 @@ pub fn overlapping_rows(claims: &ClaimIndex, row: RowRef) -> Vec<RowRef> {
     let mut rows = Vec::new();
     for overlap in overlaps_with_keys_of(claims, row) {
         if overlap.causing_row() == Some(row) {
-            rows.extend(overlap.victim_rows());
-        } else if overlap.has_victim(row) {
+            rows.extend(overlap.consumer_rows());
+        } else if overlap.has_consumer(row) {
             rows.extend(overlap.causing_row());
         }
     }
@@ -121,8 +121,8 @@ pub fn is_listed(claims: &ClaimIndex, overlap: &Conflict) -> bool {
                     .filter(|it| is_parent(it) && it.has_identity_of(&own));
                 let managers: FxHashSet<_> = parents.map(|parent| parent.stack.id).collect();
                 overlap
-                    .victim_rows()
-                    .all(|victim| managers.contains(&victim.stack))
+                    .consumer_rows()
+                    .all(|consumer| managers.contains(&consumer.stack))
             })
     };
     overlap.relation() == Some(OverlapRelation::Slot)
@@ -144,7 +144,7 @@ fn distinct_overlaps(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item
             rank(other) < rank(overlap)
                 && other.relation() == overlap.relation()
                 && other.harm == overlap.harm
-                && other.victim_rows().eq(overlap.victim_rows())
+                && other.consumer_rows().eq(overlap.consumer_rows())
         })
     })
 }

@@ -42,7 +42,8 @@ use crate::index::packed_uses::UseKey;
 use crate::index::table::{ClaimEntry, SortedEntries};
 use crate::index::{ClaimIndex, FactsChange, OptionalFacts};
 use crate::model::{
-    Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, Timing, Usage, Victim, Victims, harm,
+    AffectedConsumer, AffectedConsumers, Conflict, ConflictSubject, Harm, HarmUncertainty, RowRef,
+    Timing, Usage, harm,
 };
 
 /// Up to this number of users of a key, comparing their states in pairs is fastest.
@@ -71,7 +72,7 @@ struct KeyUsers<'a> {
     readers: Vec<usize>,
     /// Each use as a victim: first without its doubt, then with it. All conflicts of the key share
     /// these two lists.
-    victims: [OnceCell<Arc<[Victim]>>; 2],
+    consumers: [OnceCell<Arc<[AffectedConsumer]>>; 2],
 }
 
 impl<'a> KeyUsers<'a> {
@@ -95,7 +96,7 @@ impl<'a> KeyUsers<'a> {
         Self {
             staying,
             readers,
-            victims: Default::default(),
+            consumers: Default::default(),
             all,
         }
     }
@@ -114,7 +115,7 @@ impl<'a> KeyUsers<'a> {
 
     /// Turns the harmed uses into one victim for each row. A victim is new only if all its harmed
     /// uses are.
-    fn select_victims(&self, harm: Harm, mut harmed: Vec<usize>) -> Victims {
+    fn select_consumers(&self, harm: Harm, mut harmed: Vec<usize>) -> AffectedConsumers {
         harmed.dedup_by(|next, kept| {
             let is_same_row = self.all[*next].row() == self.all[*kept].row();
             if is_same_row && self.all[*kept].used.is_new() {
@@ -123,25 +124,25 @@ impl<'a> KeyUsers<'a> {
             is_same_row
         });
         // If both states have a slot, a victim that drops it destroys the object of the cause.
-        let has_doubts = harm != Harm::Overwrites;
-        let to_victim = |user: &KeyUser| {
-            let doubt = if has_doubts {
-                user.used.doubt.as_deref()
+        let has_uncertainties = harm != Harm::Overwrites;
+        let to_affected_consumer = |user: &KeyUser| {
+            let uncertainty = if has_uncertainties {
+                user.used.uncertainty.as_deref()
             } else {
                 None
             };
-            Victim {
-                doubt: match user.used.role() {
-                    _ if user.is_ignored => Some(HarmDoubt::Ignored),
-                    OverlapRole::Content => user.stack.reader_doubt(doubt),
-                    _ => doubt.cloned().map(HarmDoubt::Use),
+            AffectedConsumer {
+                uncertainty: match user.used.role() {
+                    _ if user.is_ignored => Some(HarmUncertainty::Ignored),
+                    OverlapRole::Content => user.stack.reader_uncertainty(uncertainty),
+                    _ => uncertainty.cloned().map(HarmUncertainty::Use),
                 },
-                ..Victim::new(user.row(), user.used.is_new())
+                ..AffectedConsumer::new(user.row(), user.used.is_new())
             }
         };
-        let list = self.victims[usize::from(has_doubts)]
-            .get_or_init(|| self.all.iter().map(to_victim).collect());
-        Victims::select(list, &harmed)
+        let list = self.consumers[usize::from(has_uncertainties)]
+            .get_or_init(|| self.all.iter().map(to_affected_consumer).collect());
+        AffectedConsumers::select(list, &harmed)
     }
 }
 
@@ -448,17 +449,17 @@ impl<'a> KeyUser<'a> {
             .iter()
             .map(|at| &users.all[*at])
             .filter(|it| self.can_meet(it));
-        let doubt = |user: &Self| user.used.doubt.as_deref().cloned();
-        let victims: Vec<_> = readers
+        let uncertainty = |user: &Self| user.used.uncertainty.as_deref().cloned();
+        let consumers: Vec<_> = readers
             .clone()
-            .map(|reader| Victim {
-                doubt: (reader
+            .map(|reader| AffectedConsumer {
+                uncertainty: (reader
                     .stack
                     .has_empty_state
-                    .then_some(HarmDoubt::EmptyState))
-                .or_else(|| doubt(reader).map(HarmDoubt::Use))
-                .or_else(|| doubt(self).map(HarmDoubt::Successor)),
-                ..Victim::new(reader.row(), reader.used.is_new())
+                    .then_some(HarmUncertainty::EmptyState))
+                .or_else(|| uncertainty(reader).map(HarmUncertainty::Use))
+                .or_else(|| uncertainty(self).map(HarmUncertainty::Successor)),
+                ..AffectedConsumer::new(reader.row(), reader.used.is_new())
             })
             .collect();
         let effects = readers.map(|reader| reader.used.effect);
@@ -470,7 +471,7 @@ impl<'a> KeyUser<'a> {
             }),
             causes: [self.row().into()].into(),
             harm: Some(Harm::Breaks),
-            victims: victims.into(),
+            consumers: consumers.into(),
             timing: Timing::AfterApply,
         })
     }
@@ -512,7 +513,7 @@ impl<'a> KeyUser<'a> {
             other.used.role() == OverlapRole::Content
                 // An imported object exists already.
                 && (other.used.action != Action::Create
-                    || !has_successor && other.used.doubt.is_none())
+                    || !has_successor && other.used.uncertainty.is_none())
                 && (other.used.effect != OverlapEffect::Breaks || !has_successor)
                 && !managers.contains(&other.stack.id)
         });
@@ -558,7 +559,7 @@ impl<'a> KeyUser<'a> {
             subject: ConflictSubject::Overlap(self.used.clone()),
             causes: [self.row().into()].into(),
             harm: Some(harm),
-            victims: users.select_victims(harm, harmed),
+            consumers: users.select_consumers(harm, harmed),
             timing: Timing::new(is_recorded, true),
         })
     }

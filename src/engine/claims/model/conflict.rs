@@ -13,15 +13,15 @@ use arcstr::ArcStr;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::{Doubt, OverlapUse};
+use gantrycd_plan::{OverlapUse, Uncertainty};
 use serde::{Deserialize, Serialize};
 
-use crate::model::grade::{Grade, Uncertainty};
+use crate::model::confidence::{Ambiguity, Confidence};
+use crate::model::consumers::AffectedConsumers;
 use crate::model::harm::Harm;
 use crate::model::keys::{ObjectKey, RowOrStack, RowRef};
 use crate::model::missing_output::MissingOutput;
 use crate::model::timing::Timing;
-use crate::model::victims::Victims;
 use crate::model::wait_reason::WaitReason;
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
@@ -31,10 +31,10 @@ pub struct Conflict {
     /// The rows or stacks whose apply does the harm. Never empty.
     pub causes: Arc<[RowOrStack]>,
     /// `None` if no apply does harm: the applies end a duplicate, an output never existed, or no
-    /// victim [is harmed](Victim::is_harmed).
+    /// victim [is harmed](AffectedConsumer::is_harmed).
     pub harm: Option<Harm>,
     /// All victims, never empty. Stacks that harm each other are both causes and victims.
-    pub victims: Victims,
+    pub consumers: AffectedConsumers,
     pub timing: Timing,
 }
 
@@ -49,9 +49,9 @@ pub enum ConflictSubject {
     Overlap(OverlapUse),
     /// An object that some victims read. Further victims can mention it.
     ReadObject(ObjectKey),
-    /// The object of the cause, whose id the victims mention. [`Victim::part`] is the attribute.
+    /// The object of the cause, whose id the victims mention. [`AffectedConsumer::part`] is the attribute.
     UsedObject,
-    /// The objects of the causes, which the victims have found by a search. [`Victim::part`] is the
+    /// The objects of the causes, which the victims have found by a search. [`AffectedConsumer::part`] is the
     /// criterion that the first object no longer meets, or else `filter`.
     SearchedObjects,
     /// An object of the cause that starts to meet the searches of the victims, beside their result.
@@ -88,31 +88,31 @@ pub enum ConflictSubject {
 
 /// A row or a stack that suffers the harm of a conflict.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub struct Victim {
+pub struct AffectedConsumer {
     pub party: RowOrStack,
     /// The harmed argument of the row, or the harmed resource of the stack.
     pub part: Option<ArcStr>,
     /// Whether it starts to use the subject only with its own next apply.
     pub is_new: bool,
     /// The evidence that it means the subject.
-    pub grade: Grade,
+    pub confidence: Confidence,
     /// Whether it is a data source or a backend without a row, which fails without the subject.
     pub is_read: bool,
     /// Whether it gets the subject from a data source, and has the grade of that.
     pub is_from_read: bool,
     /// The reason why its harm is not proven.
-    pub doubt: Option<HarmDoubt>,
+    pub uncertainty: Option<HarmUncertainty>,
     /// The text that uses the subject. The index has no spans, so the snapshot adds it.
     pub location: Option<Location>,
 }
 
 /// The reason why a victim may suffer no harm.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum HarmDoubt {
+pub enum HarmUncertainty {
     /// The victim may no longer use the subject after its own next apply.
-    Use(Doubt),
+    Use(Uncertainty),
     /// The cause may create a successor that the victim finds.
-    Successor(Doubt),
+    Successor(Uncertainty),
     /// The victim has an ignore comment, which may mean that its object is another one.
     Ignored,
     /// The state of the victim is empty, so it is harmed only if it is applied again.
@@ -155,13 +155,16 @@ pub enum WeakUse {
     /// The module or the instances of the owner are unknown, so it may have no such object.
     UnknownObject,
     /// The name may mean another object.
-    Possible(Uncertainty),
+    Possible(Ambiguity),
 }
 
-impl Victim {
+impl AffectedConsumer {
     /// Whether its harm is worth a warning.
     pub fn is_harmed(&self) -> bool {
-        !matches!(self.doubt, Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)))
+        !matches!(
+            self.uncertainty,
+            Some(HarmUncertainty::EmptyState | HarmUncertainty::Weak(_))
+        )
     }
 
     pub fn new(party: impl Into<RowOrStack>, is_new: bool) -> Self {
@@ -169,10 +172,10 @@ impl Victim {
             party: party.into(),
             part: None,
             is_new,
-            grade: Grade::Proven,
+            confidence: Confidence::Proven,
             is_read: false,
             is_from_read: false,
-            doubt: None,
+            uncertainty: None,
             location: None,
         }
     }
@@ -185,29 +188,30 @@ impl Conflict {
         subject: ConflictSubject,
         owner: RowOrStack,
         harm: Option<Harm>,
-        mut readers: Vec<Victim>,
+        mut readers: Vec<AffectedConsumer>,
     ) -> Option<Self> {
-        let is_applied = |reader: &Victim| reader.doubt != Some(HarmDoubt::EmptyState);
+        let is_applied =
+            |reader: &AffectedConsumer| reader.uncertainty != Some(HarmUncertainty::EmptyState);
         if readers.iter().any(is_applied) {
             readers.retain(is_applied);
         }
         (!readers.is_empty()).then(|| Self {
             subject,
             causes: [owner].into(),
-            harm: harm.filter(|_| readers.iter().any(Victim::is_harmed)),
-            victims: readers.into(),
+            harm: harm.filter(|_| readers.iter().any(AffectedConsumer::is_harmed)),
+            consumers: readers.into(),
             timing: Timing::AfterApply,
         })
     }
 
     /// A conflict between an owner and the users of its ids. `None` without users.
-    pub fn with_users(owner: RowRef, users: Vec<Victim>) -> Option<Self> {
+    pub fn with_users(owner: RowRef, users: Vec<AffectedConsumer>) -> Option<Self> {
         let subject = ConflictSubject::UsedObject;
         Self::with_readers(subject, owner.into(), Some(Harm::Breaks), users)
     }
 
     /// A conflict between the owners of some objects and the searches that have found only these.
-    pub fn with_searches(owners: &[RowRef], searches: Vec<Victim>) -> Option<Self> {
+    pub fn with_searches(owners: &[RowRef], searches: Vec<AffectedConsumer>) -> Option<Self> {
         let subject = ConflictSubject::SearchedObjects;
         let harm = Some(Harm::Breaks);
         Some(Self {
@@ -220,24 +224,27 @@ impl Conflict {
     pub fn breaking(
         subject: ConflictSubject,
         cause: impl Into<RowOrStack>,
-        victims: Vec<Victim>,
+        consumers: Vec<AffectedConsumer>,
     ) -> Option<Self> {
-        Self::with_readers(subject, cause.into(), Some(Harm::Breaks), victims)
+        Self::with_readers(subject, cause.into(), Some(Harm::Breaks), consumers)
     }
 
     /// Adds the users of an object to its readers.
-    pub fn add_users(&mut self, users: Vec<Victim>) {
+    pub fn add_users(&mut self, users: Vec<AffectedConsumer>) {
         let subject = self.subject.clone();
-        let victims = self.victims.iter().cloned().chain(users).collect();
-        if let Some(all) = Self::with_readers(subject, self.causes[0], Some(Harm::Breaks), victims)
+        let consumers = self.consumers.iter().cloned().chain(users).collect();
+        if let Some(all) =
+            Self::with_readers(subject, self.causes[0], Some(Harm::Breaks), consumers)
         {
             *self = all;
         }
     }
 
     /// Whether no victim is certainly harmed.
-    pub fn is_doubtful(&self) -> bool {
-        self.victims.iter().all(|victim| victim.doubt.is_some())
+    pub fn is_uncertain(&self) -> bool {
+        self.consumers
+            .iter()
+            .all(|consumer| consumer.uncertainty.is_some())
     }
 
     /// The first cause, if it is a row.
@@ -245,21 +252,23 @@ impl Conflict {
         self.causes[0].row()
     }
 
-    pub fn victim_rows(&self) -> impl Iterator<Item = RowRef> {
-        self.victims.iter().filter_map(|victim| victim.party.row())
+    pub fn consumer_rows(&self) -> impl Iterator<Item = RowRef> {
+        self.consumers
+            .iter()
+            .filter_map(|consumer| consumer.party.row())
     }
 
     /// Whether a row is a victim. The conflict must be an overlap, whose victims are sorted.
-    pub(crate) fn has_victim(&self, row: RowRef) -> bool {
-        self.victims.contains(row.into())
+    pub(crate) fn has_consumer(&self, row: RowRef) -> bool {
+        self.consumers.contains(row.into())
     }
 
     /// The stacks of the victims, sorted, each once.
-    pub fn victim_stacks(&self) -> Vec<StackId> {
+    pub fn consumer_stacks(&self) -> Vec<StackId> {
         let mut stacks: Vec<_> = self
-            .victims
+            .consumers
             .iter()
-            .map(|victim| victim.party.stack)
+            .map(|consumer| consumer.party.stack)
             .collect();
         stacks.sort_unstable();
         stacks.dedup();
@@ -268,8 +277,8 @@ impl Conflict {
 
     /// The causes, then the victims.
     pub fn parties(&self) -> impl Iterator<Item = RowOrStack> {
-        let victims = self.victims.iter().map(|victim| victim.party);
-        self.causes.iter().copied().chain(victims)
+        let consumers = self.consumers.iter().map(|consumer| consumer.party);
+        self.causes.iter().copied().chain(consumers)
     }
 
     /// Whether the stacks only overwrite each other, the next applies end the conflict, or a

@@ -120,11 +120,11 @@ impl Duplicate {
     }
 }
 
-pub(crate) type Families = OrdMap<ParentObject, Family>;
+pub(crate) type Families = OrdMap<ParentObject, DuplicateFamily>;
 
 /// The duplicates of one object and of its settings.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Family {
+pub(crate) struct DuplicateFamily {
     /// One for each realm.
     pub(crate) parents: OrdSet<ObjectKey>,
     pub(crate) settings: OrdSet<ObjectKey>,

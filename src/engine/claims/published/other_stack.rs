@@ -200,7 +200,7 @@ impl FactsBuilder {
                     name: name.clone(),
                     is_required: *is_required,
                     is_mocked_without_outputs: false,
-                    doubt: None,
+                    uncertainty: None,
                 });
             }
             // No publisher writes this use for such a key.

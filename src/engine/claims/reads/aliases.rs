@@ -54,7 +54,7 @@ pub(crate) fn alias_readers<'a>(claims: &'a ClaimIndex, alias: &ObjectKey) -> Ve
         };
         used.address.resource_type == object_type
             && used.realm == alias.realm
-            && name.doubt.is_none()
+            && name.uncertainty.is_none()
             && is_alias(&alias.id, &name.text, &used.id)
             && !claims.removed_objects.contains(&used.key())
     };

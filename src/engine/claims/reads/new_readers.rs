@@ -21,7 +21,7 @@ use crate::index::facts::{ObjectReader, StackFacts};
 use crate::index::object_uses::ObjectUser;
 use crate::index::table::{ClaimEntry, SortedEntries, object_hash};
 use crate::index::{ClaimIndex, FactsChange};
-use crate::model::{ObjectKey, SharedKey, Victim};
+use crate::model::{AffectedConsumer, ObjectKey, SharedKey};
 use crate::reads::readers::Reader;
 
 pub(crate) fn update_new_reads(claims: &mut ClaimIndex, changes: &[FactsChange]) {
@@ -68,7 +68,7 @@ pub(crate) fn new_readers<'a>(
         is_new: true,
         new_read: Some(read),
         name: Some(LookupName {
-            doubt: read.doubt.clone(),
+            uncertainty: read.uncertainty.clone(),
             ..LookupName::certain(read.name.clone())
         }),
     });
@@ -76,16 +76,19 @@ pub(crate) fn new_readers<'a>(
 }
 
 /// The read behind a victim of [`new_readers`].
-pub fn find_new_read<'a>(claims: &'a ClaimIndex, victim: &Victim) -> Option<&'a NewRead> {
+pub fn find_new_read<'a>(
+    claims: &'a ClaimIndex,
+    consumer: &AffectedConsumer,
+) -> Option<&'a NewRead> {
     let (None, Some(part), true) = (
-        victim.party.row,
-        &victim.part,
-        claims.has_stack(victim.party.stack),
+        consumer.party.row,
+        &consumer.part,
+        claims.has_stack(consumer.party.stack),
     ) else {
         return None;
     };
     claims
-        .facts(victim.party.stack)
+        .facts(consumer.party.stack)
         .new_reads
         .iter()
         .find(|read| part.contains(read.address.name.as_str()) && read.to_string() == part.as_str())

@@ -16,13 +16,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_inputs::project::{StackId, StateAddress};
-use gantrycd_plan::{Action, Doubt, ShapeChange};
+use gantrycd_plan::{Action, ShapeChange, Uncertainty};
 
 use crate::index::ClaimIndex;
 use crate::index::output_uses::OutputUse;
 use crate::managers::overlaps::overlapping_keys;
 use crate::model::{
-    Conflict, ConflictSubject, HarmDoubt, MissingOutput, SharedKey, Usage, Victim, harm,
+    AffectedConsumer, Conflict, ConflictSubject, HarmUncertainty, MissingOutput, SharedKey, Usage,
+    harm,
 };
 
 /// The states whose findings can depend on the possible reads of any stack.
@@ -38,7 +39,7 @@ fn possible_readers(
     owner: StackId,
     state: &StateAddress,
     name: &str,
-) -> impl Iterator<Item = Victim> {
+) -> impl Iterator<Item = AffectedConsumer> {
     claims.all_facts().filter_map(move |reader| {
         let read = reader
             .possible_reads
@@ -46,9 +47,9 @@ fn possible_readers(
             .find(|read| read.may_read(state, name))?;
         let is_compared =
             claims.compares(owner, reader.id) && !reader.state.is_same(&claims.facts(owner).state);
-        is_compared.then(|| Victim {
-            doubt: reader.reader_doubt(read.doubt.as_ref()),
-            ..Victim::new(reader.id, false)
+        is_compared.then(|| AffectedConsumer {
+            uncertainty: reader.reader_uncertainty(read.uncertainty.as_ref()),
+            ..AffectedConsumer::new(reader.id, false)
         })
     })
 }
@@ -72,32 +73,34 @@ fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress)
         }
         harm(*outputs.actions.get(name)?, Usage::Reads)
     };
-    let mut readers: BTreeMap<_, BTreeMap<StackId, Victim>> = BTreeMap::new();
+    let mut readers: BTreeMap<_, BTreeMap<StackId, AffectedConsumer>> = BTreeMap::new();
     for name in outputs.removed().filter(|name| harm_of(name).is_some()) {
-        let victims = possible_readers(claims, owner, state, name);
-        readers.insert(name, victims.map(|it| (it.party.stack, it)).collect());
+        let consumers = possible_readers(claims, owner, state, name);
+        readers.insert(name, consumers.map(|it| (it.party.stack, it)).collect());
     }
     for (reader, used) in uses_of_outputs(claims, state) {
         // A doubtful read of an output that never existed may be half-typed, or never
         // evaluated.
         let may_fail = used.is_required
-            || matches!(used.doubt, Some(Doubt::UnknownEnabled(_)))
-            || used.doubt.is_some() && harm_of(&used.name).is_some();
+            || matches!(used.uncertainty, Some(Uncertainty::UnknownEnabled(_)))
+            || used.uncertainty.is_some() && harm_of(&used.name).is_some();
         if may_fail
             && !used.is_mocked(claims.facts(owner))
             && claims.compares(owner, reader)
             && outputs.seems_to_lack(&used.name)
         {
-            let victim = Victim {
-                doubt: claims.facts(reader).reader_doubt(used.doubt.as_ref()),
-                ..Victim::new(reader, false)
+            let consumer = AffectedConsumer {
+                uncertainty: claims
+                    .facts(reader)
+                    .reader_uncertainty(used.uncertainty.as_ref()),
+                ..AffectedConsumer::new(reader, false)
             };
             // A required use follows the doubtful ones of its stack, and replaces them.
-            let victims = readers.entry(&used.name).or_default();
-            victims.insert(reader, victim);
+            let consumers = readers.entry(&used.name).or_default();
+            consumers.insert(reader, consumer);
         }
     }
-    let conflicts = readers.into_iter().filter_map(|(name, victims)| {
+    let conflicts = readers.into_iter().filter_map(|(name, consumers)| {
         let harm = harm_of(name);
         let subject = ConflictSubject::Output(MissingOutput {
             state: Arc::new(state.clone()),
@@ -106,7 +109,12 @@ fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress)
             is_recorded: harm.is_some(),
             shape_change: None,
         });
-        Conflict::with_readers(subject, owner.into(), harm, victims.into_values().collect())
+        Conflict::with_readers(
+            subject,
+            owner.into(),
+            harm,
+            consumers.into_values().collect(),
+        )
     });
     conflicts.collect()
 }
@@ -115,16 +123,16 @@ fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress)
 pub fn changed_output(
     claims: &ClaimIndex,
     output: MissingOutput,
-    mut readers: Vec<Victim>,
+    mut readers: Vec<AffectedConsumer>,
 ) -> Option<Conflict> {
     // The reader's empty state proves a teardown only if the owner's change may be a teardown
     // too.
     let empty_state = if output.shape_change.is_none_or(ShapeChange::may_be_teardown) {
-        HarmDoubt::EmptyState
+        HarmUncertainty::EmptyState
     } else {
-        HarmDoubt::Use(Doubt::EmptyState)
+        HarmUncertainty::Use(Uncertainty::EmptyState)
     };
-    doubt_empty_states(claims, &mut readers, &empty_state);
+    mark_empty_states_uncertain(claims, &mut readers, &empty_state);
     let owner = output.owner.into();
     let harm = harm(Action::Destroy, Usage::Reads);
     Conflict::with_readers(ConflictSubject::Output(output), owner, harm, readers)
@@ -135,16 +143,20 @@ pub fn changed_output(
 pub fn unfit_outputs(
     claims: &ClaimIndex,
     owner: StackId,
-    mut readers: Vec<Victim>,
+    mut readers: Vec<AffectedConsumer>,
 ) -> Option<Conflict> {
-    doubt_empty_states(claims, &mut readers, &HarmDoubt::EmptyState);
+    mark_empty_states_uncertain(claims, &mut readers, &HarmUncertainty::EmptyState);
     Conflict::with_readers(ConflictSubject::UnfitOutputs, owner.into(), None, readers)
 }
 
-fn doubt_empty_states(claims: &ClaimIndex, readers: &mut [Victim], doubt: &HarmDoubt) {
+fn mark_empty_states_uncertain(
+    claims: &ClaimIndex,
+    readers: &mut [AffectedConsumer],
+    uncertainty: &HarmUncertainty,
+) {
     for reader in readers {
         if claims.facts(reader.party.stack).has_empty_state {
-            reader.doubt = Some(doubt.clone());
+            reader.uncertainty = Some(uncertainty.clone());
         }
     }
 }

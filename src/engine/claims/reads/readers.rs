@@ -13,7 +13,7 @@
 //! empty.
 
 use gantrycd_identity::ResourceType;
-use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::{Action, LookupName, NewRead, Successor};
 
@@ -23,8 +23,8 @@ use crate::index::losses::removed_object;
 use crate::index::object_uses::Claimant;
 use crate::index::reach::can_reach;
 use crate::model::{
-    Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowOrStack, RowRef, StackDependency, Timing,
-    Usage, Victim, harm,
+    AffectedConsumer, Conflict, ConflictSubject, HarmUncertainty, ObjectKey, RowOrStack, RowRef,
+    StackDependency, Timing, Usage, harm,
 };
 use crate::reads::aliases::alias_readers;
 use crate::reads::new_readers::new_readers;
@@ -47,14 +47,14 @@ pub type OwnerlessReader<'a> = (RowRef, &'a str, &'a LookupName);
 #[derive(PartialEq, Eq)]
 pub(crate) enum Succession {
     Certain,
-    Possible(HarmDoubt),
+    Possible(HarmUncertainty),
     Impossible,
 }
 
 impl Succession {
-    pub(crate) fn into_doubt(self) -> Option<HarmDoubt> {
+    pub(crate) fn into_uncertainty(self) -> Option<HarmUncertainty> {
         match self {
-            Self::Possible(doubt) => Some(doubt),
+            Self::Possible(uncertainty) => Some(uncertainty),
             Self::Certain | Self::Impossible => None,
         }
     }
@@ -91,14 +91,14 @@ pub fn broken_readers(claims: &ClaimIndex, owner: RowRef, readers: &[Reader]) ->
     if claimant.has_equal_successor(&managers) {
         return None;
     }
-    let victims = readers
+    let consumers = readers
         .iter()
-        .filter_map(|reader| as_victim(claims, claimant, reader));
+        .filter_map(|reader| as_consumer(claims, claimant, reader));
     Conflict::with_readers(
         ConflictSubject::ReadObject(key),
         owner.into(),
         harm(claimant.role.action, Usage::Reads),
-        victims.collect(),
+        consumers.collect(),
     )
 }
 
@@ -177,7 +177,7 @@ pub fn empties_object(claims: &ClaimIndex, owner: RowRef) -> bool {
 
 /// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
 /// certainly finds a successor.
-fn as_victim(claims: &ClaimIndex, owner: &Claimant, reader: &Reader) -> Option<Victim> {
+fn as_consumer(claims: &ClaimIndex, owner: &Claimant, reader: &Reader) -> Option<AffectedConsumer> {
     let stack = claims.facts(reader.party.stack);
     let wanted = reader.name.as_ref()?;
     let succession = if empties_object(claims, owner.row()) {
@@ -190,11 +190,11 @@ fn as_victim(claims: &ClaimIndex, owner: &Claimant, reader: &Reader) -> Option<V
     if succession == Succession::Certain {
         return None;
     }
-    let doubt = stack.reader_doubt(wanted.doubt.as_ref());
-    Some(Victim {
-        doubt: doubt.or(succession.into_doubt()),
+    let uncertainty = stack.reader_uncertainty(wanted.uncertainty.as_ref());
+    Some(AffectedConsumer {
+        uncertainty: uncertainty.or(succession.into_uncertainty()),
         part: reader.new_read.map(|read| read.to_string().into()),
-        ..Victim::new(reader.party, reader.is_new)
+        ..AffectedConsumer::new(reader.party, reader.is_new)
     })
 }
 
@@ -228,19 +228,21 @@ impl StackFacts {
         old: &ObjectKey,
         wanted: &LookupName,
     ) -> Succession {
-        let mut first_doubt = None;
+        let mut first_uncertainty = None;
         for successor in self.successors.find(wanted) {
             if successor.resource_type == old.resource_type
                 && self.is_in_reach(row, successor, wanted)
             {
-                let Some(doubt) = &successor.doubt else {
+                let Some(uncertainty) = &successor.uncertainty else {
                     return Succession::Certain;
                 };
-                first_doubt.get_or_insert(doubt);
+                first_uncertainty.get_or_insert(uncertainty);
             }
         }
-        match first_doubt {
-            Some(doubt) => Succession::Possible(HarmDoubt::Successor(doubt.clone())),
+        match first_uncertainty {
+            Some(uncertainty) => {
+                Succession::Possible(HarmUncertainty::Successor(uncertainty.clone()))
+            }
             None => Succession::Impossible,
         }
     }
@@ -268,6 +270,6 @@ impl StackFacts {
         // The name of a role finds it below any path, and a label may stand for the old account.
         let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
         other_ids
-            .is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_stand_in(&new.id))
+            .is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_placeholder(&new.id))
     }
 }

@@ -15,19 +15,20 @@ use gantrycd_plan::uses::{LinkedBlock, ObjectName, RowMention};
 
 use crate::index::ClaimIndex;
 use crate::index::table::ClaimEntry;
-use crate::model::{Grade, RowOrStack, RowRef};
+use crate::model::{Confidence, RowOrStack, RowRef};
 use crate::uses::configured::ConfiguredUses;
 use crate::uses::mentions::{mention_at, mention_entries};
 use crate::uses::names::{NameOwner, NameUse, find_named_objects};
 
 /// With more objects of one name, the meaning of each mention is kept. Each of them asks for it.
-const FEW_NAMESAKES: usize = 16;
+const COMMON_NAME_THRESHOLD: usize = 16;
 
 /// The objects that a mention means in the index of the workspace, by the address of the mention.
-pub(crate) type KnownMeanings = DashMap<usize, Vec<(RowOrStack, Option<Arc<LinkedBlock>>, Grade)>>;
+pub(crate) type KnownMeanings =
+    DashMap<usize, Vec<(RowOrStack, Option<Arc<LinkedBlock>>, Confidence)>>;
 
 /// Whether an object of this index has a name that many others have too.
-pub(crate) fn has_many_namesakes(
+pub(crate) fn has_common_name(
     claims: &ClaimIndex,
     owner: &NameOwner,
     configured: &ConfiguredUses,
@@ -35,8 +36,11 @@ pub(crate) fn has_many_namesakes(
     let name = owner.name.id;
     let stack = owner.facts.id;
     let count = claims.name_entries.with_hash(name.into()).len()
-        + configured.names_with(name).take(FEW_NAMESAKES + 1).count();
-    count > FEW_NAMESAKES
+        + configured
+            .names_with(name)
+            .take(COMMON_NAME_THRESHOLD + 1)
+            .count();
+    count > COMMON_NAME_THRESHOLD
     && !claims.is_between_repositories
     && claims.has_stack(stack)
     && std::ptr::eq(claims.facts(stack), owner.facts)
@@ -44,12 +48,12 @@ pub(crate) fn has_many_namesakes(
     && owner.block.is_none_or(|block| configured.names_in(stack, name).any(|it| it.block == *block))
 }
 
-pub(crate) fn find_grade_among_many(
+pub(crate) fn find_confidence_among_many(
     claims: &ClaimIndex,
     used: &NameUse,
     owner: &NameOwner,
     configured: &ConfiguredUses,
-) -> Option<Grade> {
+) -> Option<Confidence> {
     let to_party = |owner: &NameOwner| RowOrStack {
         stack: owner.facts.id,
         row: owner.row,
@@ -60,13 +64,13 @@ pub(crate) fn find_grade_among_many(
         .or_insert_with(|| {
             find_named_objects(claims, used, configured, None)
                 .into_iter()
-                .map(|(it, grade)| (to_party(&it), it.block.cloned(), grade))
+                .map(|(it, confidence)| (to_party(&it), it.block.cloned(), confidence))
                 .collect()
         });
-    let (.., grade) = meant
+    let (.., confidence) = meant
         .iter()
         .find(|(party, block, _)| *party == to_party(owner) && block.as_ref() == owner.block)?;
-    Some(*grade)
+    Some(*confidence)
 }
 
 /// The part of [`rows_mentioning`] whose attribute points to the type of an object.
@@ -75,8 +79,8 @@ pub(crate) fn rows_pointing_to<'a>(
     name: &ObjectName,
 ) -> Vec<(RowRef, &'a RowMention)> {
     let points_to_type = |entry: &&ClaimEntry| {
-        let pointer = mention_at(claims, entry).1.mention.pointer;
-        pointer.is_none_or(|it| it.fit(name.words) > Fit::None)
+        let target_types = mention_at(claims, entry).1.mention.target_types;
+        target_types.is_none_or(|it| it.fit(name.words) > Fit::None)
     };
     let search = || {
         mention_entries(claims, name.id)

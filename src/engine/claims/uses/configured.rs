@@ -8,19 +8,19 @@ use std::sync::Arc;
 
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::uses::{ArgumentIds, CarriedObject, DeclaredName, IdArgument, Reference};
+use gantrycd_plan::uses::{ArgumentIds, DeclaredName, ExportedObject, IdArgument, Reference};
 use rustc_hash::FxHashMap;
 
 use crate::model::RowOrStack;
 use crate::uses::common_names::KnownMeanings;
-use crate::uses::references::{CarriedUse, join_references};
+use crate::uses::references::{ExportedValueDependency, join_references};
 
 #[derive(Default)]
 pub struct ConfiguredUses {
     arguments: HashIndex<IdArgument>,
     names: HashIndex<DeclaredName>,
     /// Sorted by owner.
-    pub carried: Vec<CarriedUse>,
+    pub exported: Vec<ExportedValueDependency>,
     pub(crate) meanings: KnownMeanings,
 }
 
@@ -89,20 +89,20 @@ impl ConfiguredUses {
     /// passes on.
     pub fn new(
         stacks: &[(StackId, &ArgumentIds)],
-        former: &[(StackId, CarriedObject)],
+        former: &[(StackId, ExportedObject)],
         is_applied: impl Fn(StackId, &Reference) -> bool,
     ) -> Self {
         Self {
             arguments: HashIndex::new(stacks, |ids| &ids.known, |it| it.mention.id),
             names: HashIndex::new(stacks, |ids| &ids.declared, |it| it.name.id),
-            carried: join_references(stacks, former, is_applied),
+            exported: join_references(stacks, former, is_applied),
             meanings: KnownMeanings::default(),
         }
     }
 
     /// The uses of the object of a row, or of all objects of a stack that no state has.
-    pub fn carried_from(&self, owner: RowOrStack) -> &[CarriedUse] {
-        let rest = &self.carried[self.carried.partition_point(|it| it.owner < owner)..];
+    pub fn exported_from(&self, owner: RowOrStack) -> &[ExportedValueDependency] {
+        let rest = &self.exported[self.exported.partition_point(|it| it.owner < owner)..];
         &rest[..rest.partition_point(|it| it.owner == owner)]
     }
 

@@ -22,12 +22,12 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::index::ClaimIndex;
 use crate::index::reach::{can_use_id, may_share_objects};
-use crate::model::{Grade, RowOrStack, RowRef, Timing, Uncertainty};
+use crate::model::{Ambiguity, Confidence, RowOrStack, RowRef, Timing};
 use crate::uses::configured::ConfiguredUses;
 use crate::uses::names::{NameOwner, NameUse, find_named_objects};
 use crate::uses::references::as_user;
 use crate::uses::users::{
-    User, grade_id_argument, grade_id_mention, object_of, users_of, users_of_name,
+    User, object_of, rate_id_argument, rate_id_mention, users_of, users_of_name,
 };
 
 /// An attribute has an id or a name of another stack's object.
@@ -37,7 +37,7 @@ pub struct Link {
     /// The top-level attribute of the user.
     pub attribute: ArcStr,
     pub owner: LinkEnd,
-    pub grade: Grade,
+    pub confidence: Confidence,
     pub kind: MentionKind,
     pub timing: Timing,
     /// Whether the plan of the user fails without the object.
@@ -144,7 +144,7 @@ pub fn links_to_blocks(
     let mut links: Vec<_> = owners
         .flat_map(|it| links_to_name(claims, it, configured))
         .collect();
-    for used in configured.carried_from(stack.into()) {
+    for used in configured.exported_from(stack.into()) {
         if is_wanted(&used.block) && may_share_objects(claims, stack, used.user.stack) {
             let owner = LinkEnd::new(used.owner, Some(&used.block));
             let source = Source::Argument(&used.argument);
@@ -153,7 +153,7 @@ pub fn links_to_blocks(
                 used.user.stack,
                 source,
                 owner,
-                (used.grade, true),
+                (used.confidence, true),
             ));
         }
     }
@@ -177,9 +177,11 @@ fn to_links(
     is_declared: bool,
 ) -> Vec<Link> {
     let links = users.into_iter().filter_map(|user| {
-        let (stack, source, grade) = match user {
-            User::Mention(row, used, grade) => (row.stack, Source::Row(used), grade),
-            User::Argument(party, it, grade) => (party.stack, Source::Argument(it), grade),
+        let (stack, source, confidence) = match user {
+            User::Mention(row, used, confidence) => (row.stack, Source::Row(used), confidence),
+            User::Argument(party, it, confidence) => {
+                (party.stack, Source::Argument(it), confidence)
+            }
             // These are duplicates, dependencies and overlaps.
             User::Manager(_)
             | User::IgnoredManager(_)
@@ -189,7 +191,13 @@ fn to_links(
                 return None;
             }
         };
-        to_link(claims, stack, source, owner.clone(), (grade, is_declared))
+        to_link(
+            claims,
+            stack,
+            source,
+            owner.clone(),
+            (confidence, is_declared),
+        )
     });
     links.collect()
 }
@@ -253,7 +261,7 @@ fn find_links(
     let mut links = links_by_ids(claims, stacks, configured, is_wanted);
     let users: FxHashSet<_> = stacks.iter().collect();
     for used in configured
-        .carried
+        .exported
         .iter()
         .filter(|it| users.contains(&it.user.stack))
     {
@@ -289,8 +297,8 @@ pub fn links_by_ids(
             .chain(arguments)
             .filter(|(used, _)| is_wanted(used.mention.id))
         {
-            for (owner, grade) in find_named_objects(claims, &used, configured, None) {
-                let evidence = (grade, owner.block.is_some());
+            for (owner, confidence) in find_named_objects(claims, &used, configured, None) {
+                let evidence = (confidence, owner.block.is_some());
                 links.extend(to_link(claims, stack, source, to_end(&owner), evidence));
             }
             if used.mention.is_id() {
@@ -304,9 +312,9 @@ pub fn links_by_ids(
     for facts in claims.all_facts().take_while(|_| !wanted.is_empty()) {
         for &(row, id) in &facts.ids.owned.ids {
             for (used, source) in wanted.get(&id).into_iter().flatten() {
-                let grade = match source {
-                    Source::Row(used) => grade_id_mention(used),
-                    Source::Argument(argument) => grade_id_argument(argument),
+                let confidence = match source {
+                    Source::Row(used) => rate_id_mention(used),
+                    Source::Argument(argument) => rate_id_argument(argument),
                 };
                 if can_use_id(claims, used.user, facts, row, id) {
                     let owner = facts.row(row).into();
@@ -315,7 +323,7 @@ pub fn links_by_ids(
                         used.user.stack,
                         *source,
                         owner,
-                        (grade, false),
+                        (confidence, false),
                     ));
                 }
             }
@@ -331,7 +339,7 @@ fn to_link(
     stack: StackId,
     source: Source,
     owner: LinkEnd,
-    (grade, is_declared): (Grade, bool),
+    (confidence, is_declared): (Confidence, bool),
 ) -> Option<Link> {
     // Without a state, the code is the best evidence for the present.
     let is_new = |stack| claims.facts(stack).state.is_known();
@@ -348,7 +356,7 @@ fn to_link(
             LinkEnd::new(RowOrStack { stack, row: it.row }, Some(&it.block)),
             &it.mention,
             it.is_read,
-            !is_new(stack) || it.is_carried || it.row.is_none() && !it.is_new,
+            !is_new(stack) || it.is_exported || it.row.is_none() && !it.is_new,
             true,
         ),
     };
@@ -357,7 +365,7 @@ fn to_link(
         user,
         attribute: mention.attribute.clone(),
         owner,
-        grade,
+        confidence,
         kind: mention.kind,
         timing: Timing::new(is_recorded, is_planned),
         is_read,
@@ -370,12 +378,14 @@ fn merge_links(claims: &ClaimIndex, mut links: Vec<Link>) -> Vec<Link> {
     links.sort_unstable();
     links.dedup_by(|a, b| (&a.user, &a.attribute, &a.owner) == (&b.user, &b.attribute, &b.owner));
     // A guess adds nothing to an attribute whose object is known.
-    let known = links.iter().filter(|link| link.grade == Grade::Proven);
+    let known = links
+        .iter()
+        .filter(|link| link.confidence == Confidence::Proven);
     let known: FxHashSet<_> = known
         .map(|it| (it.user.clone(), it.attribute.clone()))
         .collect();
     links.retain(|link| {
-        let is_needless = link.grade == Grade::Possible(Uncertainty::UnknownValues)
+        let is_needless = link.confidence == Confidence::Possible(Ambiguity::UnknownValues)
             && known.contains(&(link.user.clone(), link.attribute.clone()));
         !(is_needless || link.is_read && is_dependency(claims, link))
     });

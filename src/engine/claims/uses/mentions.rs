@@ -27,7 +27,7 @@ use crate::index::reach::can_use_id;
 use crate::index::table::{ClaimEntry, SortedEntries};
 use crate::index::{ClaimIndex, FactsChange};
 use crate::managers::overlap_queries::{overlaps_caused_by, passes_name_on};
-use crate::model::{ObjectKey, RowRef, SharedKey, Victim};
+use crate::model::{AffectedConsumer, ObjectKey, RowRef, SharedKey};
 use crate::reads::aliases::aliases_for;
 use crate::reads::readers::{Succession, empties_object};
 use crate::reads::searches::is_searched;
@@ -141,7 +141,7 @@ pub(crate) fn has_equal_successor(claims: &ClaimIndex, owner: RowRef, key: &Obje
 }
 
 /// Whether the cloud refuses to delete the object of a row while this user has its id.
-pub fn is_held_by(claims: &ClaimIndex, owner: RowRef, user: &Victim) -> bool {
+pub fn is_held_by(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> bool {
     let (Some(key), Some(attribute)) = (removed_object(claims, owner), &user.part) else {
         return false;
     };
@@ -161,13 +161,13 @@ pub fn holds_object(claims: &ClaimIndex, owner: RowRef, used: &RowMention) -> bo
 }
 
 /// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
-pub fn is_bound_to(claims: &ClaimIndex, owner: RowRef, user: &Victim) -> bool {
+pub fn is_bound_to(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> bool {
     lost_mentions(claims, owner, user)
         .any(|it| it.action != Action::Create && it.mention.kind == MentionKind::Binding)
 }
 
 /// Whether a user has the id of a row's object, and not only one of its names.
-fn has_full_id(claims: &ClaimIndex, owner: RowRef, user: &Victim) -> bool {
+fn has_full_id(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> bool {
     let lost = claims.facts(owner.stack).ids.lost_by_row(owner.row);
     let mut ids = Vec::new();
     if let Some(text) = lost.and_then(|it| it.full_id.as_ref()) {
@@ -181,7 +181,7 @@ fn has_full_id(claims: &ClaimIndex, owner: RowRef, user: &Victim) -> bool {
 fn lost_mentions<'a>(
     claims: &'a ClaimIndex,
     owner: RowRef,
-    user: &Victim,
+    user: &AffectedConsumer,
 ) -> impl Iterator<Item = &'a RowMention> {
     let lost = claims.facts(owner.stack).ids.lost_by_row(owner.row);
     let ids = &claims.facts(user.party.stack).ids;
@@ -217,26 +217,31 @@ fn find_succession(claims: &ClaimIndex, owner: RowRef) -> Succession {
 
 /// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
 /// doubts that the facts show.
-pub fn harmed_users(claims: &ClaimIndex, owner: RowRef, mut users: Vec<Victim>) -> Vec<Victim> {
+pub fn harmed_users(
+    claims: &ClaimIndex,
+    owner: RowRef,
+    mut users: Vec<AffectedConsumer>,
+) -> Vec<AffectedConsumer> {
     let overlaps = overlaps_caused_by(claims, owner);
-    let mut named: BTreeSet<_> = overlaps.flat_map(|it| it.victim_stacks()).collect();
+    let mut named: BTreeSet<_> = overlaps.flat_map(|it| it.consumer_stacks()).collect();
     let key = removed_object(claims, owner);
     let managers = key.iter().flat_map(|key| claims.managers_of(key));
     named.extend(managers.map(|manager| manager.stack.id));
     users.retain(|user| !named.contains(&user.party.stack));
 
     let succession = find_succession(claims, owner);
-    let needs_old_object =
-        |user: &Victim| is_held_by(claims, owner, user) || is_bound_to(claims, owner, user);
+    let needs_old_object = |user: &AffectedConsumer| {
+        is_held_by(claims, owner, user) || is_bound_to(claims, owner, user)
+    };
     users.retain(|user| succession != Succession::Certain || needs_old_object(user));
     if passes_name_on(claims, owner) {
         users.retain(|user| needs_old_object(user) || has_full_id(claims, owner, user));
     }
-    let successor = succession.into_doubt();
+    let successor = succession.into_uncertainty();
     for user in &mut users {
-        let empty = claims.facts(user.party.stack).reader_doubt(None);
+        let empty = claims.facts(user.party.stack).reader_uncertainty(None);
         let successor = successor.clone().filter(|_| !needs_old_object(user));
-        user.doubt = empty.or(user.doubt.take()).or(successor);
+        user.uncertainty = empty.or(user.uncertainty.take()).or(successor);
     }
     users
 }

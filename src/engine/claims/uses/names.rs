@@ -27,12 +27,12 @@ use gantrycd_plan::{Action, Place, PlaceMatch};
 use crate::index::facts::{ObjectUse, StackFacts};
 use crate::index::table::{ClaimEntry, SortedEntries};
 use crate::index::{ClaimIndex, FactsChange};
-use crate::model::{Grade, RowOrStack, StackDependency, Uncertainty};
-use crate::uses::common_names::{find_grade_among_many, has_many_namesakes};
+use crate::model::{Ambiguity, Confidence, RowOrStack, StackDependency};
+use crate::uses::common_names::{find_confidence_among_many, has_common_name};
 use crate::uses::configured::ConfiguredUses;
 
 /// A name of more recorded objects than this is no generated id, and an equal text says nothing.
-const MAX_NAMESAKES: usize = 64;
+const MAX_OBJECTS_PER_NAME: usize = 64;
 
 /// A block has a name or an id.
 #[derive(Clone, Copy)]
@@ -148,7 +148,7 @@ pub(crate) fn find_named_objects<'a>(
     used: &NameUse,
     configured: &'a ConfiguredUses,
     also: Option<NameOwner<'a>>,
-) -> Vec<(NameOwner<'a>, Grade)> {
+) -> Vec<(NameOwner<'a>, Confidence)> {
     let mut best = None;
     let mut winners = Vec::new();
     let known = list_candidates(claims, used.mention.id, configured);
@@ -158,33 +158,33 @@ pub(crate) fn find_named_objects<'a>(
         .chain(also)
         .filter(|it| !is_crowded || it.name.form != NameForm::Generated)
     {
-        let Some((rank, grade)) = rank_candidate(claims, used, &owner, configured) else {
+        let Some((rank, confidence)) = rank_candidate(claims, used, &owner, configured) else {
             continue;
         };
         if Some(rank) > best {
             (best, winners) = (Some(rank), Vec::new());
         }
         if Some(rank) == best {
-            winners.push((owner, grade));
+            winners.push((owner, confidence));
         }
     }
     if winners.iter().any(|(owner, _)| is_own(claims, used, owner)) {
         return Vec::new();
     }
     break_ties(used.user.stack, &mut winners);
-    winners.retain(|(owner, grade)| {
+    winners.retain(|(owner, confidence)| {
         // The index shows too little of another repository to judge an equal text there.
         let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
         claims.compares(owner.facts.id, used.user.stack)
-            && !(is_far && grade.is_possible())
-            && !(is_crowded && grade.is_only_equal())
+            && !(is_far && confidence.is_possible())
+            && !(is_crowded && confidence.is_only_equal())
     });
     winners
 }
 
 /// Whether an heir exists: an object with a name or an id that an object of `stack` had in an
 /// older revision.
-pub fn has_heir(
+pub fn has_object_with_former_name(
     claims: &ClaimIndex,
     stack: StackId,
     name: &ObjectName,
@@ -192,18 +192,18 @@ pub fn has_heir(
     may_share_scope: impl Fn(StackId) -> bool,
 ) -> bool {
     let mut ids = claims.facts(stack).ids.owned.ids.iter();
-    let mut namesakes = list_candidates(claims, name.id, configured);
+    let mut candidates = list_candidates(claims, name.id, configured);
     ids.any(|(_, id)| *id == name.id)
-        || namesakes.any(|heir| {
+        || candidates.any(|candidate| {
             // The objects of an unread module can have any type.
-            let may_have_type = !name.words.is_known() || !heir.name.words.is_known();
+            let may_have_type = !name.words.is_known() || !candidate.name.words.is_known();
             let is_in_reach = || {
                 name.is_global
-                    || name.place.compare(heir.name.place) == PlaceMatch::Same
-                    || may_share_scope(heir.facts.id)
+                    || name.place.compare(candidate.name.place) == PlaceMatch::Same
+                    || may_share_scope(candidate.facts.id)
             };
-            name.is_served_by(&heir.name) && is_in_reach()
-                || heir.facts.id == stack && may_have_type
+            name.is_served_by(&candidate.name) && is_in_reach()
+                || candidate.facts.id == stack && may_have_type
         })
 }
 
@@ -213,21 +213,21 @@ pub(crate) fn is_meaningless(claims: &ClaimIndex, name: &ObjectName) -> bool {
 }
 
 pub(crate) fn is_crowded(claims: &ClaimIndex, id: IdHash) -> bool {
-    claims.name_entries.with_hash(id.into()).len() > MAX_NAMESAKES
+    claims.name_entries.with_hash(id.into()).len() > MAX_OBJECTS_PER_NAME
 }
 
 /// The grade with which a mention means one object. Thousands of stacks can have one name, so it
 /// compares all candidates only if neither the object itself nor the user's own ones decide.
-pub(crate) fn find_grade_for(
+pub(crate) fn find_confidence_for(
     claims: &ClaimIndex,
     used: &NameUse,
     owner: NameOwner,
     configured: &ConfiguredUses,
-) -> Option<Grade> {
+) -> Option<Confidence> {
     let id = used.mention.id;
     let user = claims.facts(used.user.stack);
-    let (rank, grade) = rank_candidate(claims, used, &owner, configured)?;
-    if is_own(claims, used, &owner) || grade.is_only_equal() && is_crowded(claims, id) {
+    let (rank, confidence) = rank_candidate(claims, used, &owner, configured)?;
+    if is_own(claims, used, &owner) || confidence.is_only_equal() && is_crowded(claims, id) {
         return None;
     }
     let recorded = claims
@@ -247,8 +247,8 @@ pub(crate) fn find_grade_for(
     {
         return None;
     }
-    if has_many_namesakes(claims, &owner, configured) {
-        return find_grade_among_many(claims, used, &owner, configured);
+    if has_common_name(claims, &owner, configured) {
+        return find_confidence_among_many(claims, used, &owner, configured);
     }
     let mut meant = find_named_objects(claims, used, configured, Some(owner)).into_iter();
     Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
@@ -261,9 +261,9 @@ fn rank_candidate(
     used: &NameUse,
     owner: &NameOwner,
     configured: &ConfiguredUses,
-) -> Option<(Rank, Grade)> {
+) -> Option<(Rank, Confidence)> {
     // This comes first, because it refuses most candidates without a search.
-    let (rank, grade) = judge(claims, used, owner, configured)?;
+    let (rank, confidence) = judge(claims, used, owner, configured)?;
     // A machine with a public address may mean its reservation, but no machine.
     let own_names = used
         .user
@@ -288,7 +288,7 @@ fn rank_candidate(
         is_in_place: rank.is_in_place || is_own,
         ..rank
     };
-    Some((rank, grade))
+    Some((rank, confidence))
 }
 
 pub(crate) fn list_candidates<'a>(
@@ -337,11 +337,11 @@ pub(crate) fn judge(
     used: &NameUse,
     owner: &NameOwner,
     configured: &ConfiguredUses,
-) -> Option<(Rank, Grade)> {
+) -> Option<(Rank, Confidence)> {
     let name = &owner.name;
     let fit = used
         .mention
-        .pointer
+        .target_types
         .map_or(Fit::Type, |it| it.fit(name.words));
     let place = match used.place.compare(name.place) {
         _ if name.is_global && (used.place.provider == name.place.provider || fit == Fit::Type) => {
@@ -350,7 +350,7 @@ pub(crate) fn judge(
         place => place,
     };
     // The search for the parent is slow, and knowing it refuses no candidate.
-    find_grade(used, name, place, fit, true)?;
+    find_confidence(used, name, place, fit, true)?;
     let has_parent = match name.parent {
         None => true,
         Some(parent) if used.place.parent.is_none() => {
@@ -359,9 +359,9 @@ pub(crate) fn judge(
         Some(parent) if is_same_parent(claims, used.place.parent, parent, configured) => true,
         Some(_) => return None,
     };
-    let grade = find_grade(used, name, place, fit, has_parent)?;
+    let confidence = find_confidence(used, name, place, fit, has_parent)?;
     let rank = Rank {
-        can_warn: !grade.is_possible(),
+        can_warn: !confidence.is_possible(),
         // An object in an unread module may have the right type.
         fit: if name.words.is_known() {
             fit
@@ -371,7 +371,7 @@ pub(crate) fn judge(
         has_parent,
         is_in_place: place == PlaceMatch::Same,
     };
-    Some((rank, grade))
+    Some((rank, confidence))
 }
 
 /// Whether the parent in which a data source asks is the parent of an object. One block can
@@ -436,24 +436,24 @@ fn has_found_other_object(found: &[ObjectUse], owned: &[ObjectUse]) -> bool {
 
 /// Grades the evidence that a mention means the object with `name`. Returns `None` if it is too
 /// weak for a link.
-fn find_grade(
+fn find_confidence(
     used: &NameUse,
     name: &ObjectName,
     place: PlaceMatch,
     fit: Fit,
     has_parent: bool,
-) -> Option<Grade> {
-    let possible = |reason| Some(Grade::Possible(reason));
+) -> Option<Confidence> {
+    let possible = |reason| Some(Confidence::Possible(reason));
     let guesses = match name.form {
         NameForm::Guessed(guess) => [used.guess, Some(guess)],
         _ => [used.guess, None],
     };
-    let Some(pointer) = used.mention.pointer else {
+    let Some(target_types) = used.mention.target_types else {
         return match (guesses, place) {
-            ([None, None], _) => Some(Grade::Proven),
+            ([None, None], _) => Some(Confidence::Proven),
             // The guess has put a stand-in in place of the account, so the id can be in any other.
             ([_, Some(_)], PlaceMatch::Apart) if name.place.scope.is_some() => None,
-            _ => possible(Uncertainty::UnknownValues),
+            _ => possible(Ambiguity::UnknownValues),
         };
     };
     if name.form == NameForm::Generated {
@@ -463,17 +463,17 @@ fn find_grade(
         }
         let is_meant = used.place.provider == name.place.provider || fit > Fit::None;
         return if is_meant {
-            Some(Grade::Named)
+            Some(Confidence::Named)
         } else {
-            possible(Uncertainty::OnlyText)
+            possible(Ambiguity::OnlyText)
         };
     }
     // A host has one address in all accounts. Among private zones, that of the same place ranks
     // first.
     if name.form == NameForm::Host && fit != Fit::Excluded {
         return match used.guess {
-            None => Some(Grade::Named),
-            Some(_) => possible(Uncertainty::UnknownValues),
+            None => Some(Confidence::Named),
+            Some(_) => possible(Ambiguity::UnknownValues),
         };
     }
     if fit == Fit::Excluded || place == PlaceMatch::Apart {
@@ -487,41 +487,41 @@ fn find_grade(
     let is_common = name.form == NameForm::Common;
     if fit == Fit::None {
         let says_enough = match name.form {
-            _ if !name.words.is_known() => pointer.is_complete(),
+            _ if !name.words.is_known() => target_types.is_complete(),
             // An argument of a provider takes no object that its name does not show.
-            _ if !pointer.has_user_key() => false,
+            _ if !target_types.has_user_key() => false,
             NameForm::Common => false,
             NameForm::Word => place == PlaceMatch::Same,
             _ => true,
         };
         return if says_enough {
-            possible(Uncertainty::OnlyText)
+            possible(Ambiguity::OnlyText)
         } else {
             None
         };
     }
     // A common name needs further evidence: its parent, or an attribute that takes only its type.
-    if is_common && (!has_parent || name.parent.is_none() && !pointer.is_complete()) {
+    if is_common && (!has_parent || name.parent.is_none() && !target_types.is_complete()) {
         return None;
     }
     if !has_parent {
-        return possible(Uncertainty::OtherParent);
+        return possible(Ambiguity::OtherParent);
     }
     match (guesses, place) {
         // One expression in one Terraform workspace is meant to name one object.
         ([Some(Guess::Workspace), Some(Guess::Workspace)], _) if fit == Fit::Type => {
-            Some(Grade::Named)
+            Some(Confidence::Named)
         }
-        ([Some(Guess::OneTag), _], _) => possible(Uncertainty::SeveralObjects),
-        ([Some(_), _] | [_, Some(_)], _) => possible(Uncertainty::UnknownValues),
-        (_, PlaceMatch::Same) => Some(Grade::Named),
-        _ => possible(Uncertainty::UnknownScope),
+        ([Some(Guess::OneTag), _], _) => possible(Ambiguity::SeveralObjects),
+        ([Some(_), _] | [_, Some(_)], _) => possible(Ambiguity::UnknownValues),
+        (_, PlaceMatch::Same) => Some(Confidence::Named),
+        _ => possible(Ambiguity::UnknownScope),
     }
 }
 
 /// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside
 /// a recorded one is no tie, because it can be its successor.
-fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
+fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
     let total = winners.len();
     let new_count = winners.iter().filter(|it| it.0.block.is_some()).count();
     let is_tie = |owner: &NameOwner| match owner.block {
@@ -540,16 +540,19 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
         .map(|it| it.name().matches('/').count())
         .collect();
     let is_decided = depths.len() == 1 && stacks.iter().filter(|it| is_nearest(**it)).count() == 1;
-    winners.retain_mut(|(owner, grade)| {
+    winners.retain_mut(|(owner, confidence)| {
         // Each block alone is a guess, and at most one of them is right.
-        if !is_decided && grade.is_possible() && owner.block.is_some() {
+        if !is_decided && confidence.is_possible() && owner.block.is_some() {
             return false;
         }
         // Several stacks that create one id have a duplicate, and each of them is meant.
-        if is_tie(owner) && *grade == Grade::Named && owner.name.form != NameForm::Generated {
-            *grade = Grade::Possible(Uncertainty::SeveralObjects);
+        if is_tie(owner)
+            && *confidence == Confidence::Named
+            && owner.name.form != NameForm::Generated
+        {
+            *confidence = Confidence::Possible(Ambiguity::SeveralObjects);
         }
-        !grade.is_possible() || is_nearest(owner.facts.id)
+        !confidence.is_possible() || is_nearest(owner.facts.id)
     });
 }
 

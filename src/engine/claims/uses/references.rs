@@ -18,49 +18,49 @@ use std::sync::Arc;
 use gantrycd_identity::{IdHash, Mention, MentionKind};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::Place;
-use gantrycd_plan::uses::{ArgumentIds, CarriedObject, IdArgument, LinkedBlock, Reference};
+use gantrycd_plan::uses::{ArgumentIds, ExportedObject, IdArgument, LinkedBlock, Reference};
 use rustc_hash::FxHashMap;
 
 use crate::index::ClaimIndex;
 use crate::index::facts::StackFacts;
 use crate::index::reach::can_use_id;
-use crate::model::{Grade, RowOrStack, Uncertainty};
+use crate::model::{Ambiguity, Confidence, RowOrStack};
 use crate::uses::users::User;
 
 /// An argument gets the id or the name of an object through an output or a parameter.
-pub struct CarriedUse {
+pub struct ExportedValueDependency {
     pub owner: RowOrStack,
     /// The block of the object.
     pub block: Arc<LinkedBlock>,
     pub user: RowOrStack,
     /// Its id means nothing unless the owner is a row.
     pub argument: IdArgument,
-    pub grade: Grade,
+    pub confidence: Confidence,
     /// Whether only an older revision passes the object on.
     is_former: bool,
 }
 
-impl CarriedUse {
+impl ExportedValueDependency {
     pub fn is_certain(&self) -> bool {
-        self.owner.row.is_some() && !self.grade.is_possible()
+        self.owner.row.is_some() && !self.confidence.is_possible()
     }
 }
 
 /// Sorted by owner. `is_applied` says whether the last apply of a stack had a reference.
 pub(crate) fn join_references(
     stacks: &[(StackId, &ArgumentIds)],
-    former: &[(StackId, CarriedObject)],
+    former: &[(StackId, ExportedObject)],
     is_applied: impl Fn(StackId, &Reference) -> bool,
-) -> Vec<CarriedUse> {
+) -> Vec<ExportedValueDependency> {
     let mut by_state = FxHashMap::<_, Vec<_>>::default();
     let current = stacks
         .iter()
-        .flat_map(|(owner, ids)| ids.carried.iter().map(|it| (*owner, it, false)));
+        .flat_map(|(owner, ids)| ids.exported.iter().map(|it| (*owner, it, false)));
     for (owner, object, is_former) in
         current.chain(former.iter().map(|(owner, it)| (*owner, it, true)))
     {
         by_state
-            .entry(&object.carrier.state)
+            .entry(&object.export.state)
             .or_default()
             .push((owner, object, is_former));
     }
@@ -68,10 +68,10 @@ pub(crate) fn join_references(
     for (user, ids) in stacks {
         for reference in &ids.references {
             let mut objects = by_state
-                .get(&reference.carrier.state)
+                .get(&reference.export.state)
                 .cloned()
                 .unwrap_or_default();
-            objects.retain(|(_, it, _)| it.carrier.overlaps(&reference.carrier));
+            objects.retain(|(_, it, _)| it.export.overlaps(&reference.export));
             if objects.is_empty() || !is_applied(*user, reference) {
                 continue;
             }
@@ -79,8 +79,8 @@ pub(crate) fn join_references(
                 .iter()
                 .all(|(_, it, _)| it.block.address == objects[0].1.block.address);
             for &(owner, object, is_former) in &objects {
-                let (argument, grade) = to_argument(reference, object, is_alone);
-                uses.push(CarriedUse {
+                let (argument, confidence) = to_argument(reference, object, is_alone);
+                uses.push(ExportedValueDependency {
                     owner: RowOrStack {
                         stack: owner,
                         row: object.recorded.map(|(row, _)| row),
@@ -91,7 +91,7 @@ pub(crate) fn join_references(
                         row: reference.row,
                     },
                     argument,
-                    grade,
+                    confidence,
                     is_former,
                 });
             }
@@ -105,51 +105,53 @@ pub(crate) fn join_references(
 /// `is_alone` says whether the part that the reference reads has no other object.
 fn to_argument(
     reference: &Reference,
-    object: &CarriedObject,
+    object: &ExportedObject,
     is_alone: bool,
-) -> (IdArgument, Grade) {
-    let carried = object.recorded.map(|(_, carried)| carried);
-    let read = reference.carrier.path.len();
-    let held = object.carrier.path.len();
+) -> (IdArgument, Confidence) {
+    let exported = object.recorded.map(|(_, exported)| exported);
+    let read = reference.export.path.len();
+    let held = object.export.path.len();
     let arrives = !reference.is_selection && read <= held || is_alone && read >= held;
-    let grade = if reference.is_uncertain || !arrives {
-        Grade::Possible(Uncertainty::SeveralObjects)
-    } else if carried.is_some_and(|it| it.is_name) {
-        Grade::Named
+    let confidence = if reference.is_uncertain || !arrives {
+        Confidence::Possible(Ambiguity::SeveralObjects)
+    } else if exported.is_some_and(|it| it.is_name) {
+        Confidence::Named
     } else {
-        Grade::Proven
+        Confidence::Proven
     };
     let argument = IdArgument {
         mention: Mention {
-            id: carried.map_or(IdHash::from(0), |it| it.id),
+            id: exported.map_or(IdHash::from(0), |it| it.id),
             attribute: reference.argument.clone(),
             kind: reference.kind,
-            pointer: None,
+            target_types: None,
         },
         row: reference.row,
         block: reference.block.clone(),
         place: Place::default(),
         is_new: false,
         is_read: false,
-        is_carried: true,
+        is_exported: true,
         is_input: false,
-        doubt: reference.doubt.clone(),
+        uncertainty: reference.uncertainty.clone(),
         guess: None,
         location: reference.location.clone(),
         gap: None,
     };
-    (argument, grade)
+    (argument, confidence)
 }
 
 /// `None` also if the state of the user knows more than the reference.
 pub(crate) fn as_user<'a>(
     claims: &ClaimIndex,
-    used: &'a CarriedUse,
+    used: &'a ExportedValueDependency,
     owner: &StackFacts,
     row: RowId,
 ) -> Option<User<'a>> {
-    let CarriedUse {
-        argument, grade, ..
+    let ExportedValueDependency {
+        argument,
+        confidence,
+        ..
     } = used;
     let wanted = &argument.mention;
     if !claims.has_stack(used.user.stack) || !can_use_id(claims, used.user, owner, row, wanted.id) {
@@ -168,7 +170,7 @@ pub(crate) fn as_user<'a>(
         recorded
             .iter()
             .any(|it| it.mention.attribute == wanted.attribute)
-    } else if grade.is_possible() || wanted.kind == MentionKind::Permission {
+    } else if confidence.is_possible() || wanted.kind == MentionKind::Permission {
         ids.next().is_some()
     } else {
         ids.any(|it| {
@@ -176,5 +178,5 @@ pub(crate) fn as_user<'a>(
                 && owner.ids.owned.ids_of_row(row).any(|id| id == it.id)
         })
     };
-    (!is_decided).then_some(User::Argument(used.user, argument, *grade))
+    (!is_decided).then_some(User::Argument(used.user, argument, *confidence))
 }

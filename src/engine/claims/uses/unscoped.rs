@@ -9,7 +9,7 @@ use gantrycd_plan::Place;
 use gantrycd_plan::uses::{LinkedBlock, ObjectName};
 
 use crate::index::ClaimIndex;
-use crate::model::{Grade, RowOrStack, Uncertainty};
+use crate::model::{Ambiguity, Confidence, RowOrStack};
 use crate::reads::readers::OwnerlessReader;
 use crate::uses::configured::ConfiguredUses;
 use crate::uses::mentions::rows_mentioning;
@@ -52,7 +52,7 @@ pub fn list_blocks_mentioning<'a>(
     mut owner: NameOwner,
     configured: &'a ConfiguredUses,
 ) -> Vec<NamingBlock<'a>> {
-    use Uncertainty::{OnlyText, OtherParent, UnknownScope, UnknownValues};
+    use Ambiguity::{OnlyText, OtherParent, UnknownScope, UnknownValues};
     owner.name.place.scope = None;
     list_mentions(claims, owner.name.id, configured)
         .filter(|(used, _)| {
@@ -60,7 +60,7 @@ pub fn list_blocks_mentioning<'a>(
                 judge(claims, used, &owner, configured),
                 Some((
                     _,
-                    Grade::Possible(UnknownScope | UnknownValues | OtherParent | OnlyText)
+                    Confidence::Possible(UnknownScope | UnknownValues | OtherParent | OnlyText)
                 ))
             ) && can_mean(claims, used, &owner)
         })

@@ -22,13 +22,13 @@ use crate::index::facts::StackFacts;
 use crate::index::reach::{can_reach, can_use_id};
 use crate::managers::ignored_managers::ignored_managers;
 use crate::managers::overlaps::key_users;
-use crate::model::{Grade, ObjectKey, RowOrStack, RowRef, Uncertainty};
+use crate::model::{Ambiguity, Confidence, ObjectKey, RowOrStack, RowRef};
 use crate::reads::readers::{Reader, readers_of};
 use crate::reads::searches::searches_with_id;
 use crate::uses::common_names::rows_pointing_to;
 use crate::uses::configured::ConfiguredUses;
 use crate::uses::mentions::{mentions_of_id, rows_mentioning};
-use crate::uses::names::{NameOwner, NameUse, find_grade_for, is_crowded, is_meaningless};
+use crate::uses::names::{NameOwner, NameUse, find_confidence_for, is_crowded, is_meaningless};
 use crate::uses::references::as_user;
 
 /// A part of another stack that needs an object.
@@ -42,10 +42,10 @@ pub enum User<'a> {
     /// A data source that has found the object, and whose type can search by tags or filters.
     Search(RowRef),
     /// A resource or a data source whose state or real plan has an id or a name of the object.
-    Mention(RowRef, &'a RowMention, Grade),
+    Mention(RowRef, &'a RowMention, Confidence),
     /// A block that has one only in its configuration, or gets one through an output or a
     /// parameter.
-    Argument(RowOrStack, &'a IdArgument, Grade),
+    Argument(RowOrStack, &'a IdArgument, Confidence),
     /// A resource that the object contains.
     Content(RowRef, &'a OverlapUse),
 }
@@ -85,7 +85,7 @@ impl<'a> OwnedObject<'a> {
 impl User<'_> {
     /// Whether only an equal text suggests that it needs the object.
     pub fn is_only_possible(&self) -> bool {
-        matches!(self, Self::Mention(.., grade) | Self::Argument(.., grade) if grade.is_possible())
+        matches!(self, Self::Mention(.., confidence) | Self::Argument(.., confidence) if confidence.is_possible())
     }
 }
 
@@ -125,24 +125,24 @@ pub fn users_of<'a>(
     for &id in &object.ids {
         users.extend(searches_with_id(claims, object.owner, object.row, id).map(User::Search));
         let mentions = mentions_of_id(claims, object.owner, object.row, id);
-        users.extend(mentions.map(|(row, used)| User::Mention(row, used, grade_id_mention(used))));
+        users.extend(mentions.map(|(row, used)| User::Mention(row, used, rate_id_mention(used))));
         for (stack, argument) in configured.arguments_with(id) {
             let party = RowOrStack {
                 stack,
                 row: argument.row,
             };
             if claims.has_stack(stack) && can_use_id(claims, party, object.owner, object.row, id) {
-                users.push(User::Argument(party, argument, grade_id_argument(argument)));
+                users.push(User::Argument(party, argument, rate_id_argument(argument)));
             }
         }
     }
     for name in &object.names {
         users.extend(users_of_name(claims, *name, configured));
     }
-    let carried = configured
-        .carried_from(object.owner.row(object.row).into())
+    let exported = configured
+        .exported_from(object.owner.row(object.row).into())
         .iter();
-    users.extend(carried.filter_map(|used| as_user(claims, used, object.owner, object.row)));
+    users.extend(exported.filter_map(|used| as_user(claims, used, object.owner, object.row)));
     let uses = overlap_uses_of_row(&object.owner.overlap_uses, object.row).iter();
     for parent in uses.filter(|used| used.role() == OverlapRole::Parent) {
         for user in key_users(claims, parent.key) {
@@ -165,7 +165,7 @@ pub fn users_of_name<'a>(
     if is_meaningless(claims, &owner.name) {
         return Vec::new();
     }
-    let find_grade = |used: NameUse| find_grade_for(claims, &used, owner, configured);
+    let find_confidence = |used: NameUse| find_confidence_for(claims, &used, owner, configured);
     let mut users = Vec::new();
     let mentions = if is_crowded(claims, owner.name.id) {
         rows_pointing_to(claims, &owner.name)
@@ -173,30 +173,32 @@ pub fn users_of_name<'a>(
         rows_mentioning(claims, owner.name.id).collect::<Vec<_>>()
     };
     for (row, used) in mentions {
-        let grade = find_grade(NameUse::in_row(row.stack, used));
-        users.extend(grade.map(|grade| User::Mention(row, used, grade)));
+        let confidence = find_confidence(NameUse::in_row(row.stack, used));
+        users.extend(confidence.map(|confidence| User::Mention(row, used, confidence)));
     }
     let arguments = configured.arguments_with(owner.name.id);
     for (stack, argument) in arguments.filter(|(stack, _)| claims.has_stack(*stack)) {
         let used = NameUse::in_argument(stack, argument);
-        users.extend(find_grade(used).map(|grade| User::Argument(used.user, argument, grade)));
+        users.extend(
+            find_confidence(used).map(|confidence| User::Argument(used.user, argument, confidence)),
+        );
     }
     users
 }
 
 /// The evidence of an argument with the id of a recorded object.
-pub(crate) fn grade_id_argument(argument: &IdArgument) -> Grade {
+pub(crate) fn rate_id_argument(argument: &IdArgument) -> Confidence {
     match argument.guess {
-        Some(_) => Grade::Possible(Uncertainty::UnknownValues),
-        None => Grade::Proven,
+        Some(_) => Confidence::Possible(Ambiguity::UnknownValues),
+        None => Confidence::Proven,
     }
 }
 
 /// The evidence of a row with the id of a recorded object.
-pub(crate) fn grade_id_mention(used: &RowMention) -> Grade {
+pub(crate) fn rate_id_mention(used: &RowMention) -> Confidence {
     if used.is_hint {
-        Grade::Possible(Uncertainty::OnlyText)
+        Confidence::Possible(Ambiguity::OnlyText)
     } else {
-        Grade::Proven
+        Confidence::Proven
     }
 }

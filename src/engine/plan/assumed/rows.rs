@@ -15,9 +15,9 @@ use std::collections::BTreeMap;
 
 use gantrycd_identity::mention::{NameForm, has_generated_id, opaque_id};
 use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
+use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::replacement::{ComparedArgument, ConfiguredArgument, RecordedArguments};
 use gantrycd_identity::search::SearchType;
-use gantrycd_identity::stand_in::stand_in;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{
     Address, IdHash, Identity, IdentityRegistry, Mode, ProviderRules, RowAttributes, SENSITIVE,
@@ -30,7 +30,7 @@ use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Guesses, Instance, PlannedObject, StackConfigReader,
     find_tag_mention, takes_tags,
 };
-use crate::model::{Doubt, Stack, TagMention};
+use crate::model::{Stack, TagMention, Uncertainty};
 use crate::overlaps::StackConfiguration;
 use crate::predict::{find_destroy_flag, predict_attributes, predict_in_scope};
 use crate::uses::{assume_properties, predict_ids};
@@ -75,7 +75,8 @@ pub(super) fn add_rows(
     applied.recorded = recorded.map(|row| row.planned_address().clone()).collect();
     applied.has_unread_code = evaluations.tree.current_nodes().any(|(id, node)| {
         let mut calls = node.module.calls.names();
-        !node.module.has_all_blocks() || calls.any(|it| Doubt::for_call(stack, id, it).is_some())
+        !node.module.has_all_blocks()
+            || calls.any(|it| Uncertainty::for_call(stack, id, it).is_some())
     });
     let uses = stack
         .overlap_uses
@@ -127,7 +128,7 @@ fn assume_arguments(
     resource: &BlockInstance,
 ) -> Option<RecordedArguments> {
     let arguments = ComparedArgument::list(Mode::Managed, &address.resource_type);
-    RecordedArguments::assume(arguments, |argument| {
+    RecordedArguments::predict_from_config(arguments, |argument| {
         let outer = evaluation.argument_or_blocks(resource, split_path(argument.path).0);
         // The state keeps an older value of the first, and we keep no digest of the second.
         if resource.block.may_ignore_path(argument.path) || outer.all_marks().is_sensitive() {
@@ -184,7 +185,7 @@ fn assume_row(
         return None;
     }
     // An id with this scope equals no id of another stack.
-    let own_scope = stand_in(&format!("scope-of-{}", evaluations.stack.name));
+    let own_scope = placeholder(&format!("scope-of-{}", evaluations.stack.name));
     let with_id = predict_attributes(evaluations, address).or_else(|| {
         let (attributes, _) = predict_in_scope(evaluations, address, &own_scope)?;
         planned.is_none().then_some(attributes)

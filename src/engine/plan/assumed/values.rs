@@ -109,7 +109,7 @@ fn differs(old: &Value, new: &Value) -> bool {
 
 impl OfferedValues {
     fn find(stack: &LazyStack) -> &Self {
-        stack.answers.get_or_init(|| {
+        stack.query_cache.get_or_init(|| {
             with_evaluations(&stack.evaluation_context(), Self::evaluate).unwrap_or_default()
         })
     }
@@ -141,7 +141,7 @@ pub fn apply_with_values(
     values: GivenValues,
     registry: &IdentityRegistry,
 ) -> Arc<AppliedConfiguration> {
-    let last = reader.answers.get_or_init(LastApply::default);
+    let last = reader.query_cache.get_or_init(LastApply::default);
     if let Some((known, applied)) = &*last.lock()
         && *known == values
     {

@@ -38,7 +38,7 @@ pub fn find_change_sources<'a>(
     row: RowId,
     files: FileLookup,
 ) -> &'a [ChangeSource] {
-    let all = stack.answers.get_or_init(|| SourceSearches::new(stack));
+    let all = stack.query_cache.get_or_init(|| SourceSearches::new(stack));
     let Some(position) = all.position_of_row.get(&row) else {
         // The row keeps its object.
         return &[];

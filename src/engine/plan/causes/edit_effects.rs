@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_base::versions::Versions;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
-use gantrycd_identity::replacement::Trait;
+use gantrycd_identity::replacement::ArgumentTrait;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, ResourceType};
 
@@ -103,14 +103,16 @@ pub(super) fn may_replace(
     }
     let agrees_with_state = edit.row.is_some_and(|row| {
         let extras = &stack.rows[row].extras;
-        stack.record(row).is_some() && extras.doubt.is_none() && extras.replacement_doubt.is_none()
+        stack.record(row).is_some()
+            && extras.uncertainty.is_none()
+            && extras.replacement_uncertainty.is_none()
     });
     if !agrees_with_state && ["count", "for_each", "provider"].into_iter().any(is_edited) {
         return true;
     }
     stack
         .list_compared_arguments(&edit.address)
-        .filter(|it| !it.has(Trait::Updates) && is_edited(split_path(it.path).0))
+        .filter(|it| !it.has(ArgumentTrait::Updates) && is_edited(split_path(it.path).0))
         .any(|argument| {
             let Versions { old, new } = versions
                 .map(|(version, block)| version.digester.digest_argument(block, argument.path));
@@ -118,7 +120,7 @@ pub(super) fn may_replace(
             // but the provider may not.
             let is_respelled = old.is_some()
                 && new.is_some()
-                && !argument.has(Trait::List)
+                && !argument.has(ArgumentTrait::List)
                 && !argument.path.contains('.');
             old != new && (is_respelled || !agrees_with_state)
         })

@@ -34,7 +34,7 @@ fn find_difference(stack: &Stack, name: &str) -> Option<ShapeDifference> {
 }
 
 /// The destroyed instance that an output has listed under its key.
-pub fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> {
+pub fn find_root_cause_of_output(stack: &Stack, name: &str) -> Option<RowId> {
     let lost = find_lost_keys(stack, name);
     let is_lost = |key: &Option<InstanceKey>| matches!(key, Some(InstanceKey::Name(key)) if lost.contains(&KeyHash::new(key)));
     stack.rows.indices().find(|row| {

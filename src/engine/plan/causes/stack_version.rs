@@ -12,8 +12,8 @@ use super::argument_digests::{ArgumentDigests, Digester, InputEdits, combine, ha
 use crate::evaluation::{
     BlockInstance, Evaluation, Instance, InstanceId, Repetition, ServingBlock,
 };
-use crate::model::doubt::module_address;
-use crate::model::{Action, Doubt, GapReason, ScopeKey, Stack, StackContext};
+use crate::model::uncertainty::module_address;
+use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext, Uncertainty};
 
 /// The provider arguments that choose an account, a region or a server in any provider. Each
 /// provider's rules add the arguments that choose its credentials.
@@ -61,7 +61,9 @@ impl<'a> StackVersion<'a> {
     /// Whether the provider of a resource has another region or account than its object.
     pub(super) fn is_displaced(&self, address: &Address) -> bool {
         let row = self.rows.get(address);
-        row.is_some_and(|row| self.plan.rows[*row].extras.doubt == Some(Doubt::OtherPlacement))
+        row.is_some_and(|row| {
+            self.plan.rows[*row].extras.uncertainty == Some(Uncertainty::OtherPlacement)
+        })
     }
 
     pub(super) fn list_resources(&self) -> BTreeMap<Address, Declared> {
@@ -141,7 +143,7 @@ impl<'a> StackVersion<'a> {
         let evaluation = self.evaluation();
         for (id, node) in evaluation.tree.current_nodes() {
             for (name, block) in node.module.calls.iter() {
-                if let Some(doubt) = Doubt::for_call(evaluation.stack, id, name) {
+                if let Some(uncertainty) = Uncertainty::for_call(evaluation.stack, id, name) {
                     let call = self.any_instance(id, block);
                     let address = module_address(evaluation.stack, id, Some(name)).to_string();
                     let digest = is_reached(id, &address).then(|| {
@@ -150,7 +152,7 @@ impl<'a> StackVersion<'a> {
                             self.digest_instances(&call),
                         ))
                     });
-                    calls.insert(address, (doubt.gap(), digest));
+                    calls.insert(address, (uncertainty.gap(), digest));
                 }
             }
         }

@@ -9,7 +9,7 @@
 //! configured value becomes a digest too, and the difference shows the edit.
 
 use gantrycd_identity::replacement::{
-    ArgumentChange, ComparedArgument, ConfiguredArgument, Trait, ValueDigest,
+    ArgumentChange, ArgumentTrait, ComparedArgument, ConfiguredArgument, ValueDigest,
 };
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, StateRow};
@@ -48,7 +48,7 @@ impl Evaluation<'_> {
     ) -> ArgumentReading {
         let mut reader = ArgumentReader {
             evaluation: self,
-            is_switch: argument.has(Trait::Switch),
+            is_switch: argument.has(ArgumentTrait::Switch),
             reading: ArgumentReading::default(),
         };
         reader.add_blocks(outer, split_path(argument.path).1);

@@ -17,7 +17,7 @@ use gantrycd_inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId, Repetition,
 };
-use crate::model::{Action, Doubt, Exclusion, ResolvedRow};
+use crate::model::{Action, Exclusion, ResolvedRow, Uncertainty};
 
 use super::moved_blocks::recounted_module;
 
@@ -105,7 +105,7 @@ impl<'a> Evaluations<'a> {
 
     /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is
     /// gone.
-    pub(crate) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Doubt> {
+    pub(crate) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Uncertainty> {
         let address = row.planned_address();
         let is_read = match row.resource_id {
             Some(id) if self.tree.nodes()[id.module_node].is_outdated => false,
@@ -119,9 +119,9 @@ impl<'a> Evaluations<'a> {
     }
 
     /// The reason why the modules of an address were not read completely.
-    pub(crate) fn explain_unread_files(&self, address: &Address) -> Doubt {
-        if let Some(doubt) = self.stack.explain_unread_module(address) {
-            return doubt;
+    pub(crate) fn explain_unread_files(&self, address: &Address) -> Uncertainty {
+        if let Some(uncertainty) = self.stack.explain_unread_module(address) {
+            return uncertainty;
         }
         let mut node = NodeId::ROOT;
         for (call, _) in address.module.steps() {
@@ -132,19 +132,19 @@ impl<'a> Evaluations<'a> {
         }
         let mut modules = self.tree.with_callers(node).map(|node| &node.module);
         match modules.find(|module| !module.has_all_blocks() || module.has_invalid_blocks) {
-            Some(module) => Doubt::for_incomplete_module(self.stack, module),
-            None => Doubt::for_outdated_module(self.stack, node),
+            Some(module) => Uncertainty::for_incomplete_module(self.stack, module),
+            None => Uncertainty::for_outdated_module(self.stack, node),
         }
     }
 
     /// The doubt about a block with a syntax error.
-    pub(crate) fn explain_broken_block(&self, id: ResourceId) -> Doubt {
+    pub(crate) fn explain_broken_block(&self, id: ResourceId) -> Uncertainty {
         let file = &self.resource(id).base().file;
         if file.syntax_errors().is_empty() {
             // The error is in an override file.
-            Doubt::for_incomplete_module(self.stack, self.stack.node_module(id.module_node))
+            Uncertainty::for_incomplete_module(self.stack, self.stack.node_module(id.module_node))
         } else {
-            Doubt::for_syntax_error(self.stack, &file.path)
+            Uncertainty::for_syntax_error(self.stack, &file.path)
         }
     }
 

@@ -21,7 +21,7 @@ use gantrycd_inputs::project::{ModuleTree, RowId};
 use gantrycd_language::eval::Value;
 use rustc_hash::FxHashSet;
 
-use crate::model::{Doubt, Footprint, StackContext};
+use crate::model::{Footprint, StackContext, Uncertainty};
 
 use super::Evaluation;
 use super::declarations::ModuleContext;
@@ -37,7 +37,7 @@ pub(crate) enum Evaluated<T> {
     /// It needs the default of a root variable, and nothing shows that the stack gets other values.
     /// That is enough for a new object. For an existing one, its state is stronger evidence.
     ByDefault(T),
-    Unknown(Doubt),
+    Unknown(Uncertainty),
 }
 
 /// The two evaluations of a stack. They are the same one if no variable needs its default.
@@ -119,7 +119,7 @@ impl<'a> Evaluations<'a> {
     pub(crate) fn evaluate<T>(
         &self,
         find: impl Fn(&Evaluation) -> Option<T>,
-        doubt: impl FnOnce() -> Doubt,
+        uncertainty: impl FnOnce() -> Uncertainty,
     ) -> Evaluated<T> {
         if let Some(certain) = find(self.without_defaults) {
             return Evaluated::Certain(certain);
@@ -130,7 +130,7 @@ impl<'a> Evaluations<'a> {
         {
             return Evaluated::ByDefault(likely);
         }
-        Evaluated::Unknown(doubt())
+        Evaluated::Unknown(uncertainty())
     }
 
     /// Evaluates a value that can be partly known, such as a list. `find` lists the results in its
@@ -139,7 +139,7 @@ impl<'a> Evaluations<'a> {
         &self,
         evaluate: impl Fn(&Evaluation) -> Value,
         find: impl Fn(&Value) -> Vec<T>,
-        doubt: impl FnOnce() -> Doubt,
+        uncertainty: impl FnOnce() -> Uncertainty,
     ) -> Vec<Evaluated<T>> {
         let value = evaluate(self.without_defaults);
         let certain = find(&value);
@@ -157,7 +157,7 @@ impl<'a> Evaluations<'a> {
         let mut parts: Vec<_> = certain.into_iter().map(Evaluated::Certain).collect();
         parts.extend(by_default.into_iter().map(Evaluated::ByDefault));
         if !is_known {
-            parts.push(Evaluated::Unknown(doubt()));
+            parts.push(Evaluated::Unknown(uncertainty()));
         }
         parts
     }
@@ -202,7 +202,7 @@ impl<'a> Evaluations<'a> {
     }
 
     /// Whether a limit has made a value unknown. It takes the record of the limits.
-    pub(crate) fn has_cut_values(&self) -> bool {
+    pub(crate) fn has_truncated_values(&self) -> bool {
         self.with_defaults
             .take_exceeded_limits()
             .keys()

@@ -8,7 +8,7 @@ use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{NodeId, ResourceId};
 
-use crate::model::Doubt;
+use crate::model::Uncertainty;
 
 use super::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstancePaths, Repetition};
 
@@ -17,7 +17,7 @@ use super::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstancePath
 pub(crate) enum Instance {
     Known(Address),
     /// Stands for any number of instances, also for none. Its address lacks the unknown keys.
-    Any(Address, Doubt),
+    Any(Address, Uncertainty),
 }
 
 impl Evaluations<'_> {
@@ -56,8 +56,8 @@ impl Evaluation<'_> {
         block: &MergedBlock,
     ) -> Vec<Instance> {
         let unknown = |address: Address| {
-            let doubt = Doubt::UnknownInstances(address.to_string().into());
-            Instance::Any(address, doubt)
+            let uncertainty = Uncertainty::UnknownInstances(address.to_string().into());
+            Instance::Any(address, uncertainty)
         };
         let possible_modules = match modules {
             Some(known) => known,

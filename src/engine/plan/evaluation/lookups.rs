@@ -16,7 +16,7 @@
 
 use gantrycd_identity::mention::{ID_ATTRIBUTES, ID_LIST_ATTRIBUTE};
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::stand_in::lookup_stand_in;
+use gantrycd_identity::placeholder::lookup_placeholder;
 use gantrycd_identity::{PlacementPart, ResourceType, RowAttributes};
 use gantrycd_language::eval::{Value, value_to_json};
 
@@ -47,8 +47,8 @@ impl Evaluation<'_> {
             return None;
         }
         match name.rsplit('_').next()? {
-            end if ID_ATTRIBUTES.contains(&end) => Some(Value::text(&lookup.stand_in()?)),
-            ID_LIST_ATTRIBUTE => Some(Value::texts([&*lookup.stand_in()?])),
+            end if ID_ATTRIBUTES.contains(&end) => Some(Value::text(&lookup.placeholder()?)),
+            ID_LIST_ATTRIBUTE => Some(Value::texts([&*lookup.placeholder()?])),
             _ => None,
         }
     }
@@ -96,7 +96,7 @@ impl<'a> Lookup<'a> {
 
     /// Builds the text that takes the place of the id. Returns `None` if an argument or the
     /// placement is unknown, or if the provider may use an emulator.
-    fn stand_in(&self) -> Option<String> {
+    fn placeholder(&self) -> Option<String> {
         let object = &self.object;
         let data_type = self.object.resource_type();
         // An endpoint can have several owners or namespaces.
@@ -119,6 +119,6 @@ impl<'a> Lookup<'a> {
             Some((name, value_to_json(value)?))
         });
         let arguments: Vec<_> = arguments.collect::<Option<_>>()?;
-        Some(lookup_stand_in((data_type, scope, region, arguments)))
+        Some(lookup_placeholder((data_type, scope, region, arguments)))
     }
 }

@@ -285,11 +285,11 @@ fn index_blocks(blocks: &[MoveBlock]) -> AddressIndex {
 }
 
 /// For each block, the blocks that apply after it.
-fn find_followers(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
+fn find_dependents(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
     let scope = |it: &MoveBlock| it.moved.scope(&it.module);
     let scopes: Vec<_> = blocks.iter().map(scope).collect();
     let index = index_blocks(blocks);
-    let mut followers = vec![BTreeSet::new(); blocks.len()];
+    let mut dependents = vec![BTreeSet::new(); blocks.len()];
     for (own, block) in blocks.iter().enumerate() {
         // Two blocks have an order only if an address of one contains an address of the other.
         let addresses = block.moved.index_steps(&block.module);
@@ -297,21 +297,21 @@ fn find_followers(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
         for other in others.filter(|other| *other != own) {
             for (first, second) in [(own, other), (other, own)] {
                 if scopes[second].runs_after(&scopes[first]) {
-                    followers[first].insert(second);
+                    dependents[first].insert(second);
                 }
             }
         }
     }
-    followers
+    dependents
 }
 
 /// Sorts blocks in the order in which they apply: as written, but after the blocks that they depend
 /// on.
 fn sort_by_dependency(blocks: Vec<MoveBlock>) -> Vec<MoveBlock> {
-    let followers = find_followers(&blocks);
+    let dependents = find_dependents(&blocks);
     let mut waiting = vec![0_usize; blocks.len()];
-    for follower in followers.iter().flatten() {
-        waiting[*follower] += 1;
+    for dependent in dependents.iter().flatten() {
+        waiting[*dependent] += 1;
     }
     // Ready blocks come first. Terraform refuses a cycle, so any order will do for the others.
     let mut queue: BTreeSet<_> = (0..blocks.len()).map(|at| (waiting[at] > 0, at)).collect();
@@ -319,10 +319,10 @@ fn sort_by_dependency(blocks: Vec<MoveBlock>) -> Vec<MoveBlock> {
     let mut ordered = Vec::with_capacity(pending.len());
     while let Some((_, next)) = queue.pop_first() {
         ordered.extend(pending[next].take());
-        for &follower in &followers[next] {
-            waiting[follower] -= 1;
-            if waiting[follower] == 0 && queue.remove(&(true, follower)) {
-                queue.insert((false, follower));
+        for &dependent in &dependents[next] {
+            waiting[dependent] -= 1;
+            if waiting[dependent] == 0 && queue.remove(&(true, dependent)) {
+                queue.insert((false, dependent));
             }
         }
     }

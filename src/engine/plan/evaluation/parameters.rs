@@ -86,7 +86,7 @@ impl Evaluation<'_> {
     }
 
     fn recorded_parameters(&self) -> &FxHashMap<Address, ArcStr> {
-        let RecordedParameters(ids) = self.stack.state_answers.get_or_init(|| {
+        let RecordedParameters(ids) = self.stack.state_query_cache.get_or_init(|| {
             let rows = self.stack.records().map(|record| &record.row);
             let rows = rows.filter(|row| is_parameter(&row.address.resource_type));
             RecordedParameters(

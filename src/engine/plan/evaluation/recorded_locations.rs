@@ -20,7 +20,7 @@ use gantrycd_inputs::project::{DEFAULT_WORKSPACE, INVENTORY_DIRECTORY, StateAddr
 use gantrycd_inputs::settings::label_directory;
 use gantrycd_language::eval::{TextPattern, Value, ValueEntry};
 
-use crate::model::{Doubt, PossibleRead, StackContext};
+use crate::model::{PossibleRead, StackContext, Uncertainty};
 
 use super::output_sources::{OutputSource, StateLocation, config_pattern};
 use super::{BlockInstance, Evaluation};
@@ -80,7 +80,7 @@ pub fn find_recorded_reads(stack: &StackContext) -> BTreeSet<PossibleRead> {
         .filter(|record| !record.is_ignored_by_comment());
     let states = records.filter_map(|record| find_recorded_state(stack, &record.row));
     let reads = states.map(|state| PossibleRead {
-        doubt: Some(Doubt::NoConfiguration),
+        uncertainty: Some(Uncertainty::NoConfiguration),
         ..PossibleRead::escaping(state.into())
     });
     reads.collect()

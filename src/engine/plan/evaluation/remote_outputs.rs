@@ -16,7 +16,7 @@ use std::path::Path;
 use gantrycd_base::text::Span;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{ReadableState, StateAddress};
-use gantrycd_language::eval::{EvalResult, Marks, Value, ValueEntry, evaluate_with_doubt};
+use gantrycd_language::eval::{EvalResult, Marks, Value, ValueEntry, evaluate_with_uncertainty};
 use gantrycd_language::syntax::Expression;
 
 use super::addresses::{AddressTime, opaque_address};
@@ -36,16 +36,16 @@ impl Evaluation<'_> {
     }
 
     /// An evaluation that asks whether the stack fails with the next outputs of other stacks.
-    pub(crate) fn for_rehearsal(&self, open_inputs: Option<Value>) -> Self {
+    pub(crate) fn for_simulation(&self, open_inputs: Option<Value>) -> Self {
         Self {
-            rehearsed_inputs: Some(open_inputs.unwrap_or_else(Value::unknown)),
+            simulated_inputs: Some(open_inputs.unwrap_or_else(Value::unknown)),
             ..self.with_inputs(self.inputs)
         }
     }
 
     /// Evaluates an expression, and also returns whether Terraform may report an error although the
-    /// result is a value. See [`evaluate_with_doubt`].
-    pub(crate) fn evaluate_with_doubt(
+    /// result is a value. See [`evaluate_with_uncertainty`].
+    pub(crate) fn evaluate_with_uncertainty(
         &self,
         (instance, repetition): (InstanceId, &Repetition),
         file: &ConfigFile,
@@ -59,7 +59,7 @@ impl Evaluation<'_> {
             file,
             loop_variables,
         };
-        evaluate_with_doubt(expression, &scope, &file.path)
+        evaluate_with_uncertainty(expression, &scope, &file.path)
     }
 
     /// The attribute of a data source that has the outputs of a state. `None` if they are unknown.
@@ -92,7 +92,7 @@ impl Evaluation<'_> {
     /// The input of a root variable, with the outputs of Terragrunt's dependencies.
     pub(super) fn root_input(&self, name: &str) -> Option<Value> {
         if let Some(value) = self
-            .rehearsed_inputs
+            .simulated_inputs
             .as_ref()
             .and_then(|it| it.entry_value(name))
         {

@@ -205,7 +205,7 @@ impl Scope for EvaluationScope<'_> {
     }
 
     fn asks_for_failures(&self) -> bool {
-        self.evaluation.rehearsed_inputs.is_some()
+        self.evaluation.simulated_inputs.is_some()
     }
 
     fn is_opentofu(&self) -> bool {

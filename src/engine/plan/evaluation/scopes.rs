@@ -18,7 +18,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
-use gantrycd_identity::stand_in::stand_in;
+use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{Address, CLOUDS, PlacementPart, ProviderRules, StateRow};
 use gantrycd_inputs::config::{ProviderRef, provider_name};
 use gantrycd_inputs::settings::ScopeSetting;
@@ -124,7 +124,7 @@ impl Evaluation<'_> {
             let rows = rows.filter(|row| recorded_scope(row).is_some());
             rows.map(|row| row.address.resource_type.clone()).collect()
         });
-        (!types.contains(resource_type)).then(|| stand_in(label).into())
+        (!types.contains(resource_type)).then(|| placeholder(label).into())
     }
 
     /// The scope that the block or the state of a provider configuration shows.

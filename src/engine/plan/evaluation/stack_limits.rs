@@ -50,7 +50,7 @@ impl Evaluation<'_> {
     /// Records that a limit makes the code at a location in a module instance unknown.
     pub(crate) fn report_limit(&self, limit: Limit, instance: InstanceId, location: Location) {
         if limit == Limit::EvaluationDepth {
-            self.count_cut();
+            self.count_truncation();
         }
         let mut exceeded = self.limits.exceeded.borrow_mut();
         exceeded.entry(limit).or_insert_with(|| {

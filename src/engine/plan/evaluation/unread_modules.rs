@@ -6,7 +6,7 @@
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{ModuleTree, NodeId};
 
-use crate::model::{Doubt, StackContext};
+use crate::model::{StackContext, Uncertainty};
 
 /// A module call, by its caller and its name.
 pub(crate) type ModuleCall<'a> = (NodeId, &'a str);
@@ -34,8 +34,8 @@ pub(crate) fn find_unread_call<'a>(
 
 impl StackContext {
     /// Why a module above an address was not read. `None` if all were read.
-    pub fn explain_unread_module(&self, address: &Address) -> Option<Doubt> {
+    pub fn explain_unread_module(&self, address: &Address) -> Option<Uncertainty> {
         let (caller, call) = find_unread_call(self.tree.as_ref()?, address)?;
-        Doubt::for_call(self, caller, call)
+        Uncertainty::for_call(self, caller, call)
     }
 }

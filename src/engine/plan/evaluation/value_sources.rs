@@ -30,7 +30,7 @@ use gantrycd_language::eval::{Value, ValueData};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 use rustc_hash::FxHashMap;
 
-use crate::model::Answers;
+use crate::model::QueryCache;
 
 use super::{BlockInstance, Evaluation, EvaluationScope, Flow, InstanceId, Repetition};
 
@@ -44,7 +44,7 @@ pub(crate) struct ValueSources {
     /// keys.
     pub open_references: Vec<(Vec<InstanceKey>, Flow)>,
     /// Whether the search has ended at its limit.
-    pub is_cut: bool,
+    pub is_truncated: bool,
     /// Whether it also needs an unset variable, an unread module, the time or the like.
     pub has_other_source: bool,
     /// Whether a template or a function may build new texts from these parts.
@@ -56,7 +56,7 @@ pub(crate) struct ValueSources {
 pub(crate) struct SourceValue {
     pub value: Value,
     /// The results that follow from the value alone.
-    pub answers: Answers,
+    pub query_cache: QueryCache,
 }
 
 /// The values that need neither `each` nor `count`, by module instance and code.
@@ -190,8 +190,8 @@ impl Evaluation<'_> {
                 is_complete &= result.is_some();
             }
         }
-        search.found.is_cut = search.is_cut();
-        if search.found.is_cut {
+        search.found.is_truncated = search.is_truncated();
+        if search.found.is_truncated {
             self.report_limit(
                 Limit::SourceSteps,
                 resource.module_instance,
@@ -242,7 +242,7 @@ impl EvaluationScope<'_> {
             evaluation.for_any_key(|| evaluation.evaluate_in(self, expression));
         let source = Rc::new(SourceValue {
             value,
-            answers: Answers::default(),
+            query_cache: QueryCache::default(),
         });
         if is_common {
             evaluation
@@ -285,7 +285,7 @@ impl<'a> SourceSearch<'a> {
         }
     }
 
-    fn is_cut(&self) -> bool {
+    fn is_truncated(&self) -> bool {
         !Limit::SourceSteps.allows(self.steps)
     }
 

@@ -21,7 +21,7 @@ use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use super::answers::Answers;
+use super::query_cache::QueryCache;
 
 /// The inputs of a stack, and the facts that follow from its state and its tool alone.
 #[derive(Clone, Debug)]
@@ -33,7 +33,7 @@ pub struct StackContext {
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
     /// The results that follow from the state alone, so that an edit leaves them valid.
-    pub(crate) state_answers: Arc<Answers>,
+    pub(crate) state_query_cache: Arc<QueryCache>,
     /// Read when a result first depends on it, also a result of a copy.
     toolchain: Arc<OnceLock<Toolchain>>,
     /// By the name of the cloud, as far as they were needed.
@@ -72,8 +72,8 @@ impl StackContext {
             state_placement: before
                 .map(|it| it.state_placement.clone())
                 .unwrap_or_default(),
-            state_answers: before
-                .map(|it| it.state_answers.clone())
+            state_query_cache: before
+                .map(|it| it.state_query_cache.clone())
                 .unwrap_or_default(),
             input,
             toolchain: Arc::default(),
@@ -88,7 +88,7 @@ impl StackContext {
             input,
             observed_types: Arc::default(),
             state_placement: Arc::default(),
-            state_answers: Arc::default(),
+            state_query_cache: Arc::default(),
             toolchain: Arc::default(),
             provider_versions: Arc::default(),
         }

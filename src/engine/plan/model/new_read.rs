@@ -11,7 +11,7 @@ use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{NodeId, ResourceId, RowId, StackInput};
 use serde::{Deserialize, Serialize};
 
-use super::doubt::Doubt;
+use super::uncertainty::Uncertainty;
 
 /// A new or edited data source, or an ephemeral resource. It asks for one object by its name or id.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub struct NewRead {
     /// Whether the name comes from an output of another stack, and so changes with that output.
     pub(crate) follows_output: bool,
     /// The reason why the block may have no instance.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

@@ -6,14 +6,14 @@ use gantrycd_identity::StateRow;
 
 use super::change::{Action, Change, IdentityAfter};
 use super::configs::ResourceConfig;
-use super::doubt::Doubt;
 use super::reason::PlanReason;
+use super::uncertainty::Uncertainty;
 
 #[derive(Debug)]
 pub struct PlannedOutcome {
     pub change: Change,
-    /// See [`RowExtras::doubt`](super::row_extras::RowExtras::doubt).
-    pub(crate) doubt: Option<Doubt>,
+    /// See [`RowExtras::uncertainty`](super::row_extras::RowExtras::uncertainty).
+    pub(crate) uncertainty: Option<Uncertainty>,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity. Only an explanation has it if
@@ -35,9 +35,9 @@ impl PlannedOutcome {
     }
 
     /// An outcome whose action is unknown. Without proof of a change, the recorded identity counts.
-    pub(crate) fn unknown(reason: PlanReason, doubt: Doubt) -> Self {
+    pub(crate) fn unknown(reason: PlanReason, uncertainty: Uncertainty) -> Self {
         Self {
-            doubt: Some(doubt),
+            uncertainty: Some(uncertainty),
             ..Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
         }
     }
@@ -46,7 +46,7 @@ impl PlannedOutcome {
 impl From<Change> for PlannedOutcome {
     fn from(change: Change) -> Self {
         Self {
-            doubt: None,
+            uncertainty: None,
             change,
             config: None,
             planned_row: None,

@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use super::change::Action;
 use super::context::StackContext;
-use super::doubt::Doubt;
+use super::uncertainty::Uncertainty;
 use super::unknown_reference::UnknownReference;
 
 /// A data source that reads the outputs of a known state.
@@ -83,7 +83,7 @@ pub struct OutputRead {
     pub is_required: bool,
     /// The reason why it is unknown whether the plan fails. `None` if the plan certainly fails or
     /// certainly does not.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
     pub is_mocked_without_outputs: bool,
     /// `None` for a reference in a Terragrunt file.
@@ -100,12 +100,12 @@ impl OutputRead {
             reference: read.output.reference,
             is_literal: read.output.is_literal,
             is_required: read.need == OutputNeed::Always,
-            doubt: match &read.need {
+            uncertainty: match &read.need {
                 OutputNeed::Always | OutputNeed::Optional => None,
                 OutputNeed::IfEnabled(condition) => {
-                    Some(Doubt::UnknownEnabled(ArcStr::from(&**condition)))
+                    Some(Uncertainty::UnknownEnabled(ArcStr::from(&**condition)))
                 }
-                OutputNeed::Unknown => Some(Doubt::UnknownCondition),
+                OutputNeed::Unknown => Some(Uncertainty::UnknownCondition),
             },
             is_mocked_without_outputs: read.is_mocked_without_outputs,
             module_node: None,
@@ -114,7 +114,7 @@ impl OutputRead {
 
     /// Whether only an unknown `enabled` of its dependency decides if the reader needs the output.
     pub fn fails_if_enabled(&self) -> bool {
-        matches!(self.doubt, Some(Doubt::UnknownEnabled(_)))
+        matches!(self.uncertainty, Some(Uncertainty::UnknownEnabled(_)))
     }
 }
 

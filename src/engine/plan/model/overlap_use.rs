@@ -14,14 +14,14 @@ use gantrycd_identity::Realm;
 use gantrycd_identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
-use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::published::PublishedOverlap;
 use serde::{Deserialize, Serialize};
 
 use super::change::Action;
-use super::doubt::Doubt;
 use super::scopes::KeyScope;
+use super::uncertainty::Uncertainty;
 
 /// One row has a role in one slot, list or parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -37,7 +37,7 @@ pub struct OverlapUse {
     /// The reason why the next apply may end a recorded use, although no file shows that. For a
     /// destroyed slot: the reason why the apply may fill it again. For a new content: the reason
     /// why it may get another parent.
-    pub doubt: Option<Arc<Doubt>>,
+    pub uncertainty: Option<Arc<Uncertainty>>,
 }
 
 /// The parts of a use that most uses lack.
@@ -71,7 +71,7 @@ impl OverlapUse {
             action: Action::Keep,
             effect: published.effect,
             details: details.map(Arc::new),
-            doubt: None,
+            uncertainty: None,
         })
     }
 
@@ -95,7 +95,7 @@ impl OverlapUse {
 
     /// Whether the key has a label, so that it means nothing to other repositories.
     pub fn has_label(&self) -> bool {
-        self.scope().is_some_and(|it| has_stand_in(&it.scope))
+        self.scope().is_some_and(|it| has_placeholder(&it.scope))
     }
 
     /// Whether the key has a stand-in for the result of a data source.

@@ -115,7 +115,7 @@ impl Place {
     pub(crate) fn for_mention(mut self, block: &Address, mention: &Mention) -> Self {
         if !self.parent.is_none()
             && mention
-                .pointer
+                .target_types
                 .is_none_or(|it| it.fit(TypeWords::new(&block.resource_type)) != Fit::Type)
         {
             self.parent = WordHash::default();

@@ -10,7 +10,7 @@ use arcstr::ArcStr;
 use gantrycd_inputs::project::StateAddress;
 use serde::{Deserialize, Serialize};
 
-use super::doubt::Doubt;
+use super::uncertainty::Uncertainty;
 
 /// The outputs that a stack may need, although no reference certainly names one of them.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ pub struct PossibleRead {
     /// `None` if all outputs escape as one value.
     pub(crate) name: Option<ArcStr>,
     /// `None` if a rehearsal decides whether the stack needs an output.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }
 
 impl PossibleRead {
@@ -28,13 +28,13 @@ impl PossibleRead {
         Self {
             state,
             name: None,
-            doubt: None,
+            uncertainty: None,
         }
     }
 
     /// Whether the loss of an output is worth a warning without a rehearsal.
     pub fn may_read(&self, state: &StateAddress, name: &str) -> bool {
-        self.doubt.is_some()
+        self.uncertainty.is_some()
             && self.name.as_ref().is_none_or(|own| own == name)
             && self.state.may_match(state)
     }

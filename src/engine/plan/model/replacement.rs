@@ -36,7 +36,7 @@ pub(crate) enum OriginEvent {
 
 /// The sign that the next apply may replace an object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum ReplacementDoubt {
+pub enum ReplacementUncertainty {
     /// The configured or the recorded value of this argument is unknown.
     Unknown(&'static str),
     /// This argument has another value than the state, but that proves no replacement.
@@ -69,7 +69,7 @@ impl Replacement {
     }
 }
 
-impl ReplacementDoubt {
+impl ReplacementUncertainty {
     /// Describes the doubt in a clause after "because".
     pub fn describe(self) -> String {
         match self {

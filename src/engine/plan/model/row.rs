@@ -10,10 +10,10 @@ use gantrycd_inputs::project::ResourceId;
 use gantrycd_inputs::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
-use super::doubt::Doubt;
 use super::gap::GapReason;
 use super::reason::PlanReason;
 use super::row_extras::SparseExtras;
+use super::uncertainty::Uncertainty;
 
 /// A resource in the state, or one that the next apply adds to it.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ impl ResolvedRow {
     pub fn has_open_removal(&self) -> bool {
         self.change.action == Action::Unknown
             && self.resource_id.is_none()
-            && self.extras.doubt == Some(Doubt::UnknownRemoval)
+            && self.extras.uncertainty == Some(Uncertainty::UnknownRemoval)
     }
 
     /// Applies the identity rules to a recorded row. Its change is that of a stack without
@@ -125,8 +125,8 @@ impl ResolvedRow {
 
     /// Whether its block may exist, but was not read.
     pub fn has_unread_block(&self) -> bool {
-        let doubt = self.extras.doubt.as_ref();
-        doubt.is_some_and(|doubt| doubt.gap() != GapReason::UnknownValue)
+        let uncertainty = self.extras.uncertainty.as_ref();
+        uncertainty.is_some_and(|uncertainty| uncertainty.gap() != GapReason::UnknownValue)
     }
 
     /// Whether the row exists only for the slots, lists or parents of a new resource, or for
@@ -202,7 +202,7 @@ impl ResolvedRow {
     /// For a data source: whether it certainly asks for its object by name or id.
     pub(crate) fn has_certain_lookup(&self) -> bool {
         let name = self.extras.lookup_name.as_ref();
-        name.is_some_and(|name| name.doubt.is_none())
+        name.is_some_and(|name| name.uncertainty.is_none())
     }
 
     /// All objects that it claims or reads, recorded and planned.

@@ -8,17 +8,17 @@ use std::sync::Arc;
 use gantrycd_identity::{Address, IdHash, Identity};
 use gantrycd_inputs::config::BlockRef;
 
-use super::doubt::Doubt;
 use super::lookup_name::LookupName;
-use super::replacement::ReplacementDoubt;
+use super::replacement::ReplacementUncertainty;
+use super::uncertainty::Uncertainty;
 
 /// The facts that only a few rows have.
 #[derive(Clone, Debug)]
 pub struct RowExtras {
     /// The reason why its change is not proven. Such a row does not count as compared.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     /// Set if the next apply may replace its object. That is a gap only if another stack needs it.
-    pub replacement_doubt: Option<ReplacementDoubt>,
+    pub replacement_uncertainty: Option<ReplacementUncertainty>,
     /// The identity that an ignore comment hides: the recorded one, or that of a new resource.
     pub(crate) ignored_claim: Option<Box<Identity>>,
     /// Whether that identity counts in spite of the comment, because the next apply removes its
@@ -38,8 +38,8 @@ pub struct RowExtras {
 
 impl RowExtras {
     const EMPTY: Self = Self {
-        doubt: None,
-        replacement_doubt: None,
+        uncertainty: None,
+        replacement_uncertainty: None,
         ignored_claim: None,
         is_ignored_removal: false,
         is_tentative: false,
@@ -53,8 +53,8 @@ impl RowExtras {
         matches!(
             self,
             Self {
-                doubt: None,
-                replacement_doubt: None,
+                uncertainty: None,
+                replacement_uncertainty: None,
                 ignored_claim: None,
                 is_ignored_removal: false,
                 is_tentative: false,

@@ -16,7 +16,6 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::Location;
 use index_vec::IndexVec;
 
-use super::answers::Answers;
 use super::change::Action;
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
@@ -29,6 +28,7 @@ use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::{OverlapUse, overlap_uses_of_row};
 use super::place::{ObjectScope, Place};
 use super::possible_read::PossibleRead;
+use super::query_cache::QueryCache;
 use super::related_removals::RelatedRemovals;
 use super::resolved_rows::ResolvedRows;
 use super::row::ResolvedRow;
@@ -88,7 +88,7 @@ pub struct Stack {
     /// The declared rows, sorted by resource.
     rows_by_resource: Box<[RowId]>,
     /// All copies of a stack share them.
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) query_cache: Arc<QueryCache>,
     /// The strictest spelling that the realm at each location must suit. Built by the first fix.
     pub realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
     /// Whether an endpoint or a recorded row shows that its objects are in an emulator.
@@ -242,7 +242,7 @@ impl Stack {
             possible_reads: plan.possible_reads,
             outputs,
             footprint: plan.footprint,
-            answers: Arc::default(),
+            query_cache: Arc::default(),
             realm_schemes: OnceLock::new(),
         }
     }
@@ -268,7 +268,7 @@ impl Stack {
 
     /// Whether both come from one planning, although one of them may be a packed copy.
     pub fn is_same_plan(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.answers, &other.answers)
+        Arc::ptr_eq(&self.query_cache, &other.query_cache)
     }
 
     /// The number of its rows that are in memory.
@@ -324,7 +324,7 @@ impl Stack {
     }
 
     pub fn search_index(&self) -> &[IndexedName] {
-        self.answers.get_or_init::<Box<_>>(|| list_names(self))
+        self.query_cache.get_or_init::<Box<_>>(|| list_names(self))
     }
 
     pub fn address(&self, row: RowId) -> &Address {
@@ -333,7 +333,7 @@ impl Stack {
 
     /// The addresses of the successors that have no row and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
-        let unplanned = self.answers.get_or_init(|| {
+        let unplanned = self.query_cache.get_or_init(|| {
             self.successors
                 .without_rows(self.temporary().rows.unpack_all())
         });
@@ -344,7 +344,7 @@ impl Stack {
     }
 
     pub fn related_removals(&self) -> &RelatedRemovals {
-        self.answers
+        self.query_cache
             .get_or_init(|| RelatedRemovals::new(&self.temporary()))
     }
 
@@ -355,7 +355,7 @@ impl Stack {
         name: &str,
     ) -> impl Iterator<Item = &OutputRead> {
         let reads = &self.output_reads;
-        let ReadsByName(by_name) = self.answers.get_or_init(|| {
+        let ReadsByName(by_name) = self.query_cache.get_or_init(|| {
             let mut positions: Box<[usize]> = (0..reads.len()).collect();
             positions.sort_by_key(|at| &reads[*at].name);
             ReadsByName(positions)
@@ -377,7 +377,7 @@ impl Stack {
     /// The limits that make a part of the stack unknown.
     pub fn exceeded_limits(&self) -> ExceededLimits {
         let cut_call = self.tree.as_ref().and_then(|tree| {
-            let (node, limit) = tree.cut_node?;
+            let (node, limit) = tree.truncated_node?;
             let call = tree.nodes()[node].module.calls.blocks().next()?;
             let location = tree.editable_location(node, call.base().header_location())?;
             Some((limit, location))

@@ -23,10 +23,10 @@ use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
-use super::doubt::Doubt;
 use super::lookup_name::LookupName;
 use super::place::Place;
 use super::row::ResolvedRow;
+use super::uncertainty::Uncertainty;
 
 /// A new or renamed object that may take the place of one that the same apply removes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -39,7 +39,7 @@ pub struct Successor {
     /// The name of the object within which its own name is unique.
     pub parent: Option<IdHash>,
     /// The reason why the object may get another name, or may not exist.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }
 
 /// One block can have several successors, one for each kind of evidence for its name.

@@ -15,7 +15,7 @@ use gantrycd_identity::{Address, CLOUDS, Mode};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::TextPattern;
 
-use super::signs::first_unread_call;
+use super::fingerprints::first_unread_call;
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, InstanceId};
 use crate::model::{Place, PlaceMatch, Stack, StackContext};
 use crate::predict::{is_plain_name, with_evaluations};

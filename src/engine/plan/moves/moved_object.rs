@@ -6,7 +6,7 @@
 use gantrycd_identity::{Address, ImportRefusal, OnConflict};
 use gantrycd_inputs::project::RowId;
 
-use crate::model::{Doubt, ImportRisks};
+use crate::model::{ImportRisks, Uncertainty};
 
 #[derive(Clone, Debug)]
 pub struct MovedObject {
@@ -15,13 +15,13 @@ pub struct MovedObject {
     /// Whether the old stack destroys it. Otherwise that stack only forgets it.
     pub is_destroyed: bool,
     pub new_address: Address,
-    pub arrival: Arrival,
+    pub arrival: DestinationAction,
     pub evidence: MoveEvidence,
     pub placement: PlacementMatch,
     /// The `id` that an `import` block of the new resource needs.
     pub import_id: Result<String, ImportRefusal>,
     /// The reason why the new block may lack the instance, or give it another name.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     pub mismatch: Option<Mismatch>,
     /// The risks of its import, also if that is not written yet.
     pub risks: ImportRisks,
@@ -53,7 +53,7 @@ pub enum Loss {
 
 /// The action of the new stack on a moved object.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Arrival {
+pub enum DestinationAction {
     /// Has the result of the creation while the old object exists, if that is known.
     Created(Option<OnConflict>),
     Imported,
@@ -67,7 +67,7 @@ pub enum Arrival {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum MoveEvidence {
     /// It fits the object, which belongs to another moved object. Alone, it shows no move.
-    Company,
+    AccompaniesMove,
     /// It has the old address, and no recorded argument differs.
     Address,
     /// It imports an object of the type, and no state shows the id of the old one.
@@ -101,6 +101,9 @@ impl MovedObject {
 
     /// Whether the new stack has an `import` block that names the object.
     pub fn has_import(&self) -> bool {
-        matches!(self.arrival, Arrival::Imported | Arrival::ImportedInPart)
+        matches!(
+            self.arrival,
+            DestinationAction::Imported | DestinationAction::ImportedInPart
+        )
     }
 }

@@ -23,12 +23,12 @@ use gantrycd_inputs::project::{NodeId, RowId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::evaluation::{Evaluations, Instance};
-use crate::model::{Action, Doubt, Limited, Stack};
+use crate::model::{Action, Limited, Stack, Uncertainty};
 use crate::predict::{generates_new_values, search_stack, with_evaluations};
 
+use super::fingerprints::{MoveFingerprint, first_unread_call};
 use super::moved_object::{Mismatch, MoveEvidence, MovedObject};
 use super::pasted_block::PastedBlock;
-use super::signs::{MoveSign, first_unread_call};
 
 use loss::find_loss;
 
@@ -49,16 +49,21 @@ struct MoveSearch<'a, 'old, 'new> {
 }
 
 /// The sorted signs of all leaving rows. A stack that is split is compared with each of its parts.
-struct LeavingSigns(Vec<(MoveSign, RowId)>);
+struct LeavingFingerprints(Vec<(MoveFingerprint, RowId)>);
 
-impl LeavingSigns {
+impl LeavingFingerprints {
     fn new(stack: &Stack) -> Self {
-        let mut signs = Vec::new();
+        let mut fingerprints = Vec::new();
         for row in stack.leaving_rows() {
-            signs.extend(stack.leaving_signs(row).into_iter().map(|sign| (sign, row)));
+            fingerprints.extend(
+                stack
+                    .leaving_fingerprints(row)
+                    .into_iter()
+                    .map(|fingerprint| (fingerprint, row)),
+            );
         }
-        signs.sort_unstable();
-        Self(signs)
+        fingerprints.sort_unstable();
+        Self(fingerprints)
     }
 }
 
@@ -115,7 +120,7 @@ fn find_moved_objects(
         regenerated,
         found: BTreeMap::new(),
     };
-    search.pair_by_signs();
+    search.pair_by_fingerprints();
     let mut refuted = search.pair_by_address();
     // These searches read all leaving rows, and a stack can be split into hundreds of parts.
     if !search.free.is_empty() {
@@ -172,7 +177,7 @@ fn explain_unknown_instance(
     stack: &Stack,
     new_calls: &[(NodeId, &str)],
     address: &Address,
-) -> Option<Doubt> {
+) -> Option<Uncertainty> {
     if stack.plan.is_some() || evaluations.is_module_excluded(address) {
         return None;
     }
@@ -181,11 +186,12 @@ fn explain_unknown_instance(
             .rows_of_resource(block)
             .all(|row| stack.record(row).is_none());
         let is_unknown = evaluations.presence_with_defaults(address, block).is_none();
-        return (is_new && is_unknown).then(|| Doubt::UnknownInstances(block_name(address).into()));
+        return (is_new && is_unknown)
+            .then(|| Uncertainty::UnknownInstances(block_name(address).into()));
     }
     let (caller, call) =
         first_unread_call(evaluations.tree, address).filter(|it| new_calls.contains(it))?;
-    Some(Doubt::for_unread_call(stack, caller, call))
+    Some(Uncertainty::for_unread_call(stack, caller, call))
 }
 
 /// Formats the block of an address without modules and keys, as in `random_id.suffix`.
@@ -200,11 +206,16 @@ impl MoveSearch<'_, '_, '_> {
     }
 
     /// Pairs a row with a new resource that is free and can be its object. Returns whether it did.
-    fn try_pair(&mut self, row: RowId, address: &Address, sign: Option<MoveSign>) -> bool {
+    fn try_pair(
+        &mut self,
+        row: RowId,
+        address: &Address,
+        fingerprint: Option<MoveFingerprint>,
+    ) -> bool {
         if !self.free.contains_key(address) {
             return false;
         }
-        let Some(object) = self.compare(row, address, sign) else {
+        let Some(object) = self.compare(row, address, fingerprint) else {
             return false;
         };
         self.add(object);
@@ -220,15 +231,17 @@ impl MoveSearch<'_, '_, '_> {
         rows
     }
 
-    fn pair_by_signs(&mut self) {
+    fn pair_by_fingerprints(&mut self) {
         let old = self.old;
         let mut arriving = FxHashMap::<_, BTreeSet<_>>::default();
-        for (sign, address) in self.new.arriving_signs() {
-            arriving.entry(sign).or_default().insert(address);
+        for (fingerprint, address) in self.new.arriving_fingerprints() {
+            arriving.entry(fingerprint).or_default().insert(address);
         }
-        let LeavingSigns(leaving) = old.answers.get_or_init(|| LeavingSigns::new(old));
-        for &(sign, row) in leaving {
-            let Some(addresses) = arriving.get(&sign) else {
+        let LeavingFingerprints(leaving) = old
+            .query_cache
+            .get_or_init(|| LeavingFingerprints::new(old));
+        for &(fingerprint, row) in leaving {
+            let Some(addresses) = arriving.get(&fingerprint) else {
                 continue;
             };
             // Objects in several regions can have one name, so the old address is tried first.
@@ -237,7 +250,7 @@ impl MoveSearch<'_, '_, '_> {
                 if self.found.contains_key(&row) {
                     break;
                 }
-                self.try_pair(row, address, Some(sign));
+                self.try_pair(row, address, Some(fingerprint));
             }
         }
     }
@@ -257,7 +270,7 @@ impl MoveSearch<'_, '_, '_> {
         let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
         let targets: Vec<_> = targets.into_iter().collect();
         let compare = |search: &Self, row, address: &Address| {
-            search.compare(row, address, Some(MoveSign::for_block(address)))
+            search.compare(row, address, Some(MoveFingerprint::for_block(address)))
         };
         let refuted = self.pair_instances(&targets, compare);
         self.pair_unknown_instances(&targets, compare);
@@ -275,7 +288,7 @@ impl MoveSearch<'_, '_, '_> {
         for (row, address) in targets {
             if !self.found.contains_key(row)
                 && !self.free.contains_key(address)
-                && let Some(doubt) =
+                && let Some(uncertainty) =
                     explain_unknown_instance(self.new_evaluations, self.new, &new_calls, address)
                 && let Some(mut object) = compare(self, *row, address)
             {
@@ -283,7 +296,7 @@ impl MoveSearch<'_, '_, '_> {
                 if block.and_then(|id| self.new_evaluations.presence_by_keys(address, id))
                     != Some(true)
                 {
-                    object.doubt = Some(doubt);
+                    object.uncertainty = Some(uncertainty);
                 }
                 self.add(object);
             }

@@ -22,7 +22,7 @@ use crate::evaluation::{Evaluations, Instance};
 use crate::model::{Action, Stack};
 use crate::predict::with_evaluations;
 
-use super::likeness::{Likeness, Pairing, compare_arguments, pair};
+use super::similarity::{Pairing, Similarity, compare_arguments, pair};
 
 /// The destroyed rows of a stack, and the new resources of their types.
 struct AddressSearch<'a> {
@@ -31,7 +31,7 @@ struct AddressSearch<'a> {
     destroyed: Vec<RowId>,
     created: BTreeSet<Address>,
     /// The new resource that certainly gets the id or the name of a destroyed row.
-    namesakes: FxHashMap<RowId, &'a Address>,
+    same_name_addresses: FxHashMap<RowId, &'a Address>,
 }
 
 /// The new address of each destroyed row. A destroyed row without an entry is not created again.
@@ -70,7 +70,7 @@ impl Move {
 
 /// The addresses at which the next apply recreates destroyed objects.
 pub fn new_addresses(stack: &Stack) -> &NewAddresses {
-    stack.answers.get_or_init(|| {
+    stack.query_cache.get_or_init(|| {
         let stack = &stack.temporary();
         with_evaluations(stack, |it| find_new_addresses(it, stack)).unwrap_or_default()
     })
@@ -88,7 +88,7 @@ fn find_new_addresses(evaluations: &Evaluations, stack: &Stack) -> NewAddresses 
         evaluations,
         stack,
         created: created_resources(evaluations, stack, &destroyed),
-        namesakes: find_namesakes(stack, &destroyed),
+        same_name_addresses: find_addresses_with_same_name(stack, &destroyed),
         destroyed,
     };
     let mut found = search.take_renamed_calls();
@@ -159,7 +159,10 @@ fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
         .map(|used| used.row)
 }
 
-fn find_namesakes<'a>(stack: &'a Stack, destroyed: &[RowId]) -> FxHashMap<RowId, &'a Address> {
+fn find_addresses_with_same_name<'a>(
+    stack: &'a Stack,
+    destroyed: &[RowId],
+) -> FxHashMap<RowId, &'a Address> {
     let created = stack
         .rows
         .unpack_all()
@@ -261,16 +264,16 @@ impl AddressSearch<'_> {
         old: &ModulePath,
         rows: &[RowId],
         new: &ModulePath,
-    ) -> Option<Likeness> {
+    ) -> Option<Similarity> {
         let key = |module: &ModulePath| module.steps().last().map(|(_, key)| key.clone());
-        let mut likeness = Likeness::from_addresses(false, key(old) == key(new));
+        let mut similarity = Similarity::from_addresses(false, key(old) == key(new));
         for row in rows {
             let address = self
                 .created
                 .get(&with_module(self.old_address(*row), old, new))?;
-            likeness.add(self.compare_resources(*row, address)?);
+            similarity.add(self.compare_resources(*row, address)?);
         }
-        Some(likeness)
+        Some(similarity)
     }
 
     /// One move for all instances of a deleted call, if each keeps its key in the same new call.
@@ -295,28 +298,28 @@ impl AddressSearch<'_> {
         let mut by_type = BTreeMap::<&str, (Vec<RowId>, Vec<&Address>)>::new();
         for &row in &self.destroyed {
             let old = self.old_address(row);
-            match self.namesakes.get(&row) {
+            match self.same_name_addresses.get(&row) {
                 Some(new) => _ = found.insert(row, self.new_address(row, new, true)),
                 None => by_type.entry(&old.resource_type).or_default().0.push(row),
             }
         }
-        let taken: FxHashSet<_> = self.namesakes.values().copied().collect();
+        let taken: FxHashSet<_> = self.same_name_addresses.values().copied().collect();
         for new in self.created.iter().filter(|new| !taken.contains(new)) {
             by_type.entry(&new.resource_type).or_default().1.push(new);
         }
         for (rows, new) in by_type.values() {
             let pairings = pair(self.evaluations, rows, new, |row, new| {
                 let old = self.old_address(*row);
-                let likeness = self.compare_resources(*row, new)?;
+                let similarity = self.compare_resources(*row, new)?;
                 let is_near = old.module == new.module || old.name == new.name;
-                (likeness.is_named || is_near).then_some(likeness)
+                (similarity.is_named || is_near).then_some(similarity)
             });
             found.extend(
                 rows.iter()
                     .zip(pairings)
                     .filter_map(|(row, pairing)| match pairing {
-                        Pairing::One(new, likeness) => {
-                            Some((*row, self.new_address(*row, new, likeness.is_named)))
+                        Pairing::One(new, similarity) => {
+                            Some((*row, self.new_address(*row, new, similarity.is_named)))
                         }
                         Pairing::Unknown => Some((*row, NewAddress::Unknown)),
                         Pairing::None => None,
@@ -342,14 +345,14 @@ impl AddressSearch<'_> {
 
     /// Rates how well a new resource fits a destroyed row. Returns `None` if it certainly is
     /// another object.
-    fn compare_resources(&self, row: RowId, new: &Address) -> Option<Likeness> {
+    fn compare_resources(&self, row: RowId, new: &Address) -> Option<Similarity> {
         let old = self.old_address(row);
-        let mut likeness = Likeness::from_addresses(old.name == new.name, old.key == new.key);
-        likeness.add(match self.namesakes.get(&row) {
-            Some(namesake) => (*namesake == new).then(Likeness::named)?,
+        let mut similarity = Similarity::from_addresses(old.name == new.name, old.key == new.key);
+        similarity.add(match self.same_name_addresses.get(&row) {
+            Some(same_name_address) => (*same_name_address == new).then(Similarity::named)?,
             None => compare_arguments(self.evaluations, &self.stack.record(row)?.row, new)?,
         });
-        Some(likeness)
+        Some(similarity)
     }
 }
 

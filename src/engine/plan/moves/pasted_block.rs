@@ -13,14 +13,14 @@ pub type BlockLabels = Box<[Box<str>]>;
 pub struct PastedBlock {
     pub old: BlockLabels,
     pub new: BlockLabels,
-    pub likeness: BlockLikeness,
+    pub similarity: BlockSimilarity,
     /// Whether further blocks fit as well, so that this pair may be the wrong one.
     pub is_ambiguous: bool,
 }
 
 /// The relation between the texts of two blocks. The weakest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum BlockLikeness {
+pub enum BlockSimilarity {
     /// They have the same labels, but another description or name tag.
     OtherDescription,
     /// They are equal, but so are many unrelated blocks. That counts only beside another moved

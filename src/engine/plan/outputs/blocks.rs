@@ -26,7 +26,7 @@ use regex::Regex;
 use rustc_hash::FxHashSet;
 
 use crate::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
-use crate::model::{Doubt, OutputRead, PossibleRead, StackContext};
+use crate::model::{OutputRead, PossibleRead, StackContext, Uncertainty};
 
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
@@ -60,7 +60,7 @@ pub(super) fn find_output_reads<'a>(
         for read in reads.iter_mut().filter(|read| read.is_required) {
             let found = certain.binary_search_by(|other| sort_key(other).cmp(&sort_key(read)));
             read.is_required = evaluations.accepts(found.is_ok());
-            read.doubt = (!read.is_required).then_some(Doubt::UnknownCondition);
+            read.uncertainty = (!read.is_required).then_some(Uncertainty::UnknownCondition);
         }
     }
     reads.shrink_to_fit();
@@ -111,7 +111,7 @@ pub(crate) fn guess_output_reads<'a>(evaluations: &'a Evaluations<'a>) -> Vec<Gu
 fn sort_key(read: &OutputRead) -> (impl Ord, [bool; 2]) {
     (
         (&read.location, &read.name, &read.state, read.module_node),
-        [!read.is_required, read.doubt.is_none()],
+        [!read.is_required, read.uncertainty.is_none()],
     )
 }
 
@@ -141,25 +141,25 @@ impl OutputTracer<'_> {
     pub(super) fn visit_module(
         &self,
         instance: InstanceId,
-        (mode, doubt): (ReadMode, Option<Doubt>),
+        (mode, uncertainty): (ReadMode, Option<Uncertainty>),
     ) {
         let node = self.evaluation.module_node(instance);
         let module = self.module(instance);
-        let doubt = doubt.or_else(|| self.find_module_doubt(node));
-        let carriers = match self.rehearsal {
+        let uncertainty = uncertainty.or_else(|| self.find_module_uncertainty(node));
+        let exports = match self.simulation {
             Some(_) if mode != ReadMode::Required => return,
             // Each text has the empty carrier. A changed value can make any block fail.
             Some(_) => BTreeSet::from([String::new()]),
-            None => self.find_carriers(instance),
+            None => self.find_exports(instance),
         };
-        for block in find_blocks(module, &carriers) {
+        for block in find_blocks(module, &exports) {
             let scope = TraceScope {
                 block: Some(&block),
                 ..TraceScope::new(instance, &block.file, mode)
             };
-            self.visit_top_level(&block, &scope.with_doubt(doubt.clone()));
+            self.visit_top_level(&block, &scope.with_uncertainty(uncertainty.clone()));
         }
-        for file in find_broken_files(module, &carriers) {
+        for file in find_broken_files(module, &exports) {
             self.visit_unparsed_text(TraceScope::new(instance, file, mode));
         }
         for child in self.tree.nodes()[node].children() {
@@ -168,8 +168,8 @@ impl OutputTracer<'_> {
                 continue;
             };
             if self.contains_source[child]
-                || self.rehearsal.is_some()
-                || mentions(call, &carriers) && self.passes_outputs(instance, child)
+                || self.simulation.is_some()
+                || mentions(call, &exports) && self.passes_outputs(instance, child)
             {
                 let bytes: usize = called
                     .module
@@ -184,24 +184,25 @@ impl OutputTracer<'_> {
                         return self.evaluation.report_refusal(instance, location);
                     }
                     let scope = TraceScope::new(instance, &call.base().file, mode);
-                    let scope = self.instance_scope(call, &scope.with_doubt(doubt.clone()));
+                    let scope =
+                        self.instance_scope(call, &scope.with_uncertainty(uncertainty.clone()));
                     self.visit_module(
                         self.evaluation
                             .intern_instance(instance, child, |_| repetition),
-                        (scope.mode, scope.doubt),
+                        (scope.mode, scope.uncertainty),
                     );
                 }
             }
         }
     }
 
-    fn find_module_doubt(&self, node: NodeId) -> Option<Doubt> {
+    fn find_module_uncertainty(&self, node: NodeId) -> Option<Uncertainty> {
         let called = &self.tree.nodes()[node];
         if called.is_outdated {
-            return Some(Doubt::for_outdated_module(self.stack, node));
+            return Some(Uncertainty::for_outdated_module(self.stack, node));
         }
         let is_unreadable = called.module.missing_files == Some(MissingFiles::Unreadable);
-        is_unreadable.then(|| Doubt::for_incomplete_module(self.stack, &called.module))
+        is_unreadable.then(|| Uncertainty::for_incomplete_module(self.stack, &called.module))
     }
 
     /// The scope of the instances of a block, whose number can be zero or unknown.
@@ -218,8 +219,9 @@ impl OutputTracer<'_> {
 
     /// The scope of a part that may have a syntax error.
     fn unless_broken<'s>(&self, is_complete: bool, scope: &TraceScope<'s>) -> TraceScope<'s> {
-        let doubt = (!is_complete).then(|| Doubt::for_syntax_error(self.stack, &scope.file.path));
-        scope.clone().with_doubt(doubt)
+        let uncertainty =
+            (!is_complete).then(|| Uncertainty::for_syntax_error(self.stack, &scope.file.path));
+        scope.clone().with_uncertainty(uncertainty)
     }
 
     /// Records the references of a file with syntax errors that the parser has lost.
@@ -252,39 +254,39 @@ impl OutputTracer<'_> {
         inputs.filter(move |name| !self.trace_symbol(instance, &["var", name]).is_empty())
     }
 
-    fn find_carriers(&self, instance: InstanceId) -> BTreeSet<String> {
+    fn find_exports(&self, instance: InstanceId) -> BTreeSet<String> {
         let node = &self.tree.nodes()[self.evaluation.module_node(instance)];
-        let mut carriers: BTreeSet<_> = sources(&node.module)
+        let mut exports: BTreeSet<_> = sources(&node.module)
             .map(|source| source.data_type().to_owned())
             .collect();
-        carriers.extend(
+        exports.extend(
             self.carrying_variables(instance)
                 .map(|name| format!("var.{name}")),
         );
         let children = node.children().filter(|child| self.contains_source[*child]);
-        carriers.extend(children.map(|child| format!("module.{}", self.tree.nodes()[child].name)));
-        let mut added = carriers.clone();
+        exports.extend(children.map(|child| format!("module.{}", self.tree.nodes()[child].name)));
+        let mut added = exports.clone();
         while !added.is_empty() {
-            added = &self.find_carrying_locals(instance, &added) - &carriers;
-            carriers.extend(added.iter().cloned());
+            added = &self.find_carrying_locals(instance, &added) - &exports;
+            exports.extend(added.iter().cloned());
         }
-        carriers
+        exports
     }
 
-    /// The locals that take all outputs of a state from one of `carriers`.
+    /// The locals that take all outputs of a state from one of `exports`.
     fn find_carrying_locals(
         &self,
         instance: InstanceId,
-        carriers: &BTreeSet<String>,
+        exports: &BTreeSet<String>,
     ) -> BTreeSet<String> {
         let mut found = BTreeSet::new();
         for block in self.module(instance).locals_blocks() {
             let source = block.file.source();
-            if !has_carrier(source.slice(block.block().span), carriers) {
+            if !has_export(source.slice(block.block().span), exports) {
                 continue;
             }
             for Attribute { name, value } in &block.body().attributes {
-                if has_carrier(source.slice(value.span), carriers)
+                if has_export(source.slice(value.span), exports)
                     && !self
                         .trace_symbol(instance, &["local", &name.text])
                         .is_empty()
@@ -360,7 +362,7 @@ impl OutputTracer<'_> {
                     let read = PossibleRead {
                         state: outputs.state.clone(),
                         name: None,
-                        doubt: Some(Doubt::for_unread_call(self.stack, node, name)),
+                        uncertainty: Some(Uncertainty::for_unread_call(self.stack, node, name)),
                     };
                     (read, location.clone())
                 });
@@ -496,14 +498,14 @@ fn has_dynamic_key(value: &Expression) -> bool {
 }
 
 /// The blocks whose text has a carrier.
-fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<Item = BlockRef> {
+fn find_blocks(module: &Module, exports: &BTreeSet<String>) -> impl Iterator<Item = BlockRef> {
     module
         .files
         .iter()
-        .filter(|file| has_carrier(file.source().text(), carriers))
+        .filter(|file| has_export(file.source().text(), exports))
         .flat_map(move |file| {
             file.blocks()
-                .filter(move |block| has_carrier(file.source().slice(block.span), carriers))
+                .filter(move |block| has_export(file.source().slice(block.span), exports))
                 .map(move |block| BlockRef::new(file, block.id))
         })
 }
@@ -511,21 +513,19 @@ fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<It
 /// The files with a carrier and a syntax error.
 fn find_broken_files<'a>(
     module: &'a Module,
-    carriers: &BTreeSet<String>,
+    exports: &BTreeSet<String>,
 ) -> impl Iterator<Item = &'a ConfigFile> {
     let files = module.files.iter().map(|file| &**file);
     files.filter(|file| {
-        has_carrier(file.source().text(), carriers) && !file.syntax_errors().is_empty()
+        has_export(file.source().text(), exports) && !file.syntax_errors().is_empty()
     })
 }
 
-fn has_carrier(text: &str, carriers: &BTreeSet<String>) -> bool {
-    carriers
-        .iter()
-        .any(|carrier| match carrier.split_once('.') {
-            Some((root, name)) => text.contains(name) && may_have_reference(text, root, name),
-            None => text.contains(carrier),
-        })
+fn has_export(text: &str, exports: &BTreeSet<String>) -> bool {
+    exports.iter().any(|export| match export.split_once('.') {
+        Some((root, name)) => text.contains(name) && may_have_reference(text, root, name),
+        None => text.contains(export),
+    })
 }
 
 /// Whether a text may have `root.name`. Spaces and comments can stand between both.
@@ -537,9 +537,9 @@ fn may_have_reference(text: &str, root: &str, name: &str) -> bool {
     })
 }
 
-fn mentions(block: &MergedBlock, carriers: &BTreeSet<String>) -> bool {
-    let mut names = carriers
+fn mentions(block: &MergedBlock, exports: &BTreeSet<String>) -> bool {
+    let mut names = exports
         .iter()
-        .filter_map(|carrier| carrier.rsplit('.').next());
+        .filter_map(|export| export.rsplit('.').next());
     names.any(|name| block.contains_word(name))
 }

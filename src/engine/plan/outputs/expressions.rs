@@ -59,7 +59,7 @@ impl OutputTracer<'_> {
         let location = || Location::new(&scope.file.path, expression.span);
         self.evaluation.report_refusal(scope.instance, location);
         let trace = trace.unwrap_or_default();
-        if self.rehearsal.is_some() {
+        if self.simulation.is_some() {
             // The test of the whole argument misses an error behind an unknown condition or function.
             if self.selections.get() > selections {
                 self.test(expression, scope, |_| false);
@@ -161,7 +161,7 @@ impl OutputTracer<'_> {
             return self.trace_symbol(scope.instance, &["data", &data_type.text, &name.text]);
         }
         let trace = self.trace(source, scope);
-        if self.rehearsal.is_some() {
+        if self.simulation.is_some() {
             return self.follow_selection((source, &trace), &name.text, scope);
         }
         let key = SelectedKey {
@@ -189,7 +189,7 @@ impl OutputTracer<'_> {
             self.lose(source.own_parts(None), scope);
             return source.get(None);
         };
-        if self.rehearsal.is_some() {
+        if self.simulation.is_some() {
             return self.follow_selection((expression, source), &text, scope);
         }
         let key = SelectedKey {
@@ -215,12 +215,12 @@ impl OutputTracer<'_> {
             {
                 // Otherwise the value may come from a fallback, as in `merge`.
                 let is_selected =
-                    matches!(source, OutputTrace::Outputs(_)) || outputs.doubt.is_some();
+                    matches!(source, OutputTrace::Outputs(_)) || outputs.uncertainty.is_some();
                 let may_fail = scope.mode == ReadMode::Required
                     && is_selected
                     && !outputs.may_have_default(key.text);
-                let doubt = outputs.doubt.as_ref().or(scope.doubt.as_ref());
-                let doubt = if may_fail { doubt } else { None }.cloned();
+                let uncertainty = outputs.uncertainty.as_ref().or(scope.uncertainty.as_ref());
+                let uncertainty = if may_fail { uncertainty } else { None }.cloned();
                 let state = outputs.state.clone();
                 let name = key.text.into();
                 let location = Location::new(&scope.file.path, key.span);
@@ -231,14 +231,18 @@ impl OutputTracer<'_> {
                         location,
                         reference,
                         is_literal: key.is_literal,
-                        is_required: may_fail && doubt.is_none(),
-                        doubt,
+                        is_required: may_fail && uncertainty.is_none(),
+                        uncertainty,
                         is_mocked_without_outputs: false,
                         module_node: Some(self.evaluation.module_node(scope.instance)),
                     });
-                } else if doubt.is_some() {
+                } else if uncertainty.is_some() {
                     let name = Some(name);
-                    let read = PossibleRead { state, name, doubt };
+                    let read = PossibleRead {
+                        state,
+                        name,
+                        uncertainty,
+                    };
                     self.possible_reads.borrow_mut().insert((read, location));
                 }
             }

@@ -24,14 +24,14 @@ use gantrycd_language::eval::{EvalResult, KeyLookup, Location, Value};
 use gantrycd_language::syntax::Expression;
 
 use crate::evaluation::InstanceId;
-use crate::model::{Doubt, ExceededLimits, PossibleRead, StackContext};
+use crate::model::{ExceededLimits, PossibleRead, StackContext, Uncertainty};
 use crate::predict::with_evaluations;
 
 use super::changes::find_reshaped_outputs;
 use super::refusals::is_refused;
 use super::trace::{OutputPart, OutputParts, OutputTrace};
 use super::tracer::{OutputTracer, ReadMode, TraceScope};
-use super::{Rehearsal, ShapeChange};
+use super::{OutputSimulation, ShapeChange};
 
 /// An argument, and the part of it that fails.
 pub(super) type FailingPart = (Location, Span);
@@ -39,7 +39,7 @@ pub(super) type FailingPart = (Location, Span);
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Failure {
     /// The reason why Terraform may not evaluate the part.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     pub kind: FailureKind,
 }
 
@@ -68,7 +68,7 @@ impl Failures {
     /// Whether the part fails here too, and with no more doubt.
     pub(crate) fn has(&self, part: &FailingPart, other: &Failure) -> bool {
         let own = self.expressions.get(part);
-        own.is_some_and(|own| own.doubt.is_none() || other.doubt.is_some())
+        own.is_some_and(|own| own.uncertainty.is_none() || other.uncertainty.is_some())
     }
 
     pub(crate) fn has_lost(&self, state: &StateAddress, name: &str) -> bool {
@@ -80,8 +80,8 @@ impl Failures {
     }
 
     /// Records a failure. Of the instances of one part, the most certain failure counts.
-    fn add(&mut self, part: FailingPart, kind: FailureKind, doubt: Option<Doubt>) {
-        let new = Failure { doubt, kind };
+    fn add(&mut self, part: FailingPart, kind: FailureKind, uncertainty: Option<Uncertainty>) {
+        let new = Failure { uncertainty, kind };
         if self.expressions.get(&part).is_none_or(|known| new < *known) {
             self.expressions.insert(part, new);
         }
@@ -108,7 +108,7 @@ pub(super) enum Defaults {
 /// Evaluates the blocks of a reader once, and collects the expressions that fail.
 pub(super) fn find_failures(
     stack: &StackContext,
-    rehearsal: &Rehearsal,
+    simulation: &OutputSimulation,
     defaults: Defaults,
 ) -> Failures {
     let failures = with_evaluations(stack, |evaluations| {
@@ -121,16 +121,16 @@ pub(super) fn find_failures(
             evaluations.without_defaults
         };
         let open_inputs = stack.evaluate_open_inputs(evaluation.budget());
-        let evaluation = evaluation.for_rehearsal(open_inputs.clone());
+        let evaluation = evaluation.for_simulation(open_inputs.clone());
         let mut tracer = OutputTracer::new(stack, stack.tree.as_ref()?, &evaluation);
-        tracer.rehearsal = Some(rehearsal);
+        tracer.simulation = Some(simulation);
         if let Some(unit) = &stack.unit {
             tracer.test_unit(unit);
             open_inputs.inspect(|inputs| tracer.test_open_inputs(unit, inputs));
         }
         tracer.visit_module(InstanceId::ROOT, (ReadMode::Required, None));
         let mut failures = tracer.failures.take();
-        if rehearsal.has_readers {
+        if simulation.has_readers {
             failures.reshaped = find_reshaped_outputs(stack, &evaluation);
         }
         failures.limits = evaluation.take_exceeded_limits();
@@ -141,7 +141,7 @@ pub(super) fn find_failures(
 
 impl OutputTracer<'_> {
     pub(super) fn is_testing(&self, scope: &TraceScope) -> bool {
-        self.rehearsal.is_some() && scope.mode == ReadMode::Required
+        self.simulation.is_some() && scope.mode == ReadMode::Required
     }
 
     /// Records a failure if an expression has an error, or if `refuses` holds for its value.
@@ -153,13 +153,15 @@ impl OutputTracer<'_> {
     ) {
         if self.is_testing(scope)
             && let Some(kind) =
-                FailureKind::find(self.evaluate_with_doubt(expression, scope).0, refuses)
+                FailureKind::find(self.evaluate_with_uncertainty(expression, scope).0, refuses)
         {
             let argument =
                 Location::new(&scope.file.path, scope.argument.unwrap_or(expression.span));
-            self.failures
-                .borrow_mut()
-                .add((argument, expression.span), kind, scope.doubt.clone());
+            self.failures.borrow_mut().add(
+                (argument, expression.span),
+                kind,
+                scope.uncertainty.clone(),
+            );
         }
     }
 
@@ -171,7 +173,7 @@ impl OutputTracer<'_> {
     ) -> Option<bool> {
         let mut is_reached = Some(true);
         for argument in earlier {
-            match self.evaluate_with_doubt(argument, scope) {
+            match self.evaluate_with_uncertainty(argument, scope) {
                 (Ok(_), false) => return Some(false),
                 (Ok(_), true) => is_reached = None,
                 (Err(_), _) => {}
@@ -180,14 +182,14 @@ impl OutputTracer<'_> {
         is_reached
     }
 
-    fn evaluate_with_doubt(
+    fn evaluate_with_uncertainty(
         &self,
         expression: &Expression,
         scope: &TraceScope,
     ) -> (EvalResult, bool) {
         let position = (scope.instance, &scope.repetition);
         self.evaluation
-            .evaluate_with_doubt(position, scope.file, &scope.values, expression)
+            .evaluate_with_uncertainty(position, scope.file, &scope.values, expression)
     }
 
     /// Notes a use of outputs that names none of them, as in `jsonencode(outputs)`. After any change
@@ -198,7 +200,7 @@ impl OutputTracer<'_> {
             return OutputTrace::Empty;
         }
         self.selections.update(|count| count + 1);
-        if self.rehearsal.is_some() {
+        if self.simulation.is_some() {
             return OutputTrace::Derived(parts.into());
         }
         if scope.mode > ReadMode::Unrecorded {
@@ -258,7 +260,7 @@ impl OutputTracer<'_> {
         }
         // The users of an output that loses a part are followed further.
         parts.retain(|(state, name)| {
-            let outputs = self.rehearsal.and_then(|it| it.states.get(state));
+            let outputs = self.simulation.and_then(|it| it.states.get(state));
             let change = outputs.and_then(|it| it.changed.get(name.as_ref()?)?.0.shape);
             change.is_some_and(|it| it != ShapeChange::MoreEntries)
         });
@@ -270,11 +272,11 @@ impl OutputTracer<'_> {
 
     /// Whether the value of an argument reaches expressions that the rehearsal does not evaluate.
     pub(super) fn hides_users(&self, name: &str, scope: &TraceScope) -> bool {
-        let Some((rehearsal, block)) = self.rehearsal.zip(scope.block) else {
+        let Some((simulation, block)) = self.simulation.zip(scope.block) else {
             return false;
         };
         match (block.block().keyword, block.block().label(), name) {
-            ("output", _, "value") => scope.instance == InstanceId::ROOT && rehearsal.has_readers,
+            ("output", _, "value") => scope.instance == InstanceId::ROOT && simulation.has_readers,
             ("module", Some(call), _) => self.called_module(call, scope).is_none(),
             ("resource", Some("terraform_data"), "input" | "triggers_replace") => self
                 .module(scope.instance)
@@ -337,7 +339,7 @@ impl OutputTracer<'_> {
             {
                 Some((Err(_), _)) => {
                     let part = (read.location.clone(), read.location.span);
-                    failures.add(part, FailureKind::Error, find_feature_doubt(unit));
+                    failures.add(part, FailureKind::Error, find_feature_uncertainty(unit));
                 }
                 Some((Ok(_), false)) if unit.gap.is_none() => {}
                 _ if read.is_whole => _ = failures.lost.insert(all_outputs(&read.directory)),
@@ -364,16 +366,16 @@ impl OutputTracer<'_> {
                 }
             };
             if fails && let Some(argument) = unit.open_inputs.iter().flatten().next_back() {
-                let doubt = match unit.gap {
-                    Some(gap) => Some(Doubt::UnreadUnit(gap)),
-                    None if variable.is_complete() => find_feature_doubt(unit),
-                    None => Some(Doubt::for_syntax_error(
+                let uncertainty = match unit.gap {
+                    Some(gap) => Some(Uncertainty::UnreadUnit(gap)),
+                    None if variable.is_complete() => find_feature_uncertainty(unit),
+                    None => Some(Uncertainty::for_syntax_error(
                         self.stack,
                         &variable.base().file.path,
                     )),
                 };
                 let part = (argument.location(), variable.base().block().span);
-                failures.add(part, FailureKind::Refusal, doubt);
+                failures.add(part, FailureKind::Refusal, uncertainty);
             }
         }
     }
@@ -381,10 +383,10 @@ impl OutputTracer<'_> {
 
 /// Returns a doubt if a Terragrunt unit depends on defaults. A local may have the default of a
 /// feature, which the command line can override.
-fn find_feature_doubt(unit: &Unit) -> Option<Doubt> {
+fn find_feature_uncertainty(unit: &Unit) -> Option<Uncertainty> {
     unit.inputs_without_defaults
         .as_ref()
-        .map(|_| Doubt::UnknownCondition)
+        .map(|_| Uncertainty::UnknownCondition)
 }
 
 fn all_outputs(unit: &Path) -> OutputPart {

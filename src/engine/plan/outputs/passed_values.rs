@@ -27,7 +27,7 @@ use crate::evaluation::Evaluations;
 use crate::model::{Action, ExceededLimits, Limited, Stack, StackContext};
 use crate::predict::{search_stack, with_evaluations};
 
-use super::Rehearsal;
+use super::OutputSimulation;
 use super::failures::{Defaults, FailureKind, find_failures};
 
 /// A resource whose value is certain after the next apply. That value can be a secret, so it is
@@ -103,7 +103,7 @@ fn read_value(evaluations: &Evaluations, address: &Address) -> Option<Value> {
 
 /// The first argument that certainly fails because of the `read_values` of a stack.
 pub fn find_value_failure(reader: &StackInput, limits: &mut ExceededLimits) -> Option<Location> {
-    let rehearsal = Rehearsal {
+    let simulation = OutputSimulation {
         states: BTreeMap::new(),
         edited: Default::default(),
         has_readers: false,
@@ -111,14 +111,14 @@ pub fn find_value_failure(reader: &StackInput, limits: &mut ExceededLimits) -> O
     let run = |input| {
         find_failures(
             &StackContext::without_observed_types(input),
-            &rehearsal,
+            &simulation,
             Defaults::Unknown,
         )
     };
     let failures = run(reader.clone());
     limits.extend(failures.limits);
     let mut after = failures.expressions;
-    after.retain(|_, failure| failure.doubt.is_none() && failure.kind == FailureKind::Error);
+    after.retain(|_, failure| failure.uncertainty.is_none() && failure.kind == FailureKind::Error);
     if after.is_empty() {
         return None;
     }

@@ -11,7 +11,7 @@ use arcstr::ArcStr;
 use gantrycd_inputs::project::StateAddress;
 use gantrycd_language::eval::{KeyLookup, Value};
 
-use crate::model::Doubt;
+use crate::model::Uncertainty;
 
 /// Further alternatives are dropped. They only serve navigation, and can multiply.
 const MAX_ALTERNATIVES: usize = 256;
@@ -24,7 +24,7 @@ pub(super) struct RemoteOutputs {
     /// The values that the reader gets for missing outputs. Null if there are none.
     pub defaults: Value,
     /// The reason why the data source may have no instance, or may read another state.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }
 
 impl RemoteOutputs {

@@ -30,9 +30,9 @@ use rustc_hash::FxHashMap;
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, OutputSource, Repetition,
 };
-use crate::model::{Doubt, OutputRead, PossibleRead, StackContext};
+use crate::model::{OutputRead, PossibleRead, StackContext, Uncertainty};
 
-use super::Rehearsal;
+use super::OutputSimulation;
 use super::failures::Failures;
 use super::trace::{OutputTrace, RemoteOutputs};
 
@@ -57,7 +57,7 @@ pub(super) struct OutputTracer<'a> {
     /// Whether it follows a data source whose address is only partly known.
     pub guesses_states: bool,
     /// With a rehearsal, it visits all blocks and finds `failures` in place of reads.
-    pub rehearsal: Option<&'a Rehearsal>,
+    pub simulation: Option<&'a OutputSimulation>,
     pub failures: RefCell<Failures>,
 }
 
@@ -86,7 +86,7 @@ pub(super) struct TraceScope<'a> {
     pub argument: Option<Span>,
     pub mode: ReadMode,
     /// The outermost reason why it is unknown whether Terraform evaluates the expression.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     /// The variables of enclosing loops, the innermost last.
     pub values: Vec<ValueEntry>,
     /// The traces of these variables, and of `each`.
@@ -103,7 +103,7 @@ impl<'a> TraceScope<'a> {
             block: None,
             nested_keyword: None,
             argument: None,
-            doubt: None,
+            uncertainty: None,
             values: Vec::new(),
             traces: Vec::new(),
         }
@@ -130,12 +130,14 @@ impl<'a> TraceScope<'a> {
     pub(crate) fn branch_on(&self, is_evaluated: Option<bool>) -> Self {
         match is_evaluated {
             Some(is_evaluated) => self.branch(is_evaluated),
-            None => self.clone().with_doubt(Some(Doubt::UnknownCondition)),
+            None => self
+                .clone()
+                .with_uncertainty(Some(Uncertainty::UnknownCondition)),
         }
     }
 
-    pub(crate) fn with_doubt(mut self, doubt: Option<Doubt>) -> Self {
-        self.doubt = self.doubt.or(doubt);
+    pub(crate) fn with_uncertainty(mut self, uncertainty: Option<Uncertainty>) -> Self {
+        self.uncertainty = self.uncertainty.or(uncertainty);
         self
     }
 
@@ -187,7 +189,7 @@ impl<'a> OutputTracer<'a> {
             guesses_states: stack
                 .real_state()
                 .is_some_and(|state| !state.rows.is_empty()),
-            rehearsal: None,
+            simulation: None,
             failures: RefCell::default(),
         }
     }
@@ -211,7 +213,7 @@ impl<'a> OutputTracer<'a> {
     /// Whether an unknown condition may skip the read of a missing output. A rehearsal knows which
     /// outputs exist, so its condition is unknown for another reason.
     pub(crate) fn may_guard(&self, condition: &Expression) -> bool {
-        self.rehearsal.is_none() && condition.may_test_presence()
+        self.simulation.is_none() && condition.may_test_presence()
     }
 
     pub(crate) fn evaluate(&self, expression: &Expression, scope: &TraceScope) -> Value {
@@ -262,7 +264,7 @@ impl<'a> OutputTracer<'a> {
     }
 
     fn trace_variable(&self, instance: InstanceId, name: &str) -> Option<OutputTrace> {
-        if instance == InstanceId::ROOT && self.rehearsal.is_some() {
+        if instance == InstanceId::ROOT && self.simulation.is_some() {
             let parts = self.parts_in_input(name);
             return (!parts.is_empty()).then(|| OutputTrace::Derived(parts.into()));
         }
@@ -280,7 +282,7 @@ impl<'a> OutputTracer<'a> {
 
     fn trace_module(&self, instance: InstanceId, name: &str) -> Option<OutputTrace> {
         let node = self.tree.child(self.evaluation.module_node(instance), name);
-        let node = node.filter(|node| self.contains_source[*node] || self.rehearsal.is_some())?;
+        let node = node.filter(|node| self.contains_source[*node] || self.simulation.is_some())?;
         let call = self.module(instance).calls.get(name)?;
         Some(self.trace_instances(instance, call, |repetition| {
             let called = self
@@ -332,23 +334,23 @@ impl<'a> OutputTracer<'a> {
         let stack = self.stack;
         let evaluation = self.evaluation;
         let block = data.block;
-        let (state, is_glob, doubt) = if !block.is_complete() {
-            let doubt = Doubt::for_syntax_error(stack, &block.base().file.path);
+        let (state, is_glob, uncertainty) = if !block.is_complete() {
+            let uncertainty = Uncertainty::for_syntax_error(stack, &block.base().file.path);
             (
                 source.guess_state(stack, evaluation, data)?,
                 false,
-                Some(doubt),
+                Some(uncertainty),
             )
         } else if let Some(state) = source.find_state(stack, evaluation, data) {
             let is_unknown = self.has_instances(data.module_instance, block).is_none();
-            let doubt = is_unknown.then(|| Doubt::UnknownInstances(address().into()));
-            (state, false, doubt)
+            let uncertainty = is_unknown.then(|| Uncertainty::UnknownInstances(address().into()));
+            (state, false, uncertainty)
         } else if self.guesses_states {
-            let doubt = Doubt::UnknownState(address().into());
+            let uncertainty = Uncertainty::UnknownState(address().into());
             (
                 source.find_state_glob(stack, evaluation, data)?,
                 true,
-                Some(doubt),
+                Some(uncertainty),
             )
         } else {
             return None;
@@ -359,7 +361,7 @@ impl<'a> OutputTracer<'a> {
             state: Arc::new(state),
             is_glob,
             defaults: defaults.unwrap_or_else(|| Value::null(Type::Unknown)),
-            doubt,
+            uncertainty,
         })
     }
 

@@ -15,7 +15,7 @@ use std::cell::{LazyCell, OnceCell, RefCell};
 use std::rc::Rc;
 
 use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
-use gantrycd_identity::stand_in::{has_lookup_stand_in, has_stand_in};
+use gantrycd_identity::placeholder::{has_lookup_placeholder, has_placeholder};
 use gantrycd_identity::{Address, Mode, ModulePath, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
@@ -120,7 +120,7 @@ impl<'a> StackConfiguration<'a> {
     ) -> Option<KeyValues<'v>> {
         let [_, without_defaults] = self.resolving();
         let values = read_argument(without_defaults, address, path);
-        (!values.iter().flatten().any(|text| has_stand_in(text))).then_some(values)
+        (!values.iter().flatten().any(|text| has_placeholder(text))).then_some(values)
     }
 
     pub(crate) fn argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
@@ -278,7 +278,7 @@ impl<'a> StackConfiguration<'a> {
         values
             .iter()
             .flatten()
-            .any(|text| has_lookup_stand_in(text))
+            .any(|text| has_lookup_placeholder(text))
             .then_some(values)
     }
 }

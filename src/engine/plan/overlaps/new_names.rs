@@ -20,7 +20,7 @@ use std::sync::Arc;
 use gantrycd_identity::overlap::{
     KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
 };
-use gantrycd_identity::stand_in::{UNKNOWN_PART, stand_in};
+use gantrycd_identity::placeholder::{UNKNOWN_PART, placeholder};
 use gantrycd_identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::{Type, Value};
@@ -269,7 +269,7 @@ impl<'a, 'c> NameReader<'a, 'c> {
         {
             self.mark(|unknown| unknown.argument = true);
             let name = format!("{:x}", hash((&self.address.module, code)));
-            return values::known(Some(stand_in(&name)));
+            return values::known(Some(placeholder(&name)));
         }
         found
     }

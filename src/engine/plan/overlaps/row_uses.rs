@@ -22,7 +22,9 @@ use gantrycd_identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use gantrycd_identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in, stand_in};
+use gantrycd_identity::placeholder::{
+    UNKNOWN_PART, has_lookup_placeholder, has_placeholder, placeholder,
+};
 use gantrycd_identity::template::as_flag;
 use gantrycd_identity::{
     Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE, find_ids,
@@ -173,7 +175,7 @@ impl<'a> RowReader<'a, '_> {
                 },
                 effect: self.effect(rule, action),
                 details: details.map(Arc::new),
-                doubt: None,
+                uncertainty: None,
             });
         }
     }
@@ -198,7 +200,7 @@ impl<'a> RowReader<'a, '_> {
             .declared_label()
             .map(Into::into)
             .or(scope.take())
-            .filter(|it| is_slot || has_stand_in(it))?;
+            .filter(|it| is_slot || has_placeholder(it))?;
         Some(KeyScope {
             scope: scope.into(),
             unscoped_key: if is_slot { keys.first().copied() } else { None },
@@ -210,7 +212,7 @@ impl<'a> RowReader<'a, '_> {
     fn declared_label(&self) -> Option<String> {
         self.provider.endpoint()?;
         let value = self.placement(PlacementPart::Declared).pop()??;
-        (!self.provider.behavior.is_scope_id(&value)).then(|| stand_in(&value))
+        (!self.provider.behavior.is_scope_id(&value)).then(|| placeholder(&value))
     }
 
     fn is_scope(&self, input: KeyInput) -> bool {
@@ -549,7 +551,7 @@ impl<'a> RowReader<'a, '_> {
         let configured = || Some(self.configuration?.argument(self.row.address, path));
         let planned = self.argument_in_plan(path).filter(|it| !it.contains(&None));
         let found = planned.or_else(configured).unwrap_or_else(values::unknown);
-        if found.iter().flatten().any(|it| has_lookup_stand_in(it)) {
+        if found.iter().flatten().any(|it| has_lookup_placeholder(it)) {
             self.has_lookup.set(true);
         }
         found

@@ -20,8 +20,8 @@ use gantrycd_language::eval::Value;
 use crate::evaluation::ServingBlock;
 use crate::evaluation::takes_tags;
 use crate::model::{
-    Action, ChangeEvidence, Doubt, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags,
-    Replacement, ResolvedRow, ResourceConfig, UpdatedObject, has_gantrycd_tag,
+    Action, ChangeEvidence, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags, Replacement,
+    ResolvedRow, ResourceConfig, Uncertainty, UpdatedObject, has_gantrycd_tag,
     may_ignore_tag_changes,
 };
 
@@ -72,17 +72,17 @@ impl Planner<'_> {
             IdComparison::Differs(IdChange::OtherPlacement) => {
                 let unknown = PlannedOutcome::unknown(
                     PlanReason::OtherRegionOrAccount,
-                    Doubt::OtherPlacement,
+                    Uncertainty::OtherPlacement,
                 );
                 if outcome.change.action == Action::Keep {
                     outcome.change = unknown.change;
                 }
-                outcome.doubt = unknown.doubt;
+                outcome.uncertainty = unknown.uncertainty;
             }
             IdComparison::Differs(_) => {
                 outcome.change.on_conflict = on_conflict(self.evaluations, resource.address)
             }
-            IdComparison::Unknown(doubt) => outcome.doubt = Some(doubt),
+            IdComparison::Unknown(uncertainty) => outcome.uncertainty = Some(uncertainty),
         }
         outcome
     }

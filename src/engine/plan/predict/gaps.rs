@@ -12,7 +12,7 @@ use std::cell::LazyCell;
 
 use gantrycd_identity::naming::id_has_name;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
-use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::placeholder::last_name;
 use gantrycd_identity::{Address, IdSource, Mode, PlacementPart, ResourceType, StateRow};
 use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::Value;
@@ -20,7 +20,7 @@ use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject, ServingBlock};
-use crate::model::{Action, Doubt, GapReason, IdentityGap, ResolvedRow};
+use crate::model::{Action, GapReason, IdentityGap, ResolvedRow, Uncertainty};
 
 use super::Planner;
 use super::ids::{ComparedBlock, NameProof, predict_attributes};
@@ -193,10 +193,10 @@ impl Planner<'_> {
 
     /// Drops the doubts about names that the state confirms. A default can repeat the recorded
     /// name. So can the name of another object, as in `bucket = aws_s3_bucket.logs.id`.
-    pub(super) fn drop_settled_doubts(
+    pub(super) fn drop_settled_uncertainties(
         &self,
         rows: &IndexSlice<RowId, [ResolvedRow]>,
-        doubts: &mut Vec<(RowId, Doubt)>,
+        uncertainties: &mut Vec<(RowId, Uncertainty)>,
     ) {
         let lasting = LazyCell::new(|| {
             let rows = rows.iter().zip(self.stack.records());
@@ -208,10 +208,10 @@ impl Planner<'_> {
                 .map(|(row, record)| (row.planned_address(), &record.row))
                 .collect::<FxHashMap<_, _>>()
         });
-        doubts.retain(|(at, doubt)| {
+        uncertainties.retain(|(at, uncertainty)| {
             let resource = self.evaluation.resource_at(rows[*at].planned_address());
-            let (Doubt::UnconfirmedArgument(_), Some(record), Some(resource)) =
-                (doubt, self.stack.record(*at), resource)
+            let (Uncertainty::UnconfirmedArgument(_), Some(record), Some(resource)) =
+                (uncertainty, self.stack.record(*at), resource)
             else {
                 return true;
             };

@@ -18,7 +18,7 @@ use gantrycd_identity::{
 use gantrycd_language::eval::Value;
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
-use crate::model::Doubt;
+use crate::model::Uncertainty;
 use crate::overlaps::KeyNames;
 
 use super::imports::passes_providers;
@@ -41,7 +41,7 @@ pub(crate) enum IdComparison {
     /// Each argument in the id has its recorded value, or the block ignores it.
     Same,
     Differs(IdChange),
-    Unknown(Doubt),
+    Unknown(Uncertainty),
 }
 
 impl IdComparison {
@@ -146,7 +146,9 @@ pub(crate) fn compare_id<'a>(
         names.clear();
     }
     let Some(resource) = resource() else {
-        return IdComparison::Unknown(Doubt::UnknownInstances(row.address.to_string().into()));
+        return IdComparison::Unknown(Uncertainty::UnknownInstances(
+            row.address.to_string().into(),
+        ));
     };
     let block = ComparedBlock {
         evaluation,
@@ -165,7 +167,7 @@ pub(crate) fn compare_id<'a>(
             }
             result = IdComparison::Differs(IdChange::Renames(changed.name));
         } else if result == IdComparison::Same {
-            result = IdComparison::Unknown(Doubt::UnconfirmedArgument(changed.name.into()));
+            result = IdComparison::Unknown(Uncertainty::UnconfirmedArgument(changed.name.into()));
         }
     }
     result

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use gantrycd_identity::naming::NAME_IN_METADATA;
-use gantrycd_identity::stand_in::UNKNOWN_PART;
+use gantrycd_identity::placeholder::UNKNOWN_PART;
 use gantrycd_identity::{
     Address, IdSource, IdentityRegistry, Mode, NoIdentity, PlacementPart, ResourceType,
 };

@@ -20,7 +20,7 @@ use gantrycd_identity::{Address, IdSource, Identity, Mode, SENSITIVE};
 use gantrycd_inputs::state::RecordedRow;
 
 use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, Repetition};
-use crate::model::{Doubt, IdentityAfter, LookupName, ResolvedRow, may_be_named};
+use crate::model::{IdentityAfter, LookupName, ResolvedRow, Uncertainty, may_be_named};
 
 use super::Planner;
 use super::ids::has_predictable_id;
@@ -55,7 +55,7 @@ impl Planner<'_> {
         };
         let mut name = match self.evaluations.find_unread_block(row) {
             Some(_) if self.evaluations.is_module_excluded(object.address) => return None,
-            Some(doubt) => object.doubtful_name(doubt),
+            Some(uncertainty) => object.uncertain_name(uncertainty),
             None => {
                 let confirmed = self.confirmed_name(&object);
                 confirmed.or_else(|| self.possible_name(&object))?
@@ -85,7 +85,8 @@ impl Planner<'_> {
         // A real plan has just read its data sources.
         let exists = self.stack.plan.is_some() || is_instantiated(evaluation, &instance);
         object.has_name(&argument, &name).then(|| LookupName {
-            doubt: (!exists).then(|| Doubt::UnknownInstances(object.address.to_string().into())),
+            uncertainty: (!exists)
+                .then(|| Uncertainty::UnknownInstances(object.address.to_string().into())),
             ..LookupName::certain(name)
         })
     }
@@ -112,24 +113,24 @@ impl Planner<'_> {
                 .any(|name| may_be_named(name, &unknown.pattern));
             return (may_ask || object.hides_name(&argument)).then(|| LookupName {
                 template: unknown.template,
-                ..object.doubtful_name(unknown.doubt)
+                ..object.uncertain_name(unknown.uncertainty)
             });
         };
-        let doubt = if object.has_name(&argument, &name) {
+        let uncertainty = if object.has_name(&argument, &name) {
             // Only the default of a variable gives the block another scope, or turns off its
             // search.
             let other = SCOPE_ARGUMENTS
                 .iter()
                 .chain(&SEARCH_ARGUMENTS)
                 .find(|other| !evaluation.argument(&instance, other).is_known())?;
-            Doubt::UnknownArgument(format!("{resource}.{other}").into())
+            Uncertainty::UnknownArgument(format!("{resource}.{other}").into())
         } else {
             object
                 .hides_name(&argument)
-                .then_some(Doubt::UnrecordedName)?
+                .then_some(Uncertainty::UnrecordedName)?
         };
         Some(LookupName {
-            doubt: Some(doubt),
+            uncertainty: Some(uncertainty),
             ..LookupName::certain(name)
         })
     }
@@ -193,8 +194,8 @@ impl ReadObject<'_> {
         scopes.any(|scope| !id_segments(self.id()).any(|it| it.eq_ignore_ascii_case(&scope)))
     }
 
-    fn doubtful_name(&self, doubt: Doubt) -> LookupName {
-        LookupName::doubtful(self.identity, self.record, doubt)
+    fn uncertain_name(&self, uncertainty: Uncertainty) -> LookupName {
+        LookupName::uncertain(self.identity, self.record, uncertainty)
     }
 }
 

@@ -104,7 +104,7 @@ impl Planner<'_> {
         row.extras
             .update(|it| it.moved_to = Some(address.clone().into()));
         let name = self.lookup_name(&row, Some(record));
-        name.is_some_and(|name| name.doubt.is_none())
+        name.is_some_and(|name| name.uncertainty.is_none())
             && self.may_reach_recorded_object(record, address)
     }
 

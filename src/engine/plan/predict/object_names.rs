@@ -17,7 +17,7 @@ use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 use crate::evaluation::{
     BlockInstance, Evaluation, EvaluationScope, Evaluations, InstanceId, ModuleSymbol,
 };
-use crate::model::Doubt;
+use crate::model::Uncertainty;
 
 /// A name with more expressions than this gets no template. This also ends a cycle of locals.
 const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
@@ -64,7 +64,7 @@ pub(super) struct UnknownName {
     pub pattern: TextPattern,
     /// The name as `${var.env}-pages`, if only root variables make it unknown.
     pub template: Option<ArcStr>,
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
 /// Evaluates an unknown name without the defaults of variables. `resource` is the address for
@@ -80,9 +80,9 @@ pub(super) fn unknown_name(
     UnknownName {
         pattern: pattern.unwrap_or_else(TextPattern::unknown),
         template,
-        doubt: match first_variable {
-            Some(variable) => Doubt::UnknownVariable(variable),
-            None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
+        uncertainty: match first_variable {
+            Some(variable) => Uncertainty::UnknownVariable(variable),
+            None => Uncertainty::UnknownArgument(format!("{resource}.{argument}").into()),
         },
     }
 }

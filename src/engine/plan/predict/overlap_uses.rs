@@ -21,7 +21,7 @@ use index_vec::IndexVec;
 use rustc_hash::FxHashSet;
 
 use crate::model::{
-    Action, Doubt, GapReason, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention,
+    Action, GapReason, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention, Uncertainty,
 };
 use crate::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 
@@ -105,9 +105,9 @@ impl Planner<'_> {
         let address = &row.address;
         let is_declared = |id| evaluations.is_declared_with_defaults(address, id);
         if !row.resource_id.is_some_and(is_declared) || !evaluations.is_certainly_created(address) {
-            let doubt = Arc::new(Doubt::UnknownInstances(address.to_string().into()));
+            let uncertainty = Arc::new(Uncertainty::UnknownInstances(address.to_string().into()));
             for used in uses {
-                used.doubt = Some(doubt.clone());
+                used.uncertainty = Some(uncertainty.clone());
             }
         }
     }
@@ -127,8 +127,8 @@ impl Planner<'_> {
                     .naming_attributes()
                     .find(|path| !evaluation.argument_at(&resource, path).is_wholly_known())
             {
-                used.doubt =
-                    Some(Doubt::UnknownArgument(format!("{address}.{path}").into()).into());
+                used.uncertainty =
+                    Some(Uncertainty::UnknownArgument(format!("{address}.{path}").into()).into());
             }
         }
     }
@@ -188,15 +188,15 @@ impl Planner<'_> {
             return;
         }
         for successor in successors_in_unread_modules(self.evaluations, &types) {
-            if let Some(doubt) = successor.doubt {
-                finder.add_unknown_slots(&successor.resource_type, || doubt.clone());
+            if let Some(uncertainty) = successor.uncertainty {
+                finder.add_unknown_slots(&successor.resource_type, || uncertainty.clone());
             }
         }
         for (_, resource_type, name) in
             blocks.filter_map(|id| self.evaluations.resource(id).base().resource())
         {
             finder.add_unknown_slots(resource_type, || {
-                Doubt::UnknownInstances(format!("{resource_type}.{name}").into())
+                Uncertainty::UnknownInstances(format!("{resource_type}.{name}").into())
             });
         }
     }
@@ -236,7 +236,7 @@ impl Planner<'_> {
                     used.action = Action::Destroy;
                 } else {
                     let address = row.planned_address().to_string();
-                    used.doubt = Some(Doubt::UnknownInstances(address.into()).into());
+                    used.uncertainty = Some(Uncertainty::UnknownInstances(address.into()).into());
                 }
             }
         }
@@ -247,11 +247,11 @@ impl Planner<'_> {
         if uses.is_empty() || row.change.action != Action::Unknown {
             return;
         }
-        let doubt = self.evaluations.find_unread_block(row).map(Arc::new);
+        let uncertainty = self.evaluations.find_unread_block(row).map(Arc::new);
         let is_excluded =
-            doubt.is_some() && self.evaluations.is_module_excluded(row.planned_address());
+            uncertainty.is_some() && self.evaluations.is_module_excluded(row.planned_address());
         for used in uses {
-            used.doubt = doubt.clone().or(used.doubt.take());
+            used.uncertainty = uncertainty.clone().or(used.uncertainty.take());
             if is_excluded {
                 // The use ends, but the unread block may protect the object.
                 used.action = Action::Forget;

@@ -22,8 +22,8 @@ use gantrycd_inputs::state::RecordedRow;
 
 use crate::evaluation::{Moves, is_ignored_removal};
 use crate::model::{
-    Action, Doubt, IdentityAfter, PlanReason, PlannedOutcome, Replacement, ResolvedRow,
-    ResourceConfig, StackPlan,
+    Action, IdentityAfter, PlanReason, PlannedOutcome, Replacement, ResolvedRow, ResourceConfig,
+    StackPlan, Uncertainty,
 };
 
 use super::Planner;
@@ -40,21 +40,23 @@ impl Planner<'_> {
             .moved_addresses(old, &|it| self.evaluations.is_declared(it));
         self.add_moved_readers(&mut moved);
         let mut moved = moved.into_iter();
-        let mut doubts = Vec::new();
+        let mut uncertainties = Vec::new();
         for (at, record) in stack.records_enumerated() {
-            let (row, config, doubt) =
+            let (row, config, uncertainty) =
                 self.plan_recorded_row(at, record, moved.next().flatten(), None);
             plan.rows.push(row);
             plan.resource_configs.extend(config);
-            doubts.extend(doubt.map(|doubt| (at, doubt)));
+            uncertainties.extend(uncertainty.map(|uncertainty| (at, uncertainty)));
         }
-        let replacements = self.find_replacements(&plan.rows, &doubts);
-        self.replace_rows(&replacements.certain, &mut plan, &mut doubts);
-        self.drop_settled_doubts(&plan.rows, &mut doubts);
-        for (at, doubt) in doubts {
-            plan.rows[at].extras.update(|it| it.doubt = Some(doubt));
+        let replacements = self.find_replacements(&plan.rows, &uncertainties);
+        self.replace_rows(&replacements.certain, &mut plan, &mut uncertainties);
+        self.drop_settled_uncertainties(&plan.rows, &mut uncertainties);
+        for (at, uncertainty) in uncertainties {
+            plan.rows[at]
+                .extras
+                .update(|it| it.uncertainty = Some(uncertainty));
         }
-        replacements.spread_doubts(&mut plan.rows);
+        replacements.spread_uncertainties(&mut plan.rows);
         plan
     }
 
@@ -63,24 +65,24 @@ impl Planner<'_> {
         &mut self,
         replacements: &BTreeMap<RowId, Replacement>,
         plan: &mut StackPlan,
-        doubts: &mut Vec<(RowId, Doubt)>,
+        uncertainties: &mut Vec<(RowId, Uncertainty)>,
     ) {
         if replacements.is_empty() {
             return;
         }
         let stack = self.stack;
-        doubts.retain(|(at, _)| !replacements.contains_key(at));
+        uncertainties.retain(|(at, _)| !replacements.contains_key(at));
         (plan.resource_configs)
             .retain(|it| it.row.is_none_or(|at| !replacements.contains_key(&at)));
         for (at, record) in stack.records_enumerated() {
             if let Some(replacement) = replacements.get(&at) {
                 let moved_to = plan.rows[at].extras.moved_to.as_deref().cloned();
                 let replacement = Arc::new(replacement.clone());
-                let (row, config, doubt) =
+                let (row, config, uncertainty) =
                     self.plan_recorded_row(at, record, moved_to, Some(&replacement));
                 plan.rows[at] = row;
                 plan.resource_configs.extend(config);
-                doubts.extend(doubt.map(|doubt| (at, doubt)));
+                uncertainties.extend(uncertainty.map(|uncertainty| (at, uncertainty)));
             }
         }
         plan.resource_configs.sort_by_key(|config| config.row);
@@ -92,7 +94,7 @@ impl Planner<'_> {
         record: &RecordedRow,
         moved_to: Option<Address>,
         replacement: Option<&Arc<Replacement>>,
-    ) -> (ResolvedRow, Option<ResourceConfig>, Option<Doubt>) {
+    ) -> (ResolvedRow, Option<ResourceConfig>, Option<Uncertainty>) {
         let resource_id = self
             .evaluations
             .find_resource(moved_to.as_ref().unwrap_or(&record.row.address));
@@ -116,7 +118,7 @@ impl Planner<'_> {
         row.extras.update(|it| it.lookup_name = lookup_name);
         let short_id = self.find_unrecorded_short_id(&row);
         row.extras.update(|it| it.short_id = short_id);
-        (row, outcome.config, outcome.doubt)
+        (row, outcome.config, outcome.uncertainty)
     }
 
     fn planned_outcome(
@@ -155,11 +157,14 @@ impl Planner<'_> {
         }
         if matches!(outcome.change.action, Action::Destroy | Action::Replace) {
             self.limit_removal(record, row, &mut outcome.change);
-            outcome.doubt =
-                (outcome.change.action == Action::Unknown).then_some(Doubt::UnknownRemoval);
+            outcome.uncertainty =
+                (outcome.change.action == Action::Unknown).then_some(Uncertainty::UnknownRemoval);
         }
         if row.resource_id.is_some() {
-            outcome.doubt = self.evaluations.find_unread_block(row).or(outcome.doubt);
+            outcome.uncertainty = self
+                .evaluations
+                .find_unread_block(row)
+                .or(outcome.uncertainty);
         }
         outcome
     }
@@ -195,7 +200,8 @@ impl Planner<'_> {
                 .evaluations
                 .is_declared_with_defaults(address, resource_id)
             {
-                outcome.doubt = Some(Doubt::UnknownInstances(address.to_string().into()));
+                outcome.uncertainty =
+                    Some(Uncertainty::UnknownInstances(address.to_string().into()));
             }
         }
         outcome
@@ -209,7 +215,7 @@ impl Planner<'_> {
                 self.evaluations.explain_unread_files(address),
             )
         } else if self.evaluations.may_move_with_module(address) {
-            PlannedOutcome::unknown(PlanReason::UnknownTool, Doubt::UnknownRemoval)
+            PlannedOutcome::unknown(PlanReason::UnknownTool, Uncertainty::UnknownRemoval)
         } else {
             PlannedOutcome::destroyed(PlanReason::InstanceExcluded(
                 self.evaluations.find_exclusion(address, resource_id),

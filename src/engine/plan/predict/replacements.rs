@@ -18,13 +18,15 @@ use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
 use crate::model::{
-    Action, CascadeOrigin, Doubt, IdentityAfter, OriginEvent, PlanReason, Replacement,
-    ReplacementDoubt, ResolvedRow,
+    Action, CascadeOrigin, IdentityAfter, OriginEvent, PlanReason, Replacement,
+    ReplacementUncertainty, ResolvedRow, Uncertainty,
 };
 
 use super::Planner;
 use super::removal::lifecycle_flag;
-use super::replacement_signs::{CascadeStep, Effect, Sign, SignFinder, SignKind};
+use super::replacement_indicators::{
+    CascadeStep, Effect, IndicatorFinder, IndicatorKind, ReplacementIndicator,
+};
 
 type Rows = IndexSlice<RowId, [ResolvedRow]>;
 
@@ -32,14 +34,14 @@ type Rows = IndexSlice<RowId, [ResolvedRow]>;
 #[derive(Default)]
 pub(super) struct Replacements {
     pub certain: BTreeMap<RowId, Replacement>,
-    /// The doubts so far. See [`Self::spread_doubts`].
-    doubts: BTreeMap<RowId, ReplacementDoubt>,
+    /// The doubts so far. See [`Self::spread_uncertainties`].
+    uncertainties: BTreeMap<RowId, ReplacementUncertainty>,
     /// The rows that follow each row.
-    followers: FxHashMap<RowId, Vec<Follower>>,
+    dependents: FxHashMap<RowId, Vec<CascadeDependent>>,
 }
 
 #[derive(Clone, Copy)]
-struct Follower {
+struct CascadeDependent {
     row: RowId,
     argument: &'static str,
     link: CascadeStep,
@@ -54,19 +56,23 @@ struct CertainChange {
 
 impl Planner<'_> {
     /// Finds the rows that an argument replaces, and follows the cascade from each. `rows` have the
-    /// changes that names prove, and `doubts` are sorted by row.
-    pub(super) fn find_replacements(&self, rows: &Rows, doubts: &[(RowId, Doubt)]) -> Replacements {
+    /// changes that names prove, and `uncertainties` are sorted by row.
+    pub(super) fn find_replacements(
+        &self,
+        rows: &Rows,
+        uncertainties: &[(RowId, Uncertainty)],
+    ) -> Replacements {
         // Without digests, each trigger would be in doubt.
         if (self.stack.state.as_ref()).is_none_or(|state| state.file.lacks_digests) {
             return Replacements::default();
         }
-        let finder = SignFinder::new(self, rows);
-        let mut signs = Vec::new();
+        let finder = IndicatorFinder::new(self, rows);
+        let mut indicators = Vec::new();
         for (at, record) in self.stack.records_enumerated() {
-            let position = doubts.binary_search_by_key(&at, |(row, _)| *row);
-            let doubt = position.ok().map(|position| &doubts[position].1);
-            if record.row.deposed.is_none() && may_keep_object(&rows[at], doubt) {
-                finder.add_signs((at, &record.row), doubt.is_none(), &mut signs);
+            let position = uncertainties.binary_search_by_key(&at, |(row, _)| *row);
+            let uncertainty = position.ok().map(|position| &uncertainties[position].1);
+            if record.row.deposed.is_none() && may_keep_object(&rows[at], uncertainty) {
+                finder.add_indicators((at, &record.row), uncertainty.is_none(), &mut indicators);
             }
         }
         let mut cascade = Cascade {
@@ -79,22 +85,26 @@ impl Planner<'_> {
                 .filter_map(|at| find_known_change(rows, at))
                 .collect(),
         };
-        signs.into_iter().for_each(|sign| cascade.add_sign(sign));
+        indicators
+            .into_iter()
+            .for_each(|indicator| cascade.add_indicator(indicator));
         cascade.follow_links(&finder)
     }
 }
 
 /// Whether a row has a block that was read, and nothing has decided about its object yet.
-fn may_keep_object(row: &ResolvedRow, doubt: Option<&Doubt>) -> bool {
+fn may_keep_object(row: &ResolvedRow, uncertainty: Option<&Uncertainty>) -> bool {
     row.address.mode == Mode::Managed
         && row.resource_id.is_some()
         && row.keeps_object()
         && row.change.identity_after != IdentityAfter::Gone
         && row.change.reason() != Some(PlanReason::PreventDestroy)
-        && match doubt {
-            None | Some(Doubt::UnconfirmedArgument(_) | Doubt::UnknownInstances(_)) => true,
+        && match uncertainty {
+            None | Some(Uncertainty::UnconfirmedArgument(_) | Uncertainty::UnknownInstances(_)) => {
+                true
+            }
             // The complete arguments beside a half-typed one count. This doubt can cover another.
-            Some(Doubt::SyntaxError(_)) => !matches!(
+            Some(Uncertainty::SyntaxError(_)) => !matches!(
                 row.change.reason(),
                 Some(PlanReason::OutdatedModule | PlanReason::OtherRegionOrAccount)
             ),
@@ -132,17 +142,17 @@ struct Cascade<'a> {
 }
 
 impl Cascade<'_> {
-    fn add_sign(
+    fn add_indicator(
         &mut self,
-        Sign {
+        ReplacementIndicator {
             row,
             argument,
             kind,
-        }: Sign,
+        }: ReplacementIndicator,
     ) {
         match kind {
-            SignKind::Changes(effect) => self.add_change(row, argument, effect, None),
-            SignKind::IsNewId(address, effect) => {
+            IndicatorKind::Changes(effect) => self.add_change(row, argument, effect, None),
+            IndicatorKind::IsNewId(address, effect) => {
                 let event = OriginEvent::Created;
                 self.add_change(
                     row,
@@ -151,10 +161,12 @@ impl Cascade<'_> {
                     Some(CascadeOrigin { address, event }),
                 );
             }
-            SignKind::Doubt(doubt) => _ = self.result.add_doubt(row, doubt),
-            SignKind::Follows(other, link) => {
-                let followers = self.result.followers.entry(other).or_default();
-                followers.push(Follower {
+            IndicatorKind::Uncertainty(uncertainty) => {
+                _ = self.result.add_uncertainty(row, uncertainty)
+            }
+            IndicatorKind::Follows(other, link) => {
+                let dependents = self.result.dependents.entry(other).or_default();
+                dependents.push(CascadeDependent {
                     row,
                     argument,
                     link,
@@ -201,15 +213,15 @@ impl Cascade<'_> {
         });
     }
 
-    fn follow_links(mut self, finder: &SignFinder) -> Replacements {
+    fn follow_links(mut self, finder: &IndicatorFinder) -> Replacements {
         while let Some(change) = self.pending.pop_front() {
-            let followers = self.result.followers.get(&change.row).cloned();
+            let dependents = self.result.dependents.get(&change.row).cloned();
             let address = self.rows[change.row].planned_address();
-            for Follower {
+            for CascadeDependent {
                 row,
                 argument,
                 link,
-            } in followers.unwrap_or_default()
+            } in dependents.unwrap_or_default()
             {
                 let effect = match link {
                     CascadeStep::Trigger(needed) if change.effect >= needed => Effect::Replacement,
@@ -221,7 +233,7 @@ impl Cascade<'_> {
                     }
                     CascadeStep::Id(_) | CascadeStep::Part | CascadeStep::Trigger(_) => {
                         self.result
-                            .add_doubt(row, ReplacementDoubt::Unknown(argument));
+                            .add_uncertainty(row, ReplacementUncertainty::Unknown(argument));
                         continue;
                     }
                 };
@@ -234,46 +246,46 @@ impl Cascade<'_> {
 
 impl Replacements {
     /// Keeps the stronger doubt. Returns whether it is the first one of the row.
-    fn add_doubt(&mut self, row: RowId, doubt: ReplacementDoubt) -> bool {
-        let is_first = !self.doubts.contains_key(&row);
-        let known = self.doubts.entry(row).or_insert(doubt);
-        if matches!(known, ReplacementDoubt::Unknown(_))
-            && matches!(doubt, ReplacementDoubt::Differs(_))
+    fn add_uncertainty(&mut self, row: RowId, uncertainty: ReplacementUncertainty) -> bool {
+        let is_first = !self.uncertainties.contains_key(&row);
+        let known = self.uncertainties.entry(row).or_insert(uncertainty);
+        if matches!(known, ReplacementUncertainty::Unknown(_))
+            && matches!(uncertainty, ReplacementUncertainty::Differs(_))
         {
-            *known = doubt;
+            *known = uncertainty;
         }
         is_first
     }
 
     /// Gives each row its doubt. A row that follows a row in doubt is in doubt too. `rows` must
     /// have their final changes, and their other doubts.
-    pub(super) fn spread_doubts(mut self, rows: &mut Rows) {
+    pub(super) fn spread_uncertainties(mut self, rows: &mut Rows) {
         let is_uncertain = |row: &RowId| {
-            self.doubts.contains_key(row)
-                || rows[*row].extras.doubt.is_some()
+            self.uncertainties.contains_key(row)
+                || rows[*row].extras.uncertainty.is_some()
                 || rows[*row].change.action == Action::Rename
         };
         let mut pending: Vec<_> = self
-            .followers
+            .dependents
             .keys()
             .copied()
             .filter(is_uncertain)
             .collect();
         pending.sort_unstable();
         while let Some(uncertain) = pending.pop() {
-            for Follower { row, argument, .. } in
-                self.followers.remove(&uncertain).unwrap_or_default()
+            for CascadeDependent { row, argument, .. } in
+                self.dependents.remove(&uncertain).unwrap_or_default()
             {
-                if self.add_doubt(row, ReplacementDoubt::Unknown(argument)) {
+                if self.add_uncertainty(row, ReplacementUncertainty::Unknown(argument)) {
                     pending.push(row);
                 }
             }
         }
-        for (row, doubt) in self.doubts {
+        for (row, uncertainty) in self.uncertainties {
             if !self.certain.contains_key(&row) {
                 rows[row]
                     .extras
-                    .update(|it| it.replacement_doubt = Some(doubt));
+                    .update(|it| it.replacement_uncertainty = Some(uncertainty));
             }
         }
     }

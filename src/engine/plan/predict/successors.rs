@@ -25,21 +25,21 @@ use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Evaluations, Instance, PlannedObject,
 };
 use crate::model::{
-    Doubt, Place, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
+    Place, PlanReason, ResolvedRow, Successor, SuccessorName, Uncertainty, removed_types,
 };
 
 use super::Planner;
 use super::object_names::{name_argument, unknown_name};
 
 /// A name that a new object may get, with the reason why that is not certain.
-type PossibleName = (SuccessorName, Option<Doubt>);
+type PossibleName = (SuccessorName, Option<Uncertainty>);
 
 /// Recorded rows, by their address after `moved` blocks.
 type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
 
 /// Returns a doubt if a block sets `provider` or `region`, and that account or region is unknown. A
 /// block that chooses its own provider or region probably means another one than its neighbours.
-fn doubt_place(block: &MergedBlock, place: Place) -> Option<Doubt> {
+fn find_place_uncertainty(block: &MergedBlock, place: Place) -> Option<Uncertainty> {
     let (_, resource_type, name) = block.base().resource()?;
     let behavior = ProviderRules::for_type(resource_type).behavior;
     // In other clouds, most blocks repeat their project and region.
@@ -54,7 +54,7 @@ fn doubt_place(block: &MergedBlock, place: Place) -> Option<Doubt> {
     .into_iter();
     let (argument, _) =
         parts.find(|(it, is_unknown)| *is_unknown && block.attribute(it).is_some())?;
-    Some(Doubt::UnknownArgument(
+    Some(Uncertainty::UnknownArgument(
         format!("{resource_type}.{name}.{argument}").into(),
     ))
 }
@@ -89,7 +89,7 @@ impl Planner<'_> {
     pub(super) fn narrow_successors(&self, successors: Vec<Successor>) -> Vec<Successor> {
         let evaluation = self.without_defaults;
         let narrow = |successor: &Successor| {
-            successor.doubt.as_ref()?;
+            successor.uncertainty.as_ref()?;
             let address = successor.address.as_ref()?;
             let id = self.evaluations.find_resource(address)?;
             let instance = evaluation.resource_at(address)?;
@@ -98,12 +98,15 @@ impl Planner<'_> {
             let is_current = !self.tree.nodes()[id.module_node].is_outdated;
             is_current.then_some(SuccessorName::Pattern(pattern))
         };
-        let find_doubt = |successor: &Successor| {
+        let find_uncertainty = |successor: &Successor| {
             let block = evaluation.resource_at(successor.address.as_ref()?)?.block;
-            doubt_place(block, successor.place)
+            find_place_uncertainty(block, successor.place)
         };
         let narrowed = successors.into_iter().map(|successor| Successor {
-            doubt: successor.doubt.clone().or_else(|| find_doubt(&successor)),
+            uncertainty: successor
+                .uncertainty
+                .clone()
+                .or_else(|| find_uncertainty(&successor)),
             name: narrow(&successor).unwrap_or(successor.name),
             ..successor
         });
@@ -120,7 +123,7 @@ impl Planner<'_> {
     ) {
         let mut add = |address: Option<&Address>,
                        names: Vec<PossibleName>,
-                       doubt: Option<Doubt>| {
+                       uncertainty: Option<Uncertainty>| {
             let instance = find_instance(self.without_defaults, id, address);
             let object = self.without_defaults.object(instance);
             let place = match address {
@@ -129,17 +132,17 @@ impl Planner<'_> {
             };
             // The facts know a moved row by its recorded address.
             let address = address.map(|new| recorded.get(new).map_or(new, |(row, _)| &row.address));
-            successors.extend(names.into_iter().map(|(name, name_doubt)| {
+            successors.extend(names.into_iter().map(|(name, name_uncertainty)| {
                 Successor {
                     resource_type: resource_type.into(),
                     address: address.cloned(),
                     name,
                     place,
                     parent: object.parent(),
-                    doubt: doubt
+                    uncertainty: uncertainty
                         .clone()
-                        .or(name_doubt)
-                        .or_else(|| doubt_place(object.resource.block, place)),
+                        .or(name_uncertainty)
+                        .or_else(|| find_place_uncertainty(object.resource.block, place)),
                 }
             }));
         };
@@ -159,18 +162,18 @@ impl Planner<'_> {
                 names = self.names_after_replacement(names, replaced);
             }
             let exists = replaced.is_some() || self.evaluations.is_certainly_created(&address);
-            let doubt = (!exists).then(|| Doubt::UnknownInstances(resource.into()));
-            add(Some(&address), names, doubt);
+            let uncertainty = (!exists).then(|| Uncertainty::UnknownInstances(resource.into()));
+            add(Some(&address), names, uncertainty);
         }
         if has_unknown_instances {
             let resource = format!("{resource_type}.{block_name}");
             let names = self.possible_names(id, None, &resource);
-            let doubt = if self.evaluations.resource(id).is_complete() {
-                Doubt::UnknownInstances(resource.into())
+            let uncertainty = if self.evaluations.resource(id).is_complete() {
+                Uncertainty::UnknownInstances(resource.into())
             } else {
                 self.evaluations.explain_broken_block(id)
             };
-            add(None, names, Some(doubt));
+            add(None, names, Some(uncertainty));
         }
     }
 
@@ -204,7 +207,10 @@ impl Planner<'_> {
         });
         let likely = likely.map(SuccessorName::Known);
         let likely = likely.or(unknown.template.map(SuccessorName::Template));
-        let possible = (SuccessorName::Pattern(unknown.pattern), Some(unknown.doubt));
+        let possible = (
+            SuccessorName::Pattern(unknown.pattern),
+            Some(unknown.uncertainty),
+        );
         likely
             .map(|name| (name, None))
             .into_iter()
@@ -229,7 +235,7 @@ impl Planner<'_> {
             Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
         ) {
             // If the unknown name causes the change, it certainly differs from the old name.
-            names.retain(|(_, doubt)| doubt.is_none());
+            names.retain(|(_, uncertainty)| uncertainty.is_none());
         } else {
             // As for a resource that stays, the state is the best evidence for an unknown name.
             let recorded = record.row.attributes.text(&argument).map(|name| &**name);
@@ -248,13 +254,15 @@ pub(crate) fn successors_in_unread_modules(
     evaluations: &Evaluations,
     types: &BTreeSet<&str>,
 ) -> Vec<Successor> {
-    let mut doubts = FxHashMap::default();
+    let mut uncertainties = FxHashMap::default();
     let mut applied = None;
     for (id, node) in evaluations.tree.nodes().iter_enumerated() {
         if node.is_outdated {
             for resource_type in types {
-                let doubt = || Doubt::for_outdated_module(evaluations.stack, id);
-                doubts.entry(resource_type).or_insert_with(doubt);
+                let uncertainty = || Uncertainty::for_outdated_module(evaluations.stack, id);
+                uncertainties
+                    .entry(resource_type)
+                    .or_insert_with(uncertainty);
             }
         }
         for call in unread_calls(evaluations, id) {
@@ -262,8 +270,10 @@ pub(crate) fn successors_in_unread_modules(
             let recorded = applied.get(&(id, call));
             for resource_type in types {
                 if recorded.is_none_or(|recorded| recorded.contains(resource_type)) {
-                    let doubt = || Doubt::for_unread_call(evaluations.stack, id, call);
-                    doubts.entry(resource_type).or_insert_with(doubt);
+                    let uncertainty = || Uncertainty::for_unread_call(evaluations.stack, id, call);
+                    uncertainties
+                        .entry(resource_type)
+                        .or_insert_with(uncertainty);
                 }
             }
         }
@@ -275,7 +285,7 @@ pub(crate) fn successors_in_unread_modules(
             name: SuccessorName::any(),
             place: Place::default(),
             parent: None,
-            doubt: Some(doubts.remove(resource_type)?),
+            uncertainty: Some(uncertainties.remove(resource_type)?),
         })
     });
     successors.collect()

@@ -15,7 +15,9 @@ use gantrycd_inputs::state::saved_plan::ID_ATTRIBUTES;
 use index_vec::IndexSlice;
 
 use crate::evaluation::PlannedObject;
-use crate::model::{Action, Doubt, Place, ResolvedRow, Successor, SuccessorName, removed_types};
+use crate::model::{
+    Action, Place, ResolvedRow, Successor, SuccessorName, Uncertainty, removed_types,
+};
 
 use super::new_objects::ObjectResolver;
 
@@ -71,14 +73,14 @@ fn to_successor(
 ) -> Option<Successor> {
     let name = Some(object.argument(argument)).filter(|name| !name.is_null())?;
     let name = name.to_visible_text();
-    let doubt = || Doubt::UnknownArgument(format!("{address}.{argument}").into());
+    let uncertainty = || Uncertainty::UnknownArgument(format!("{address}.{argument}").into());
     Some(Successor {
         resource_type: address.resource_type.clone(),
         address: Some(address.clone()),
         place: Place::for_type(&address.resource_type)
             .with_scope(&address.resource_type, object.scope()),
         parent: object.parent(),
-        doubt: name.is_none().then(doubt),
+        uncertainty: name.is_none().then(uncertainty),
         name: name.map_or_else(SuccessorName::any, SuccessorName::Known),
     })
 }

@@ -28,8 +28,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{ModuleCall, find_unread_call};
 use crate::model::{
-    Doubt, GapReason, IdentityAfter, PendingImport, ResolvedRow, Stack, UnidentifiedInstances,
-    overlap_uses_of_row,
+    GapReason, IdentityAfter, PendingImport, ResolvedRow, Stack, Uncertainty,
+    UnidentifiedInstances, overlap_uses_of_row,
 };
 
 /// The coverage of one stack, if its state is current.
@@ -40,7 +40,7 @@ pub struct StackCoverage {
     /// The types of the resources in these gaps.
     pub uncompared_types: BTreeSet<ArcStr>,
     /// The compared rows that the next apply may replace. Those that other stacks need are a gap.
-    pub doubtful_rows: Vec<(RowId, Address)>,
+    pub uncertain_rows: Vec<(RowId, Address)>,
     /// The contents whose state hides the name of their parent. They are a gap while another stack
     /// removes such a parent.
     pub hidden_parents: Vec<(RuleId, Address)>,
@@ -94,8 +94,8 @@ impl StackCoverage {
             match stack.row_coverage(id, registry) {
                 ResourceCoverage::Compared => {
                     coverage.compared += 1;
-                    if row.extras.replacement_doubt.is_some() {
-                        coverage.doubtful_rows.push((id, row.address.clone()));
+                    if row.extras.replacement_uncertainty.is_some() {
+                        coverage.uncertain_rows.push((id, row.address.clone()));
                     }
                 }
                 ResourceCoverage::NotCompared(reason) => {
@@ -197,8 +197,8 @@ impl StackCoverage {
         }
         for (id, node) in tree.current_nodes() {
             for call in node.module.calls.names().map(|name| (id, name)) {
-                if let Some(doubt) = Doubt::for_call(stack, id, call.1) {
-                    let gap = self.gap(doubt.gap());
+                if let Some(uncertainty) = Uncertainty::for_call(stack, id, call.1) {
+                    let gap = self.gap(uncertainty.gap());
                     gap.modules += 1;
                     gap.resources += usize::from(!calls_with_rows.contains(&call));
                 }
@@ -287,7 +287,7 @@ impl Stack {
                 },
             };
         }
-        let gap = match row.extras.doubt.as_ref().map(Doubt::gap) {
+        let gap = match row.extras.uncertainty.as_ref().map(Uncertainty::gap) {
             // A value would not help a resource that lacks an id or a key.
             Some(GapReason::UnknownValue) => gap.or(Some(GapReason::UnknownValue)),
             Some(unread) => Some(unread),

@@ -20,7 +20,7 @@ use gantrycd_identity::{Address, IdentityRegistry};
 use gantrycd_inputs::project::{StackInput, Toolchain};
 
 use crate::evaluation::Evaluation;
-use crate::model::{Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext};
+use crate::model::{DataFiles, ProviderLogin, QueryCache, ScopeKey, Stack, StackContext};
 
 use super::outline::StackOutline;
 use super::planning::plan_in_context;
@@ -38,7 +38,7 @@ pub struct LazyStack {
     digested_paths: usize,
     planning: Planning,
     /// The results of slow queries. The cache can have them without a plan.
-    pub answers: Arc<Answers>,
+    pub query_cache: Arc<QueryCache>,
 }
 
 #[derive(Clone)]
@@ -121,7 +121,7 @@ impl LazyStack {
             outline,
             digest,
             planning,
-            answers: Arc::default(),
+            query_cache: Arc::default(),
         }
     }
 
@@ -269,7 +269,7 @@ impl LazyStack {
 
     /// How the provider configurations of its root module log in. It needs no plan.
     pub fn logins(&self) -> &[ProviderLogin] {
-        self.answers.get_or_init::<Box<[ProviderLogin]>>(|| {
+        self.query_cache.get_or_init::<Box<[ProviderLogin]>>(|| {
             let Some(tree) = &self.input.tree else {
                 return Box::default();
             };

@@ -11,7 +11,7 @@ use gantrycd_inputs::project::StateAddress;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Action, IdentityAfter, ResolvedRow, ShownScope, Stack};
-use crate::moves::MoveSigns;
+use crate::moves::MoveFingerprints;
 
 use super::coverage::StackCoverage;
 
@@ -45,7 +45,7 @@ pub struct StackOutline {
     /// Stands for the losses, the new addresses and the doubts of its rows. If an edit leaves it
     /// equal, the comparison with the older revision needs no plan of that.
     pub changes: Option<Digest>,
-    pub move_signs: MoveSigns,
+    pub move_fingerprints: MoveFingerprints,
     pub coverage: StackCoverage,
     /// See [`Stack::read_states`].
     pub read_states: Box<[StateAddress]>,
@@ -92,7 +92,7 @@ impl StackOutline {
                 .any(|row| stack.rows.change(row).action == Action::Destroy),
             has_harmful_imports: stack.imports.harmful().next().is_some(),
             changes: Some(digest_changes(stack)),
-            move_signs: MoveSigns::new(stack),
+            move_fingerprints: MoveFingerprints::new(stack),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states[..].into(),
             shown_scopes: stack.shown_scopes.clone(),
@@ -122,8 +122,8 @@ fn digest_changes(stack: &Stack) -> Digest {
         let change = (
             removal,
             &row.extras.moved_to,
-            &row.extras.doubt,
-            row.extras.replacement_doubt,
+            &row.extras.uncertainty,
+            row.extras.replacement_uncertainty,
         );
         let has_block = row.resource_id.is_some();
         if !has_block || !matches!(change, (None, None, None, None)) {

@@ -8,8 +8,8 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{StackInput, StackOrigin, StateAddress};
 
 use crate::model::{
-    Doubt, LookupName, OutputRead, PossibleRead, ResolvedRow, Stack, StackContext, StackOutputs,
-    StackPlan,
+    LookupName, OutputRead, PossibleRead, ResolvedRow, Stack, StackContext, StackOutputs,
+    StackPlan, Uncertainty,
 };
 use crate::outputs::plan_remote_states;
 use crate::overlaps::{OverlapFinder, OverlapRow};
@@ -96,7 +96,7 @@ fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> Stac
             StackOrigin::External { .. } | StackOrigin::StateOnly(_)
         ) {
             row.extras
-                .update(|it| it.doubt = Some(Doubt::NoConfiguration));
+                .update(|it| it.uncertainty = Some(Uncertainty::NoConfiguration));
         }
         finder.add_uses(&OverlapRow::new(stack, id, &row), &mut plan.overlap_uses);
         plan.rows.push(row);

@@ -76,7 +76,7 @@ impl LazyStack {
             return &[];
         }
         &self
-            .answers
+            .query_cache
             .get_or_init(|| self.search(SensitiveIds::find))
             .0
     }

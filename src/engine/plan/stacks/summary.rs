@@ -56,36 +56,38 @@ impl StackSummary {
 
 impl LazyStack {
     pub fn set_summary(&self, summary: StackSummary) {
-        self.answers.get_or_init(|| summary.argument_ids);
-        self.answers.get_or_init(|| summary.exact_searches);
-        self.answers.get_or_init(|| summary.search_changes);
-        self.answers.get_or_init(|| summary.output_changes);
-        self.answers.get_or_init(|| summary.passed_values);
-        self.answers.get_or_init(|| summary.login_scopes);
-        self.answers.get_or_init(|| summary.sensitive_ids);
+        self.query_cache.get_or_init(|| summary.argument_ids);
+        self.query_cache.get_or_init(|| summary.exact_searches);
+        self.query_cache.get_or_init(|| summary.search_changes);
+        self.query_cache.get_or_init(|| summary.output_changes);
+        self.query_cache.get_or_init(|| summary.passed_values);
+        self.query_cache.get_or_init(|| summary.login_scopes);
+        self.query_cache.get_or_init(|| summary.sensitive_ids);
     }
 
     pub fn argument_ids(&self) -> &ArgumentIds {
-        self.answers.get_or_init(|| self.search(find_argument_ids))
+        self.query_cache
+            .get_or_init(|| self.search(find_argument_ids))
     }
 
     pub fn exact_searches(&self) -> &Limited<Vec<ExactSearch>> {
-        self.answers
+        self.query_cache
             .get_or_init(|| self.search(list_exact_searches))
     }
 
     pub fn search_changes(&self) -> &SearchChanges {
-        self.answers
+        self.query_cache
             .get_or_init(|| self.search(find_search_changes))
     }
 
     pub fn output_changes(&self) -> &OutputChanges {
-        self.answers
+        self.query_cache
             .get_or_init(|| self.search(OutputChanges::find))
     }
 
     pub fn passed_values(&self) -> &Limited<BTreeMap<RowId, PassedValue>> {
-        self.answers.get_or_init(|| self.search(find_passed_values))
+        self.query_cache
+            .get_or_init(|| self.search(find_passed_values))
     }
 
     /// The searches of its data sources, as the code writes them. No summary has them, but they
@@ -112,7 +114,7 @@ impl LazyStack {
     /// The arguments that get an id or a name from a data source.
     /// See [`find_result_references`].
     pub fn result_references(&self) -> &[Reference<FoundAttribute>] {
-        self.answers
+        self.query_cache
             .get_or_init::<Vec<_>>(|| self.search(find_result_references))
     }
 
@@ -134,7 +136,7 @@ impl LazyStack {
         &self,
         find: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
     ) -> &T {
-        self.answers.get_or_init(|| {
+        self.query_cache.get_or_init(|| {
             let found = with_evaluations(&self.evaluation_context(), find);
             self.drop_inactive_bodies();
             found.unwrap_or_default()
@@ -143,7 +145,7 @@ impl LazyStack {
 
     /// The scopes that its provider blocks or its state show.
     pub fn login_scopes(&self) -> &[(ScopeKey, Arc<str>)] {
-        self.answers
+        self.query_cache
             .get_or_init::<Vec<_>>(|| list_login_scopes(&self.evaluation_context()))
     }
 
@@ -160,7 +162,7 @@ impl LazyStack {
     pub fn next_outputs(&self, names: &BTreeSet<&ArcStr>) -> NextOutputs {
         let changes = self.output_changes();
         let planned = self
-            .answers
+            .query_cache
             .get_or_init(|| changes.evaluate(&self.evaluation_context()));
         NextOutputs::new(self, changes, planned, names)
     }

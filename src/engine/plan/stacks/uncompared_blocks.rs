@@ -37,7 +37,7 @@ impl LazyStack {
             self.search(|stack| list_uncompared(stack, registry))
                 .unwrap_or_default()
         };
-        self.answers.get_or_init::<Vec<_>>(list)
+        self.query_cache.get_or_init::<Vec<_>>(list)
     }
 }
 

@@ -13,12 +13,12 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity::mention::{FoundId, IdFinder};
 use gantrycd_identity::naming::{id_segments, is_name_argument};
-use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::placeholder::last_name;
 use gantrycd_identity::{Address, IdHash, Mention, Mode, ResourceType};
 use gantrycd_language::eval::Value;
 
 use crate::evaluation::{Evaluations, SourceAttribute};
-use crate::model::{Doubt, Stack};
+use crate::model::{Stack, Uncertainty};
 use crate::predict::{asks_for_other_object, has_predictable_id, name_argument};
 
 use super::found_ids::{find_ids_in, has_source_hash};
@@ -33,7 +33,7 @@ pub struct ArgumentContent {
     /// Whether it is a plain name, or a list of them. The provider may record the id of a name.
     pub(crate) has_only_names: bool,
     /// Set if a part of it is unknown.
-    pub(crate) doubt: Option<Doubt>,
+    pub(crate) uncertainty: Option<Uncertainty>,
     /// The objects whose ids are its unknown parts. Empty if it has other unknown parts.
     pub(crate) objects: Vec<SuppliedObject>,
 }
@@ -66,7 +66,7 @@ impl ArgumentContent {
         }) {
             return FutureUse::Stays;
         }
-        if let Some(doubt) = &self.doubt {
+        if let Some(uncertainty) = &self.uncertainty {
             // An object of another type proves nothing: the state can have the key of an alias.
             let has_successor = self
                 .objects
@@ -77,7 +77,7 @@ impl ArgumentContent {
                 .iter()
                 .filter_map(|object| object.name.as_deref());
             if !has_successor || names.any(|name| id.is_empty() || is_its_name(name)) {
-                return FutureUse::MayStay(doubt.clone());
+                return FutureUse::MayStay(uncertainty.clone());
             }
         }
         let shows_name =
@@ -108,7 +108,9 @@ pub(super) fn read_content(
     };
     add_texts(&name.into(), value, &mut content.texts);
     if !value.is_wholly_known() {
-        content.doubt = Some(Doubt::UnknownArgument(format!("{address}.{name}").into()));
+        content.uncertainty = Some(Uncertainty::UnknownArgument(
+            format!("{address}.{name}").into(),
+        ));
         content.objects =
             find_supplied_objects(evaluations, stack, address, mention).unwrap_or_default();
     }

@@ -14,7 +14,7 @@
 
 use std::sync::Arc;
 
-use gantrycd_identity::mention::{Pointer, ReferringType, WordHash};
+use gantrycd_identity::mention::{ReferringType, TargetTypes, WordHash};
 use gantrycd_identity::{Mode, can_mention};
 use serde_json::Value as Json;
 
@@ -51,7 +51,9 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
         let found = find_ids_in_json(value.clone().unwrap_or(Json::Null));
         let mut mentions = to_mentions(&found, &rules, name);
         // Its other texts are paths and logins.
-        mentions.retain(|it| can_mention("", name) && it.pointer.is_none_or(Pointer::is_complete));
+        mentions.retain(|it| {
+            can_mention("", name) && it.target_types.is_none_or(TargetTypes::is_complete)
+        });
         uses.extend(mentions.into_iter().map(|mention| IdArgument {
             mention,
             row: None,
@@ -59,9 +61,9 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
             place,
             is_new: false,
             is_read: true,
-            is_carried: false,
+            is_exported: false,
             is_input: false,
-            doubt: None,
+            uncertainty: None,
             guess: None,
             location: block.location.clone(),
             gap: None,

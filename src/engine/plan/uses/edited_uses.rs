@@ -80,7 +80,7 @@ fn read_parts(
         return Some(parts);
     }
     let sources = evaluation.find_sources_through_templates(&resource, name);
-    if sources.is_cut || evaluations.has_cut_values() || !resource.block.is_complete() {
+    if sources.is_truncated || evaluations.has_truncated_values() || !resource.block.is_complete() {
         return None;
     }
     parts.has_id |= sources.known.iter().any(|part| has_source_hash(part, id));

@@ -76,12 +76,12 @@ pub(super) fn to_mentions(
 ) -> Vec<Mention> {
     let mut mentions = Vec::new();
     for found in found {
-        if let Some((kind, pointer)) = rules.read_mention(argument, found) {
+        if let Some((kind, target_types)) = rules.read_mention(argument, found) {
             mentions.push(Mention {
                 id: found.id,
                 attribute: argument.into(),
                 kind,
-                pointer,
+                target_types,
             });
         }
     }
@@ -108,7 +108,7 @@ pub(super) fn find_source_ids(
 }
 
 fn list_ids(source: &SourceValue) -> &[FoundId] {
-    source.answers.get_or_init::<Box<[FoundId]>>(|| {
+    source.query_cache.get_or_init::<Box<[FoundId]>>(|| {
         find_ids_in(&source.value)
             .into_iter()
             .filter(FoundId::is_id)
@@ -118,7 +118,7 @@ fn list_ids(source: &SourceValue) -> &[FoundId] {
 
 /// Whether a known source of an argument has an id or a name. It is [`has_hash`] with a cache.
 pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
-    let hashes = source.answers.get_or_init(|| {
+    let hashes = source.query_cache.get_or_init(|| {
         let found = find_ids_in_json(known_texts(&source.value, true));
         found.iter().map(|found| found.id).collect::<FxHashSet<_>>()
     });

@@ -19,7 +19,7 @@ use gantrycd_language::eval::{Location, Value};
 use rustc_hash::FxHashMap;
 
 use crate::evaluation::{Evaluation, Evaluations};
-use crate::model::{Action, Doubt, IdentityAfter, ResolvedRow, Stack};
+use crate::model::{Action, IdentityAfter, ResolvedRow, Stack, Uncertainty};
 use crate::predict::with_evaluations;
 
 use super::argument_contents::{ArgumentContent, read_content};
@@ -39,7 +39,7 @@ struct UsingRow<'a> {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FutureUse {
     Stays,
-    MayStay(Doubt),
+    MayStay(Uncertainty),
     Ends,
     /// The argument does not show the id, but may still name its object.
     DependsOnObject(Box<ArgumentContent>),
@@ -60,7 +60,7 @@ pub fn future_use<'a>(
     stack: &'a Stack,
     used: &RowMention,
 ) -> Option<&'a (FutureUse, Option<Location>)> {
-    let uses = stack.answers.get_or_init(|| {
+    let uses = stack.query_cache.get_or_init(|| {
         let stack = &stack.temporary();
         with_evaluations(stack, |it| find_future_uses(it, stack)).unwrap_or_default()
     });
@@ -86,7 +86,7 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
         });
         uses.insert((row, mention), (future, location));
     }
-    if evaluations.has_cut_values() {
+    if evaluations.has_truncated_values() {
         // A value that a limit has hidden looks like one that no longer has the id.
         for ((row, mention), (future, _)) in &mut uses {
             if matches!(future, FutureUse::Ends | FutureUse::DependsOnObject(_)) {
@@ -95,7 +95,7 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
                     stack.rows[*row].planned_address(),
                     mention.attribute
                 );
-                *future = FutureUse::MayStay(Doubt::UnknownArgument(argument.into()));
+                *future = FutureUse::MayStay(Uncertainty::UnknownArgument(argument.into()));
             }
         }
     }
@@ -133,7 +133,7 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
     }
     match (evaluations.find_unread_block(row), value) {
         (Some(_), _) if evaluations.is_module_excluded(address) => FutureUse::Ends,
-        (Some(doubt), _) => FutureUse::MayStay(doubt),
+        (Some(uncertainty), _) => FutureUse::MayStay(uncertainty),
         (None, _) if evaluations.is_excluded_by_default(row) && evaluations.accepts(false) => {
             FutureUse::Ends
         }
@@ -149,7 +149,7 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
 fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
     match evaluations.find_unread_block(used.row) {
         Some(_) if evaluations.is_module_excluded(used.row.planned_address()) => FutureUse::Ends,
-        Some(doubt) => FutureUse::MayStay(doubt),
+        Some(uncertainty) => FutureUse::MayStay(uncertainty),
         None => match find_unchanged_question(evaluations, used.row, &used.record.row) {
             Some(question) => FutureUse::Found(question),
             None => FutureUse::Ends,
@@ -199,7 +199,7 @@ fn decide_by_argument(
         return if evaluations.is_declared(address) || evaluations.accepts(false) {
             FutureUse::Stays
         } else {
-            FutureUse::MayStay(Doubt::UnknownInstances(address.to_string().into()))
+            FutureUse::MayStay(Uncertainty::UnknownInstances(address.to_string().into()))
         };
     }
     if value.is_null() && is_kept_if_unset(&address.resource_type, &mention.attribute) {
@@ -219,9 +219,9 @@ fn has_id(evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
 }
 
 impl UsingRow<'_> {
-    fn unknown_argument(&self) -> Doubt {
+    fn unknown_argument(&self) -> Uncertainty {
         let address = self.row.planned_address();
         let name = &self.mention.attribute;
-        Doubt::UnknownArgument(format!("{address}.{name}").into())
+        Uncertainty::UnknownArgument(format!("{address}.{name}").into())
     }
 }

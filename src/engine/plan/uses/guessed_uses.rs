@@ -11,7 +11,7 @@
 //! A *mention* is an id or a name in an argument. Here `app` mentions the role only if the unknown
 //! `var.env` has the same value in both stacks, so the link is only possible.
 
-use gantrycd_identity::mention::{Guess, PlainName, Pointer, replace_accounts};
+use gantrycd_identity::mention::{Guess, PlainName, TargetTypes, replace_accounts};
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
 use gantrycd_language::eval::Value;
@@ -88,7 +88,7 @@ pub(super) fn find_wanted_tag(
         id: PlainName::for_tag(TextHash::for_tag(&tag.key), tag.value?).id,
         attribute: tag.argument.into(),
         kind: MentionKind::Use,
-        pointer: Some(Pointer::to_types(&[search.finds])),
+        target_types: Some(TargetTypes::to_types(&[search.finds])),
     };
     if tag.key != NAME_TAG || search.is_list {
         guess = Some(Guess::OneTag);

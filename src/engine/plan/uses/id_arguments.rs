@@ -31,12 +31,12 @@ use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluated, Evaluation, Evaluations, Guesses};
-use crate::model::{Doubt, ExceededLimits, NewRead, Place, PlaceScope, Stack};
+use crate::model::{ExceededLimits, NewRead, Place, PlaceScope, Stack, Uncertainty};
 use crate::predict::with_evaluations;
 
 use super::backend_uses::find_backend_uses;
-use super::carried_objects::{CarriedObject, find_carried_objects};
 use super::declared_names::{DeclaredName, LinkedBlock, NameSearch, list_planned_names};
+use super::exported_objects::{ExportedObject, find_exported_objects};
 use super::found_ids::{find_source_ids, to_mentions};
 use super::guessed_uses::{find_guessed_mentions, find_wanted_tag};
 use super::new_reads::find_name_argument;
@@ -55,7 +55,7 @@ pub struct ArgumentIds {
     /// The ids and names that the stack gives to objects.
     pub declared: Arc<[DeclaredName]>,
     /// The objects that its outputs and parameters pass on.
-    pub carried: Vec<CarriedObject>,
+    pub exported: Vec<ExportedObject>,
     /// Its arguments that read an output or a parameter.
     pub references: Vec<Reference>,
     pub limits: ExceededLimits,
@@ -82,11 +82,11 @@ pub struct IdArgument {
     /// Whether the block is a data source, which fails without the object.
     pub is_read: bool,
     /// Whether its last apply got the id through an output or a parameter.
-    pub is_carried: bool,
+    pub is_exported: bool,
     /// Whether it is an input of a module that was not read.
     pub is_input: bool,
     /// The reason why the block may not exist, or may get another value.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     pub guess: Option<Guess>,
     pub location: Option<Location>,
     /// Set if it is only one of the values that the argument may get. That gives no finding, but a
@@ -139,7 +139,7 @@ pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             known: search.known.into(),
             unknown: search.unknown.unwrap_or_default(),
             declared: search.declared.into(),
-            carried: find_carried_objects(evaluations, stack),
+            exported: find_exported_objects(evaluations, stack),
             references: find_references(evaluations, stack, &blocks),
             limits: evaluations.with_defaults.take_exceeded_limits(),
         }
@@ -341,8 +341,9 @@ impl IdSearch<'_, '_> {
             }
             mentions.clone()
         };
-        let doubt = || Doubt::UnknownArgument(block.describe_argument(address, name).into());
-        let parts = evaluations.evaluate_parts(evaluate, find, doubt);
+        let uncertainty =
+            || Uncertainty::UnknownArgument(block.describe_argument(address, name).into());
+        let parts = evaluations.evaluate_parts(evaluate, find, uncertainty);
 
         let recorded = LazyCell::new(|| list_recorded_mentions(self.stack, block, instance, name));
         let mut ids = BTreeMap::new();
@@ -422,9 +423,9 @@ impl IdSearch<'_, '_> {
         if guess.is_some() && (is_gap || !is_read && self.guesses.is_bare_input(mention.id)) {
             return;
         }
-        let mut doubt = instance.doubt.clone();
-        if evidence == Evidence::Doubtful && doubt.is_none() {
-            doubt = Some(Doubt::UnknownArgument(
+        let mut uncertainty = instance.uncertainty.clone();
+        if evidence == Evidence::Doubtful && uncertainty.is_none() {
+            uncertainty = Some(Uncertainty::UnknownArgument(
                 block.describe_argument(&instance.address, name).into(),
             ));
         }
@@ -442,9 +443,9 @@ impl IdSearch<'_, '_> {
             // No state shows whether a provider block is new.
             is_new: !searched.is_recorded && block.kind != BlockKind::Provider,
             is_read,
-            is_carried: false,
+            is_exported: false,
             is_input: block.kind == BlockKind::UnreadCall,
-            doubt,
+            uncertainty,
             guess,
             location: location
                 .and_then(|it| self.evaluations.tree.editable_location(block.node, it)),
@@ -526,7 +527,9 @@ fn judge_default(
             Evaluated::Unknown(_) => true,
         })
     };
-    let mut alike = recorded.iter().filter(|it| it.pointer == mention.pointer);
+    let mut alike = recorded
+        .iter()
+        .filter(|it| it.target_types == mention.target_types);
     if block.kind == BlockKind::Resource && !alike.all(|it| has_id(it.id)) {
         // The state has other ids there, so the pipeline has probably overridden the default.
         return Evidence::Possible;

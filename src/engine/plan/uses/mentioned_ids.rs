@@ -149,7 +149,7 @@ impl OwnedIds {
 
 impl StackIds {
     pub fn new(stack: &Stack) -> Self {
-        let recorded = stack.state_answers.get_or_init(|| read_state(stack));
+        let recorded = stack.state_query_cache.get_or_init(|| read_state(stack));
         let changes = changes_by_row(stack);
         let mut mentions = Vec::new();
         for &(row, position, place) in &recorded.foreign_mentions {

@@ -23,7 +23,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::evaluation::{
     BlockInstance, Evaluated, Evaluation, Evaluations, Instance, PlacedProvider, PlannedObject,
 };
-use crate::model::{Doubt, IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan};
+use crate::model::{IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan, Uncertainty};
 use crate::predict::{name_argument, searches};
 
 /// Finds a part of the placement that neither a provider block nor its resources show.
@@ -68,7 +68,8 @@ pub(crate) fn find_new_reads(
             if let Some(mut read) = read {
                 read.previous = evaluations.stack.record(*id).map(|_| *id);
                 if !evaluations.accepts(evaluations.is_declared(address)) {
-                    read.doubt = Some(Doubt::UnknownInstances(address.to_string().into()));
+                    read.uncertainty =
+                        Some(Uncertainty::UnknownInstances(address.to_string().into()));
                 }
                 reads.push(read);
             }
@@ -87,7 +88,7 @@ pub(crate) fn find_new_reads(
             continue;
         }
         for instance in evaluations.possible_instances(block.node(), declared) {
-            let (address, doubt) = match instance {
+            let (address, uncertainty) = match instance {
                 Instance::Known(address)
                     if data_source.is_some() && rows.contains_key(&address) =>
                 {
@@ -97,10 +98,13 @@ pub(crate) fn find_new_reads(
                     continue;
                 }
                 Instance::Known(address) => (address, None),
-                Instance::Any(address, doubt) => (address, Some(doubt)),
+                Instance::Any(address, uncertainty) => (address, Some(uncertainty)),
             };
             let read = new_read(evaluations, registry, &address, block, &fallback);
-            reads.extend(read.map(|read| NewRead { doubt, ..read }));
+            reads.extend(read.map(|read| NewRead {
+                uncertainty,
+                ..read
+            }));
         }
     }
     if let Some(evaluation) = evaluations.with_defaults.without_outputs() {
@@ -156,7 +160,7 @@ fn new_read(
     }
     let name = evaluations.evaluate(
         |evaluation| find_name(evaluation, address, declared),
-        || Doubt::UnknownName(address.to_string().into()),
+        || Uncertainty::UnknownName(address.to_string().into()),
     );
     let name = match name {
         Evaluated::Certain(name) | Evaluated::ByDefault(name) => name,
@@ -176,7 +180,7 @@ fn new_read(
         name: ArcStr::from(&*name),
         id,
         follows_output: false,
-        doubt: None,
+        uncertainty: None,
     })
 }
 
@@ -256,7 +260,7 @@ fn may_ask_for_unrecorded_object(row: &ResolvedRow) -> bool {
                 .reads
                 .is_some() =>
         {
-            row.extras.doubt.is_none()
+            row.extras.uncertainty.is_none()
         }
         IdentityAfter::Unchanged => row.lookup.is_some() && row.extras.lookup_name.is_none(),
         IdentityAfter::Reads(_) => true,

@@ -84,11 +84,11 @@ impl<'a> OwnNames<'a> {
     /// Whether a mention certainly means one of these names, so that no other stack needs to be
     /// compared.
     pub(super) fn has_meant_object(&self, mention: &Mention, place: Place) -> bool {
-        let Some(pointer) = mention.pointer else {
+        let Some(target_types) = mention.target_types else {
             return false;
         };
         self.with_id(mention.id).any(|name| {
-            let fits = pointer.is_empty() || pointer.fit(name.words) == Fit::Type;
+            let fits = target_types.is_empty() || target_types.fit(name.words) == Fit::Type;
             name.form == NameForm::Generated
                 || fits && name.parent.is_none() && name.place.compare(place) != PlaceMatch::Apart
         })

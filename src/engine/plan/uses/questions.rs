@@ -149,7 +149,7 @@ fn list_written_texts(evaluation: &Evaluation, resource: &BlockInstance) -> FxHa
 /// Whether an argument selects an object from the list of a data source by its name, as
 /// `local.settings["/shop/db"]` and `local.settings.db` do.
 pub fn selects_entry(stack: &Stack, list: RowId, id: &str) -> bool {
-    let SelectedKeys(keys) = stack.answers.get_or_init(|| {
+    let SelectedKeys(keys) = stack.query_cache.get_or_init(|| {
         SelectedKeys(with_evaluations(&stack.temporary(), list_selected_keys).unwrap_or_default())
     });
     keys.iter().any(|(source, key)| {

@@ -24,17 +24,17 @@ use serde::{Deserialize, Serialize};
 use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Flow, OutputSource, SourceAttribute, ValueSources,
 };
-use crate::model::{Doubt, Stack};
+use crate::model::{Stack, Uncertainty};
 use crate::predict::with_evaluations;
 
-use super::carried_objects::{Carrier, choose_id, is_object};
 use super::declared_names::LinkedBlock;
+use super::exported_objects::{Export, choose_id, is_object};
 use super::using_blocks::{UsingBlock, UsingInstance, find_argument, list_using_blocks};
 
 /// An argument of an applied resource gets the value of an output or a parameter.
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
-pub struct Reference<Source = Carrier> {
-    pub carrier: Source,
+pub struct Reference<Source = Export> {
+    pub export: Source,
     /// Whether it takes only a part of the value, by keys that are not known.
     pub is_selection: bool,
     /// Whether it may take another value instead.
@@ -44,7 +44,7 @@ pub struct Reference<Source = Carrier> {
     pub block: Arc<LinkedBlock>,
     pub argument: ArcStr,
     pub location: Option<Location>,
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }
 
 /// The id or the name of the object that a data source has found.
@@ -76,7 +76,7 @@ pub(super) fn find_references(
         return Vec::new();
     }
     list_references(evaluations, stack, blocks, |search, sources| {
-        search.find_carriers(sources)
+        search.find_exports(sources)
     })
 }
 
@@ -120,13 +120,13 @@ fn to_found_attribute(mut source: SourceAttribute) -> Option<(FoundAttribute, Fl
 }
 
 /// Picks the carriers among the sources of an argument.
-type CarrierFinder<Source> = fn(&ReferenceSearch, ValueSources) -> Vec<(Source, Flow)>;
+type ExportFinder<Source> = fn(&ReferenceSearch, ValueSources) -> Vec<(Source, Flow)>;
 
 fn list_references<Source>(
     evaluations: &Evaluations,
     stack: &Stack,
     blocks: &[UsingBlock],
-    find_carriers: CarrierFinder<Source>,
+    find_exports: ExportFinder<Source>,
 ) -> Vec<Reference<Source>> {
     let mut found = Vec::new();
     let without_outputs = evaluations.with_defaults.without_outputs();
@@ -150,7 +150,7 @@ fn list_references<Source>(
                     && !instance.is_off_by_default;
             if is_applied {
                 for name in &names {
-                    search.add_argument(block, &instance, name, find_carriers, &mut found);
+                    search.add_argument(block, &instance, name, find_exports, &mut found);
                 }
             }
         }
@@ -171,7 +171,7 @@ impl ReferenceSearch<'_> {
         block: &UsingBlock,
         instance: &UsingInstance,
         name: &str,
-        find_carriers: CarrierFinder<Source>,
+        find_exports: ExportFinder<Source>,
         found: &mut Vec<Reference<Source>>,
     ) {
         let Some(resource) = self.evaluation.instance_at(&instance.address, block.block) else {
@@ -184,7 +184,7 @@ impl ReferenceSearch<'_> {
         let sources = self
             .evaluation
             .find_sources_through_templates(&resource, name);
-        for (carrier, flow) in find_carriers(self, sources) {
+        for (export, flow) in find_exports(self, sources) {
             let mut keys = flow.keys.iter().filter_map(|key| match key {
                 InstanceKey::Name(name) => Some(name.as_str()),
                 InstanceKey::Index(_) => None,
@@ -196,7 +196,7 @@ impl ReferenceSearch<'_> {
             let is_policy = is_policy_key(name) || keys.any(is_policy_key);
             let location = find_argument(block.block, name);
             found.push(Reference {
-                carrier,
+                export,
                 is_selection: flow.selection.is_some() || flow.is_in_template,
                 is_uncertain: flow.is_uncertain,
                 kind: MentionKind::new(is_policy, false),
@@ -205,12 +205,12 @@ impl ReferenceSearch<'_> {
                 argument: name.into(),
                 location: location
                     .and_then(|it| self.evaluations.tree.editable_location(block.node, it)),
-                doubt: instance.doubt.clone(),
+                uncertainty: instance.uncertainty.clone(),
             });
         }
     }
 
-    fn find_carriers(&self, sources: ValueSources) -> Vec<(Carrier, Flow)> {
+    fn find_exports(&self, sources: ValueSources) -> Vec<(Export, Flow)> {
         let mut found = Vec::new();
         for source in sources.attributes {
             let source = self.find_asked_id(&source).unwrap_or(source);
@@ -218,7 +218,7 @@ impl ReferenceSearch<'_> {
                 && let Some(data) = self.evaluations.with_defaults.resource_at(&source.address)
                 && let Some(state) = self.find_state(&data, source.attribute())
             {
-                found.push((Carrier::new(state, &source.path[1..]), source.flow));
+                found.push((Export::new(state, &source.path[1..]), source.flow));
             }
         }
         for (reference, flow) in &sources.open_references {
@@ -267,7 +267,7 @@ impl ReferenceSearch<'_> {
         &self,
         reference: &[InstanceKey],
         flow: &Flow,
-    ) -> Option<Vec<(Carrier, Flow)>> {
+    ) -> Option<Vec<(Export, Flow)>> {
         let [
             InstanceKey::Name(root),
             InstanceKey::Name(variable),
@@ -303,7 +303,7 @@ impl ReferenceSearch<'_> {
                 flow.is_uncertain |= !keys.is_empty();
                 flow.selection.get_or_insert_default();
             }
-            found.push((Carrier::new(StateAddress::clone(&read.state), &path), flow));
+            found.push((Export::new(StateAddress::clone(&read.state), &path), flow));
         }
         Some(found)
     }

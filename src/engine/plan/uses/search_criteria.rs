@@ -23,7 +23,7 @@ use gantrycd_language::eval::{TextPattern, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
-use crate::model::{Doubt, ObjectScope, ResolvedRow, Stack};
+use crate::model::{ObjectScope, ResolvedRow, Stack, Uncertainty};
 use crate::predict::{is_instantiated, name_argument, searches, with_evaluations};
 
 use super::object_properties::ObjectProperties;
@@ -55,7 +55,7 @@ pub struct Search {
     /// The account and the region in which it searches next.
     pub scope: ObjectScope,
     /// The reason why the data source may be gone, or may ask for something else.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
 }
 
 /// A property must have one of some values.
@@ -84,7 +84,7 @@ pub fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
     with_evaluations(stack, find).unwrap_or_else(|| {
         Some(Search::recorded(
             properties.unwrap_or_default(),
-            Doubt::NoConfiguration,
+            Uncertainty::NoConfiguration,
         ))
     })
 }
@@ -135,9 +135,9 @@ pub(super) fn read_search(
     let address = row.planned_address();
     let recorded = record.row.attributes.properties.as_deref();
     let recorded = recorded.unwrap_or_default();
-    if let Some(doubt) = evaluations.find_unread_block(row) {
+    if let Some(uncertainty) = evaluations.find_unread_block(row) {
         let is_gone = evaluations.is_module_excluded(address);
-        return (!is_gone).then(|| Search::recorded(recorded, doubt));
+        return (!is_gone).then(|| Search::recorded(recorded, uncertainty));
     }
     // The state confirms a default, or shows that the criteria differ.
     let evaluation = evaluations.likely();
@@ -148,27 +148,29 @@ pub(super) fn read_search(
     let search_type = SearchType::find(&address.resource_type)?;
     let configured = ConfiguredSearch::read(evaluation, &instance, search_type);
     let unknown = configured.find_unknown_part();
-    let doubt = if is_instantiated(evaluation, &instance) {
-        unknown.map(|part| Doubt::UnknownArgument(format!("{part} in {}", quote(address)).into()))
+    let uncertainty = if is_instantiated(evaluation, &instance) {
+        unknown.map(|part| {
+            Uncertainty::UnknownArgument(format!("{part} in {}", quote(address)).into())
+        })
     } else {
-        Some(Doubt::UnknownInstances(address.to_string().into()))
+        Some(Uncertainty::UnknownInstances(address.to_string().into()))
     };
     let criteria = configured.confirm(recorded)?;
     let scope = evaluation.object(instance).scope();
-    (doubt.is_some() || !criteria.is_empty()).then_some(Search {
+    (uncertainty.is_some() || !criteria.is_empty()).then_some(Search {
         criteria,
         scope,
-        doubt,
+        uncertainty,
     })
 }
 
 impl Search {
     /// The search of a data source whose block cannot be read.
-    pub(crate) fn recorded(properties: &[Property], doubt: Doubt) -> Self {
+    pub(crate) fn recorded(properties: &[Property], uncertainty: Uncertainty) -> Self {
         Self {
             criteria: recorded_criteria(properties).collect(),
             scope: ObjectScope::default(),
-            doubt: Some(doubt),
+            uncertainty: Some(uncertainty),
         }
     }
 }

@@ -60,7 +60,7 @@ pub fn recorded_scope(row: &StateRow) -> ObjectScope {
 
 pub fn searchable_objects(stack: &Stack) -> &SearchableObjects {
     stack
-        .answers
+        .query_cache
         .get_or_init(|| find_searchable_objects(&stack.temporary()))
 }
 

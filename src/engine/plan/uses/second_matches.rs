@@ -100,7 +100,7 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
         return None;
     }
     let search = read_search(evaluations, row, record)?;
-    if search.doubt.is_some() || search.criteria.iter().any(|it| it.values.is_none()) {
+    if search.uncertainty.is_some() || search.criteria.iter().any(|it| it.values.is_none()) {
         return None;
     }
     let data = evaluations

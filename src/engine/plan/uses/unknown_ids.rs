@@ -138,7 +138,7 @@ pub(super) fn find_unknown_name(
         // Unknown instances can have any keys, and a default may be all that turns the block off.
         let is_open = || {
             instance.is_off_by_default
-                || instance.doubt.is_some()
+                || instance.uncertainty.is_some()
                     && !evaluation.argument(&data, argument).is_known()
                     && evaluation.find_sources(&data, argument).has_other_source
         };

@@ -13,7 +13,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use gantrycd_identity::mention::{IdFinder, Pointer, ReferringType, has_objects};
+use gantrycd_identity::mention::{IdFinder, ReferringType, TargetTypes, has_objects};
 use gantrycd_identity::{Address, Mention, Mode, ModulePath, ResourceType, can_mention};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
@@ -21,7 +21,7 @@ use gantrycd_language::eval::{Location, Value};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use crate::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
-use crate::model::{Action, Doubt, IdentityAfter, Place, Stack};
+use crate::model::{Action, IdentityAfter, Place, Stack, Uncertainty};
 
 use super::declared_names::{CALL_NAME, LinkedBlock};
 use super::found_ids::{find_document_mentions, find_ids_in, to_mentions};
@@ -54,7 +54,7 @@ pub(super) struct UsingInstance {
     pub address: Address,
     pub row: Option<RowId>,
     /// The reason why it may not exist, or may not need its arguments.
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     /// Whether it exists only if a pipeline overrides a default.
     pub is_off_by_default: bool,
 }
@@ -94,7 +94,7 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
             add(BlockKind::Provider, block, None);
         }
         for (name, call) in module.calls.iter() {
-            if Doubt::for_call(stack, node, name).is_some() {
+            if Uncertainty::for_call(stack, node, name).is_some() {
                 add(BlockKind::UnreadCall, call, None);
             }
         }
@@ -196,13 +196,13 @@ impl UsingBlock<'_> {
                 Instance::Known(address) => instances.push(UsingInstance {
                     row: rows.remove(&address),
                     address,
-                    doubt: None,
+                    uncertainty: None,
                     is_off_by_default: false,
                 }),
-                Instance::Any(address, doubt) => unknown.push(UsingInstance {
+                Instance::Any(address, uncertainty) => unknown.push(UsingInstance {
                     address,
                     row: None,
-                    doubt: Some(doubt),
+                    uncertainty: Some(uncertainty),
                     is_off_by_default: *is_off_by_default,
                 }),
             }
@@ -213,7 +213,7 @@ impl UsingBlock<'_> {
                 instances.extend(rows.into_iter().map(|(address, row)| UsingInstance {
                     address: address.clone(),
                     row: Some(row),
-                    doubt: any.doubt.clone(),
+                    uncertainty: any.uncertainty.clone(),
                     is_off_by_default: false,
                 }));
             }
@@ -221,7 +221,8 @@ impl UsingBlock<'_> {
         }
         if self.kind == BlockKind::UnreadCall {
             for instance in &mut instances {
-                instance.doubt = Doubt::for_call(stack, self.node, &instance.address.name);
+                instance.uncertainty =
+                    Uncertainty::for_call(stack, self.node, &instance.address.name);
             }
         }
         instances
@@ -243,7 +244,7 @@ impl UsingBlock<'_> {
             let module = &module_node.module;
             let mut calls = module.calls.names();
             if !module.has_all_blocks()
-                || calls.any(|it| Doubt::for_call(stack, node, it).is_some())
+                || calls.any(|it| Uncertainty::for_call(stack, node, it).is_some())
             {
                 return false;
             }
@@ -339,7 +340,7 @@ impl UsingBlock<'_> {
         let mut mentions = to_mentions(&find_ids_in(value), rules, name);
         // A login and the address of a state have names such as a profile, which mean no object.
         if self.kind == BlockKind::Provider || OutputSource::from_block(self.block).is_some() {
-            mentions.retain(|it| it.pointer.is_none_or(Pointer::is_complete));
+            mentions.retain(|it| it.target_types.is_none_or(TargetTypes::is_complete));
         }
         mentions
     }

@@ -94,7 +94,7 @@ impl WrittenSearch {
             id,
             attribute: attribute.into(),
             kind: MentionKind::Use,
-            pointer: None,
+            target_types: None,
         });
         RowAttributes {
             mentions: mentions.collect(),

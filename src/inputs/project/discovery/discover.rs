@@ -276,7 +276,7 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
     let mut definitions: Vec<StackDefinition> = Vec::new();
     for stack in stacks {
         let id = match definitions.last() {
-            Some(previous) if previous.name == stack.name => previous.id.next_namesake(),
+            Some(previous) if previous.name == stack.name => previous.id.next_with_same_name(),
             _ => StackId::new(&stack.name),
         };
         let in_directory = stack.module.and(by_directory.get(&stack.directory));

@@ -13,7 +13,7 @@ use crate::project::{DEFAULT_WORKSPACE, StackDefinition, StateAddress, Workspace
 
 /// A sign of the state that a stack has.
 #[derive(PartialEq, Eq, Hash)]
-enum StateSign<'a> {
+enum StateIdentifier<'a> {
     Address(StateAddress),
     Lineage(&'a str),
     /// A state without a readable lineage.
@@ -50,14 +50,14 @@ pub(super) fn remove_ignored_copies(
     }
     let taken: HashSet<_> = others
         .iter()
-        .flat_map(|it| list_signs(workspace, modules, it))
+        .flat_map(|it| list_identifiers(workspace, modules, it))
         .collect();
     let mut unproven = BTreeSet::new();
     for stack in ignored {
-        let is_own_stack = match list_signs(workspace, modules, stack).next() {
-            Some(sign) if !taken.contains(&sign) => true,
+        let is_own_stack = match list_identifiers(workspace, modules, stack).next() {
+            Some(identifier) if !taken.contains(&identifier) => true,
             // A pipeline can complete two equal backends with different keys.
-            Some(StateSign::Backend(backend)) if !backend.is_local() => {
+            Some(StateIdentifier::Backend(backend)) if !backend.is_local() => {
                 unproven.insert(stack.directory.clone());
                 !has_path_of_copy(workspace, stack, &others)
             }
@@ -113,11 +113,11 @@ fn is_named(workspace: &Workspace, stack: &StackDefinition) -> bool {
 
 /// Lists the signs of which state a stack has, such as its address and its lineage. The strongest
 /// sign comes first.
-fn list_signs<'a>(
+fn list_identifiers<'a>(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,
     stack: &'a StackDefinition,
-) -> impl Iterator<Item = StateSign<'a>> + use<'a> {
+) -> impl Iterator<Item = StateIdentifier<'a>> + use<'a> {
     let module = stack.root_module.as_ref().and_then(|it| modules.get(it));
     let written = match &stack.unit {
         Some(unit) => unit.backend.clone(),
@@ -134,12 +134,17 @@ fn list_signs<'a>(
     let address = remote.and_then(|it| StateAddress::new(it, DEFAULT_WORKSPACE, &stack.directory));
     let state = stack.local_state().map(|it| {
         it.lineage()
-            .map_or(StateSign::File(&it.path), StateSign::Lineage)
+            .map_or(StateIdentifier::File(&it.path), StateIdentifier::Lineage)
     });
-    let unreadable = stack.unreadable.first().map(|it| StateSign::File(&it.path));
-    let signs = [address.map(StateSign::Address), state, unreadable];
-    signs
-        .into_iter()
-        .flatten()
-        .chain(backend.into_iter().chain(written).map(StateSign::Backend))
+    let unreadable = stack
+        .unreadable
+        .first()
+        .map(|it| StateIdentifier::File(&it.path));
+    let identifiers = [address.map(StateIdentifier::Address), state, unreadable];
+    identifiers.into_iter().flatten().chain(
+        backend
+            .into_iter()
+            .chain(written)
+            .map(StateIdentifier::Backend),
+    )
 }

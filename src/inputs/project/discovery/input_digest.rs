@@ -136,7 +136,7 @@ impl StackDefinition {
 impl ModuleTree {
     fn digest(&self) -> Digest {
         let nodes: Vec<_> = self.nodes().iter().map(ModuleNode::hashed_parts).collect();
-        Digest::new((nodes, self.has_tofu_files, self.tool, self.cut_node))
+        Digest::new((nodes, self.has_tofu_files, self.tool, self.truncated_node))
     }
 }
 

@@ -42,7 +42,7 @@ impl StackId {
     }
 
     /// The id of the next stack with the same name.
-    pub(super) fn next_namesake(self) -> Self {
+    pub(super) fn next_with_same_name(self) -> Self {
         Self::numbered(self.name(), self.0.number + 1)
     }
 

@@ -48,22 +48,30 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
 /// has no lineage, so [`remove_copies`] cannot see that both show one state.
 pub(super) fn pass_copies_to_plans(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     for plan in &workspace.plans {
-        let heir = plan
+        let relocated_stack = plan
             .stack_names
             .iter()
             .find_map(|name| stacks.iter().position(|stack| stack.name == *name));
-        let Some(heir) = heir.filter(|heir| !stacks[*heir].has_state_file()) else {
+        let Some(relocated_stack) =
+            relocated_stack.filter(|relocated_stack| !stacks[*relocated_stack].has_state_file())
+        else {
             continue;
         };
         let is_former = |stack: &FoundStack| {
             let mut copies = stack.state.iter().filter(|it| it.file.cached_at.is_some());
             stack.module.is_none()
                 && stack.origin.directory().is_some()
-                && copies
-                    .any(|it| is_state_of(workspace, &it.file, &stacks[heir], &plan.prior_state))
+                && copies.any(|it| {
+                    is_state_of(
+                        workspace,
+                        &it.file,
+                        &stacks[relocated_stack],
+                        &plan.prior_state,
+                    )
+                })
         };
         if let Some(former) = stacks.iter().position(is_former) {
-            stacks[heir].state = stacks[former].state.take();
+            stacks[relocated_stack].state = stacks[former].state.take();
             stacks.remove(former);
         }
     }
@@ -100,17 +108,17 @@ fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
             return false;
         }
     }
-    let heirs = all.iter().filter_map(|other| {
+    let owner_objects = all.iter().filter_map(|other| {
         let state = &other.state.as_ref()?.file;
-        let may_be_heir = match stack.module {
+        let may_own_copy = match stack.module {
             Some(_) => other.origin.is_backend_file() && other.directory == stack.directory,
             // Comparing the sizes first avoids loading the rows of each state.
             None => other.module.is_some() && state.rows.len() == copy.rows.len(),
         };
-        (may_be_heir && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
+        (may_own_copy && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
     });
-    let heirs: Vec<_> = heirs.into_iter().collect();
-    !heirs.is_empty() && ObjectSet::new(copy).is_covered_by(&heirs)
+    let owner_objects: Vec<_> = owner_objects.into_iter().collect();
+    !owner_objects.is_empty() && ObjectSet::new(copy).is_covered_by(&owner_objects)
 }
 
 /// Decides between two stacks whose states have one lineage. A copied directory stays a stack,

@@ -63,7 +63,7 @@ pub struct ModuleTree {
     /// The tool that the tree was built for. Terraform skips `.tofu` files.
     pub(crate) tool: Tool,
     /// The first node whose calls were left out, and the reason.
-    pub cut_node: Option<(NodeId, Limit)>,
+    pub truncated_node: Option<(NodeId, Limit)>,
     /// Whether a source or a version is no literal, so that each stack needs its own tree.
     pub(super) has_computed_calls: bool,
     /// The modules that computed sources may name.
@@ -135,7 +135,7 @@ impl ModuleTree {
             }],
             has_tofu_files: root.without_tofu_files.is_some(),
             tool,
-            cut_node: None,
+            truncated_node: None,
             has_computed_calls: false,
             possible_modules: PossibleModules::default(),
             remote_calls: Vec::new(),
@@ -155,7 +155,7 @@ impl ModuleTree {
                 ),
             ];
             if let Some((limit, _)) = sizes.into_iter().find(|(limit, size)| !limit.allows(*size)) {
-                tree.cut_node.get_or_insert((at, limit));
+                tree.truncated_node.get_or_insert((at, limit));
                 continue;
             }
             let first_child = tree.nodes.next_idx();
@@ -307,7 +307,7 @@ impl ModuleTree {
             tree.nodes[id].module = module;
         }
         // With fewer calls, a limit would cut the tree at another node.
-        (self.cut_node.is_none() || tree.nodes.len() == self.nodes.len()).then_some(tree)
+        (self.truncated_node.is_none() || tree.nodes.len() == self.nodes.len()).then_some(tree)
     }
 
     /// Whether the node is inside of the module, at any depth. Calling the module there would never

@@ -1,6 +1,6 @@
 //! Keeps the states of each repository current, if the user has chosen that.
 //!
-//! It decides when a [`Round`] runs, and for which states. A round opens no message: the status and the
+//! It decides when a [`PollRound`] runs, and for which states. A round opens no message: the status and the
 //! hover show its problems.
 
 use std::collections::{BTreeSet, HashMap};
@@ -11,7 +11,7 @@ use std::time::Duration;
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::list_state_sources;
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::fetch::{Round, find_target, is_remote};
+use gantrycd_network::fetch::{PollRound, find_target, is_remote};
 use tokio::time::Instant;
 
 use super::consent::Answer;
@@ -129,7 +129,7 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
     if targets.is_empty() {
         return;
     }
-    let round = Round {
+    let round = PollRound {
         snapshot: snapshot.clone(),
         targets,
         backends: consent.backends,

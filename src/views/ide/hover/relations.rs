@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use gantrycd_base::text::{capitalize, join_with};
-use gantrycd_claims::{Grade, RowRef, Timing, overlaps_with_keys_of};
+use gantrycd_claims::{Confidence, RowRef, Timing, overlaps_with_keys_of};
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
@@ -40,7 +40,7 @@ impl HoverPrinter<'_> {
             (_, RowRelation::Claimant) if !own.is_empty() && own.iter().all(is_tentative) => {
                 format!("if this stack is deployed, the object will also be managed by {links}")
             }
-            _ if first.grade.is_possible() => format!("{phrase} {links} after the next apply"),
+            _ if first.confidence.is_possible() => format!("{phrase} {links} after the next apply"),
             (_, RowRelation::Claimant) => {
                 format!("will also be managed by {links} after the next apply")
             }
@@ -68,11 +68,11 @@ impl HoverPrinter<'_> {
     fn explain_conflict(&self, own: &[RowRef], other: RowRef) -> Option<String> {
         let overlap = overlaps_with_keys_of(&self.snapshot.claims, other).find(|overlap| {
             overlap.causing_row().is_some_and(|cause| {
-                let mut victims = overlap.victim_rows();
+                let mut consumers = overlap.consumer_rows();
                 if cause == other {
-                    victims.any(|victim| own.contains(&victim))
+                    consumers.any(|consumer| own.contains(&consumer))
                 } else {
-                    own.contains(&cause) && victims.any(|victim| victim == other)
+                    own.contains(&cause) && consumers.any(|consumer| consumer == other)
                 }
             })
         })?;
@@ -80,7 +80,7 @@ impl HoverPrinter<'_> {
         let own_noun = self.snapshot.noun(overlap.causing_row()?);
         let noun = prose(used.rule().noun.unwrap_or(own_noun));
         let is_caused_here = overlap.causing_row() != Some(other);
-        let (cause, victim) = if is_caused_here {
+        let (cause, consumer) = if is_caused_here {
             ("this", "that")
         } else {
             ("that", "this")
@@ -91,12 +91,12 @@ impl HoverPrinter<'_> {
                 &format!("both declare the same {noun}, and there can be only one")
             }
             OverlapRelation::Slot => &format!("both manage the same {noun}"),
-            OverlapRelation::List if used.action == Action::Destroy => {
-                &format!("destroying {cause} resource removes every {noun}, including {victim} one")
-            }
+            OverlapRelation::List if used.action == Action::Destroy => &format!(
+                "destroying {cause} resource removes every {noun}, including {consumer} one"
+            ),
             OverlapRelation::List => &format!(
                 "applying {cause} resource removes any {noun} it doesn't declare, including \
-                 {victim} one"
+                 {consumer} one"
             ),
             OverlapRelation::Parent if is_caused_here => {
                 "the next apply destroys or renames this object, which the other stack needs"
@@ -119,15 +119,15 @@ impl HoverPrinter<'_> {
 pub(super) fn describe_attributes(related: &RelatedRow) -> Option<String> {
     match &related.attributes[..] {
         [] => return None,
-        [only] if related.grade == Grade::Named && only == "name" => {
+        [only] if related.confidence == Confidence::Named && only == "name" => {
             return Some("by name".to_owned());
         }
         _ => {}
     }
     let names = join_with("and", related.attributes.iter().map(code));
-    Some(match (related.grade, related.relation) {
-        (Grade::Named, RowRelation::User) => format!("by name, through its {names}"),
-        (Grade::Named, _) => format!("by name, through {names}"),
+    Some(match (related.confidence, related.relation) {
+        (Confidence::Named, RowRelation::User) => format!("by name, through its {names}"),
+        (Confidence::Named, _) => format!("by name, through {names}"),
         (_, RowRelation::User) => format!("through its {names}"),
         _ => format!("through {names}"),
     })

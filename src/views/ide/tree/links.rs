@@ -32,7 +32,7 @@ fn group_by_stack(
             user: links[0].user.stack().name().to_owned(),
             owner: links[0].owner.stack().name().to_owned(),
         };
-        let is_possible = links.iter().all(|link| link.grade.is_possible());
+        let is_possible = links.iter().all(|link| link.confidence.is_possible());
         TreeLine {
             description: count_noun(
                 links.len(),

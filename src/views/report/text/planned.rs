@@ -236,7 +236,7 @@ fn describe_outcome(explanation: &Explanation, reason: PlanReason) -> String {
         report.is_some_and(|it| it.snapshot.row(it.row).change.replacement().is_some());
     let replacement = report.and_then(|it| it.describe_replacement(Markup::Plain));
     match (replacement, planned) {
-        (Some(text), None) if explanation.replacement_doubt.is_some() => {
+        (Some(text), None) if explanation.replacement_uncertainty.is_some() => {
             return format!("unknown: {text}");
         }
         (Some(text), None) if is_table_based => return format!("unchanged: {text}"),

@@ -7,7 +7,7 @@ type Rows = Vec<(&'static str, Value)>;
 struct States {
     owner: Rows,
     applied: Rows,
-    victim: Rows,
+    consumer: Rows,
 }
 
 /// Checks every combination of states, first with known accounts and then with only a profile.
@@ -31,12 +31,16 @@ fn assert_with_any_states(repository: &Repository, states: &States, code: i32) {
         if let Some(rows) = owner {
             repository.import_state("a", rows);
         }
-        for has_victim in [false, true] {
-            if has_victim {
-                repository.import_state("b", &states.victim);
+        for has_consumer in [false, true] {
+            if has_consumer {
+                repository.import_state("b", &states.consumer);
             }
             let report = repository.run("check --since=HEAD");
-            assert_eq!(report.code, Some(code), "{owner:?} {has_victim} {report:?}");
+            assert_eq!(
+                report.code,
+                Some(code),
+                "{owner:?} {has_consumer} {report:?}"
+            );
         }
     }
 }
@@ -79,15 +83,15 @@ fn vpc_states(applied: Rows) -> States {
     States {
         owner: vec![("aws_vpc.m", vpc_row(0, "shop"))],
         applied,
-        victim: vec![("data.aws_vpc.m", vpc_row(0, "shop"))],
+        consumer: vec![("data.aws_vpc.m", vpc_row(0, "shop"))],
     }
 }
 
 const TAGS: &str = "{ Name = \"shop\" }";
 const SEARCH: &str = "data \"aws_vpc\" \"m\" {\n  tags = { Name = \"shop\" }\n}\n";
 
-fn with_unit(module: &str, victim: &str, old: &str, new: &str) -> Repository {
-    let repository = Repository::new(&[("a", module), ("b", victim)]);
+fn with_unit(module: &str, consumer: &str, old: &str, new: &str) -> Repository {
+    let repository = Repository::new(&[("a", module), ("b", consumer)]);
     repository.write("a/terragrunt.hcl", block("inputs =", old));
     repository.commit();
     repository.write("a/terragrunt.hcl", block("inputs =", new));
@@ -106,7 +110,7 @@ fn an_output_names_a_table() {
         let states = States {
             owner: vec![("output.id", json!("shop"))],
             applied: vec![("output.id", json!(value))],
-            victim: vec![table_row()],
+            consumer: vec![table_row()],
         };
         assert_exit_codes(&repository, &states, code);
     }
@@ -131,7 +135,7 @@ fn an_output_gets_the_name_of_another_object() {
         &States {
             owner: rows("shop"),
             applied: rows("sales"),
-            victim: vec![table_row()],
+            consumer: vec![table_row()],
         },
         1,
     );
@@ -168,7 +172,7 @@ fn a_parameter_names_a_table() {
     let states = States {
         applied: owner.clone(),
         owner,
-        victim: vec![table_row(), ("data.aws_ssm_parameter.p", row)],
+        consumer: vec![table_row(), ("data.aws_ssm_parameter.p", row)],
     };
     assert_exit_codes(&repository, &states, 1);
 }
@@ -212,7 +216,7 @@ fn a_default_takes_the_place_of_an_input() {
     let states = States {
         owner: topic("aws_sns_topic.sales", "sales"),
         applied: topic("aws_sns_topic.sales", "app"),
-        victim: topic("data.aws_sns_topic.sales", "sales"),
+        consumer: topic("data.aws_sns_topic.sales", "sales"),
     };
     let repository = with_unit(&module, READER, "title = \"sales\"", "");
     assert_exit_codes(&repository, &states, 1);
@@ -239,7 +243,7 @@ fn a_secret_gets_another_name() {
     let states = States {
         owner: row("aws_secretsmanager_secret.s", "shop/key"),
         applied: row("aws_secretsmanager_secret.s", "shop/token"),
-        victim: row("data.aws_secretsmanager_secret.s", "shop/key"),
+        consumer: row("data.aws_secretsmanager_secret.s", "shop/key"),
     };
     assert_exit_codes(&repository, &states, 1);
 
@@ -247,7 +251,7 @@ fn a_secret_gets_another_name() {
     elsewhere.edit("a/setup.tf", "111122223333", "444455556666");
     elsewhere.commit();
     elsewhere.edit("a/main.tf", "shop/key", "shop/token");
-    elsewhere.import_state("b", &states.victim);
+    elsewhere.import_state("b", &states.consumer);
     assert_eq!(elsewhere.new_findings(), NOTHING);
 }
 
@@ -269,7 +273,7 @@ fn an_input_turns_on_a_second_policy() {
     let states = States {
         owner: vec![bucket.clone()],
         applied: vec![bucket, ("aws_s3_bucket_policy.p[0]", row.clone())],
-        victim: vec![("aws_s3_bucket_policy.p", row)],
+        consumer: vec![("aws_s3_bucket_policy.p", row)],
     };
     assert_exit_codes(&repository, &states, 1);
 }

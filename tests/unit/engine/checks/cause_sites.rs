@@ -188,7 +188,7 @@ fn both_texts_are_reported_if_either_can_be_the_cause() {
 }
 
 /// `FILE <UNDERLINED>` for each error and warning in the stack `a`.
-fn signs(text: &str) -> Vec<String> {
+fn fingerprints(text: &str) -> Vec<String> {
     let all = problems(text);
     assert!(all.iter().any(|line| line.ends_with(DESTROYS)), "{text}");
     let own = all.iter().filter_map(|line| line.strip_prefix("a/"));
@@ -254,7 +254,7 @@ fn an_input_that_selects_the_name_is_the_cause() {
                 "terraform.tfvars <test>",
             ),
         ] {
-            assert_eq!(signs(&text), [expected], "{text}");
+            assert_eq!(fingerprints(&text), [expected], "{text}");
         }
     }
 }
@@ -270,8 +270,11 @@ fn an_input_is_innocent_if_no_value_of_it_gives_the_recorded_name() {
             &name,
             &NAMES.replace("shop", "market"),
         );
-        let signs = signs(&text);
-        assert!(signs.iter().all(|sign| sign == HEADER), "{signs:?}{text}");
+        let fingerprints = fingerprints(&text);
+        assert!(
+            fingerprints.iter().all(|fingerprint| fingerprint == HEADER),
+            "{fingerprints:?}{text}"
+        );
     }
 }
 
@@ -279,18 +282,18 @@ fn an_input_is_innocent_if_no_value_of_it_gives_the_recorded_name() {
 fn a_selected_literal_is_not_the_edit() {
     let names = format!("#- a/names.tf\n{NAMES}\n");
     assert_eq!(
-        signs(&(applied(r#"name = local.names["test"]"#) + &names)),
+        fingerprints(&(applied(r#"name = local.names["test"]"#) + &names)),
         [HEADER]
     );
     let inputs = format!("{NAMES}\ninputs = {{ name = local.names.test }}");
-    let found = signs(&unit(&inputs));
+    let found = fingerprints(&unit(&inputs));
     assert!(
         matches!(&found[..], [only] if only.contains("../m")),
         "{found:?}"
     );
 
     let edited = applied(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
-    assert_eq!(signs(&edited), ["names.tf <market>"]);
+    assert_eq!(fingerprints(&edited), ["names.tf <market>"]);
 }
 
 #[test]
@@ -304,10 +307,10 @@ fn the_call_stands_for_a_deleted_argument() {
     ] {
         let variable = format!(r#"variable "other" {{ default = {default} }}"#);
         let text = with_name(&applied(r#"name = "sh""#), name, &variable);
-        assert_eq!(signs(&text), [HEADER], "{name}");
+        assert_eq!(fingerprints(&text), [HEADER], "{name}");
     }
     let without_instance = applied(SHOP).replace("default = 1", "default = 0");
-    assert_eq!(signs(&without_instance), [HEADER]);
+    assert_eq!(fingerprints(&without_instance), [HEADER]);
 }
 
 #[test]
@@ -375,7 +378,7 @@ fn a_variable_file_that_excludes_an_instance_is_the_cause() {
         for text in [of_call, of_resource] {
             let text = text + &files;
             assert_eq!(
-                signs(&text),
+                fingerprints(&text),
                 [format!("terraform.tfvars <{expected}>")],
                 "{text}"
             );

@@ -90,10 +90,10 @@ fn each_stack_in_one_slot_names_all_others() {
         "This setting is also managed by stacks `s00`, `s02` and 67 more"
     );
     for finding in &found {
-        let victims = finding.listed_victims().unwrap();
-        assert_eq!(victims.len(), COUNT - 1);
+        let consumers = finding.listed_consumers().unwrap();
+        assert_eq!(consumers.len(), COUNT - 1);
         assert!(
-            victims
+            consumers
                 .iter()
                 .all(|it| it.location.as_ref().unwrap().path != finding.location.path)
         );

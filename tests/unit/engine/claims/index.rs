@@ -41,7 +41,7 @@ fn stored_facts_give_the_same_harm_without_their_stacks() {
     assert_eq!(
         broken_readers(&index, owner, &readers)
             .unwrap()
-            .victim_stacks()[0]
+            .consumer_stacks()[0]
             .name(),
         "d"
     );

@@ -1,5 +1,5 @@
-mod answers;
 mod footprint;
+mod query_cache;
 mod reason;
 mod search_index;
 mod stack;

@@ -120,7 +120,7 @@ fn a_stray_bracket_or_quote_never_hides_a_change() {
 
 #[test]
 fn malformed_entries_are_refused() {
-    for (pointer, value) in [
+    for (target_types, value) in [
         ("/resource_changes", json!({})),
         ("/resource_changes/0", json!(null)),
         ("/resource_changes/0/address", json!("?")),
@@ -137,8 +137,8 @@ fn malformed_entries_are_refused() {
         ),
     ] {
         let mut json = plan(1);
-        *json.pointer_mut(pointer).unwrap() = value;
-        assert!(read(json.to_string().as_bytes()).is_err(), "{pointer}");
+        *json.pointer_mut(target_types).unwrap() = value;
+        assert!(read(json.to_string().as_bytes()).is_err(), "{target_types}");
     }
     let deep = "{\"configuration\":".to_owned() + &"{\"module\":".repeat(100_000);
     assert!(read(deep.as_bytes()).is_err());

@@ -7,7 +7,7 @@ use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::FileProblems;
 use gantrycd_support::fixture::{Fixture, describe_targets, hover};
-use gantrycd_views::ide::{lens, lens_spans, references, victims_at};
+use gantrycd_views::ide::{consumers_at, lens, lens_spans, references};
 use gantrycd_views::report::RowRelation;
 
 const SUBNET: &str = "subnet-0123456789abcdef0";
@@ -109,14 +109,14 @@ fn the_line_of_a_deleted_block_leads_to_its_users() {
     workspace.open_document(&path, Source::new(&format!("{NEW}locals {{}}\n")));
     let (snapshot, _) = analyzer.update(&mut workspace);
     let findings = checks::run(&snapshot, &Default::default());
-    let victims = |offset: usize| {
-        let found = victims_at(
+    let consumers = |offset: usize| {
+        let found = consumers_at(
             &FileProblems::new(&snapshot, &findings[0].location.path, &findings),
             offset as u32,
         );
         describe_targets(&snapshot, &found)
     };
-    assert_eq!(victims(0), USERS);
-    assert_eq!(victims(NEW.len() - 1), USERS);
-    assert_eq!(victims(NEW.len()), [""; 0]);
+    assert_eq!(consumers(0), USERS);
+    assert_eq!(consumers(NEW.len() - 1), USERS);
+    assert_eq!(consumers(NEW.len()), [""; 0]);
 }

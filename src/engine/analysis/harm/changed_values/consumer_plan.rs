@@ -35,7 +35,7 @@ impl ConsumerPlan {
         if given.is_empty() {
             return Arc::default();
         }
-        let last = stack.answers.get_or_init(LastPlan::default);
+        let last = stack.query_cache.get_or_init(LastPlan::default);
         if let Some((known, plan)) = &*last.lock()
             && *known == given
         {

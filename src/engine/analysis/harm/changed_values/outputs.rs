@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::ValueSource;
 use super::consumer_plan::ConsumerPlan;
 use crate::harm::outputs::{digest_read_outputs, find_applied_owner, find_output_changes};
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
 /// An output of the stack that decides a value.
@@ -94,7 +94,7 @@ fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, Stac
 /// The stacks that may get other values, also through stacks that pass them on.
 pub(super) fn find_reached_readers(
     snapshot: &Snapshot,
-    cuts: &mut CutSearches,
+    truncated: &mut TruncatedSearches,
 ) -> BTreeSet<StackId> {
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let predicted = stacks.filter(|it| snapshot.claims.has_stack(it.id));
@@ -127,7 +127,7 @@ pub(super) fn find_reached_readers(
                 .entry(owner)
                 .or_insert_with(|| find_unfollowed_outputs(snapshot, *owner));
             if names.iter().any(|name| facts.may_use_output(state, name)) {
-                cuts.add_without_location(*reader, Limit::PassingStacks);
+                truncated.add_without_location(*reader, Limit::PassingStacks);
             }
         }
     }

@@ -21,7 +21,7 @@ use gantrycd_identity::ResourceType;
 use gantrycd_language::eval::Value;
 use gantrycd_plan::{LazyStack, PassedValue};
 
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
 /// A data source, and the resource whose value it returns.
@@ -36,7 +36,7 @@ pub(super) struct ValueRead {
 pub(super) fn list_reads(
     snapshot: &Snapshot,
     stack: &LazyStack,
-    cuts: &mut CutSearches,
+    truncated: &mut TruncatedSearches,
 ) -> Vec<ValueRead> {
     let mut reads = Vec::new();
     let dependencies = snapshot.dependencies_of(stack.id).iter();
@@ -53,7 +53,7 @@ pub(super) fn list_reads(
             continue;
         }
         let known = snapshot.stacks.lazy(owner.stack).passed_values();
-        cuts.add(owner.stack, &known.limits);
+        truncated.add(owner.stack, &known.limits);
         if let Some(passed) = known.found.get(&owner.row) {
             reads.push(ValueRead {
                 reader,
@@ -67,7 +67,7 @@ pub(super) fn list_reads(
 
 pub(super) fn find_value(snapshot: &Snapshot, row: RowRef) -> Option<Value> {
     let owner = snapshot.stacks.lazy(row.stack);
-    let values = owner.answers.get_or_init(|| {
+    let values = owner.query_cache.get_or_init(|| {
         let passed = &owner.passed_values().found;
         let values = PassedValue::evaluate_all(&owner.evaluation_context(), passed.values());
         passed

@@ -71,9 +71,9 @@ fn split_name(stack: StackId) -> impl Iterator<Item = &'static str> {
 }
 
 /// Narrows a list of origins that exceeds the limit, by the words in the names of their stacks.
-pub(crate) struct Neighbours<Origin>(FxHashMap<&'static str, Vec<Origin>>);
+pub(crate) struct StacksByNameWord<Origin>(FxHashMap<&'static str, Vec<Origin>>);
 
-impl<Origin: Copy> Neighbours<Origin> {
+impl<Origin: Copy> StacksByNameWord<Origin> {
     pub(crate) fn new(origins: &[Origin], stack: impl Fn(Origin) -> StackId) -> Self {
         let mut by_word = FxHashMap::<_, Vec<_>>::default();
         for &origin in origins {

@@ -5,7 +5,7 @@
 
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::moves::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
+use gantrycd_plan::moves::{DestinationAction, MoveEvidence, MovedObject, PlacementMatch};
 
 use crate::harm::origins::is_removed_in_base;
 use crate::snapshot::Snapshot;
@@ -84,7 +84,8 @@ impl StackMove {
 
     /// Whether the old stack forgets each object, and the new one imports it.
     pub fn is_finished(&self) -> bool {
-        (self.objects.iter()).all(|it| !it.is_destroyed && it.arrival == Arrival::Imported)
+        (self.objects.iter())
+            .all(|it| !it.is_destroyed && it.arrival == DestinationAction::Imported)
     }
 
     /// Whether the resources of `to` seem not to be applied yet. Unlike [`Self::is_new`], this is
@@ -105,7 +106,7 @@ impl StackMove {
             MoveEvidence::Id => true,
             MoveEvidence::Name => is_lost || self.is_new || self.is_split_off || is_same_place,
             MoveEvidence::Import | MoveEvidence::Arguments => is_lost || self.is_new,
-            MoveEvidence::Address | MoveEvidence::Company => {
+            MoveEvidence::Address | MoveEvidence::AccompaniesMove => {
                 is_lost || self.is_new && is_same_place
             }
         }
@@ -115,9 +116,9 @@ impl StackMove {
     pub fn lost_objects(&self) -> impl Iterator<Item = &MovedObject> {
         self.objects.iter().filter(|object| {
             let is_replaced = match object.arrival {
-                Arrival::Replaced(_) => true,
-                Arrival::ImportedInPart => object.risks.unread[0].is_certain,
-                Arrival::Created(_) | Arrival::Imported => false,
+                DestinationAction::Replaced(_) => true,
+                DestinationAction::ImportedInPart => object.risks.unread[0].is_certain,
+                DestinationAction::Created(_) | DestinationAction::Imported => false,
             };
             (object.is_destroyed || is_replaced) && self.is_credible(object)
         })
@@ -138,6 +139,6 @@ impl StackMove {
 
     pub(super) fn best_evidence(&self) -> MoveEvidence {
         let all = self.objects.iter().map(|object| object.evidence);
-        all.max().unwrap_or(MoveEvidence::Company)
+        all.max().unwrap_or(MoveEvidence::AccompaniesMove)
     }
 }

@@ -16,7 +16,7 @@ use gantrycd_claims::{
     loss_keys_of_id, lost_ids, object_of, rows_losing, users_of,
 };
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, reports_unknown_ids};
+use gantrycd_plan::uses::{ArgumentIds, ExportedObject, Reference, reports_unknown_ids};
 use rayon::prelude::*;
 
 use crate::snapshot::Snapshot;
@@ -28,7 +28,7 @@ const FEW_LOSSES: usize = 16;
 /// Returns the ids and names in the configurations of all stacks. The first call waits for other
 /// threads, so the caller must hold no lock.
 pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
-    snapshot.answers.get_or_compute(|| {
+    snapshot.query_cache.get_or_compute(|| {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
         let found = stacks.map(|stack| (stack.id, stack.argument_ids()));
         ConfiguredUses::new(
@@ -41,7 +41,7 @@ pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
 
 /// The destroyed objects that the change under review takes out of an output or a parameter. Their
 /// readers keep the old value until their own apply.
-fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
+fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, ExportedObject)> {
     let mut found = Vec::new();
     for (&id, old) in snapshot.revision.iter().flat_map(|it| &it.edited) {
         let Some(new) = snapshot
@@ -53,11 +53,11 @@ fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
         };
         let kept: BTreeSet<_> = new
             .argument_ids()
-            .carried
+            .exported
             .iter()
             .map(|it| &it.block.address)
             .collect();
-        for object in &old.argument_ids().carried {
+        for object in &old.argument_ids().exported {
             if !kept.contains(&object.block.address) {
                 found.extend(object.find_destroyed(new.force()).map(|it| (id, it)));
             }
@@ -79,7 +79,7 @@ fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> boo
     older
         .into_iter()
         .flatten()
-        .any(|old| old.carrier.overlaps(&reference.carrier))
+        .any(|old| old.export.overlaps(&reference.export))
 }
 
 /// Lists the configured uses in advance, if a row loses ids under one of the keys. Call this before
@@ -115,8 +115,8 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
 /// an argument of these stacks only under these keys.
 pub fn known_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    let answers = stacks.filter_map(|stack| stack.answers.get::<ArgumentIds>());
-    answers
+    let query_cache = stacks.filter_map(|stack| stack.query_cache.get::<ArgumentIds>());
+    query_cache
         .flat_map(|ids| list_loss_keys(snapshot, ids))
         .collect()
 }
@@ -127,19 +127,19 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
         .hashes()
         .flat_map(|id| loss_keys_of_id(claims, id))
         .collect();
-    let read: BTreeSet<_> = ids.references.iter().map(|it| &it.carrier.state).collect();
-    if read.is_empty() && ids.carried.is_empty() {
+    let read: BTreeSet<_> = ids.references.iter().map(|it| &it.export.state).collect();
+    if read.is_empty() && ids.exported.is_empty() {
         return keys;
     }
     for stack in snapshot.stacks.iter_lazy() {
         // A stack without this answer is edited, so its losses are checked anyway.
-        let Some(owner) = stack.answers.get::<ArgumentIds>() else {
+        let Some(owner) = stack.query_cache.get::<ArgumentIds>() else {
             continue;
         };
         let objects = owner
-            .carried
+            .exported
             .iter()
-            .filter(|it| std::ptr::eq(owner, ids) || read.contains(&it.carrier.state));
+            .filter(|it| std::ptr::eq(owner, ids) || read.contains(&it.export.state));
         for (row, _) in objects.filter_map(|it| it.recorded) {
             if claims.has_stack(stack.id) && claims.facts(stack.id).ids.lost_by_row(row).is_some() {
                 keys.push(loss_key(
@@ -174,7 +174,7 @@ pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
         let is_meant = |owner| {
             let users = users_of(claims, &object_of(claims, owner), configured_uses(snapshot));
             users.iter().any(|user| {
-                matches!(user, User::Argument(_, it, grade) if std::ptr::eq(*it, argument) && !grade.is_possible())
+                matches!(user, User::Argument(_, it, confidence) if std::ptr::eq(*it, argument) && !confidence.is_possible())
             })
         };
         if let Some(name) = &argument.gap

@@ -19,15 +19,15 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, Reader, RowRef, Timing, User, Victim,
-    WeakUse, broken_readers, empties_object, endangered_searches, harmed_users, lost_ids,
-    object_of, removed_object, users_of,
+    AffectedConsumer, ClaimIndex, Conflict, ConflictSubject, HarmUncertainty, Reader, RowRef,
+    Timing, User, WeakUse, broken_readers, empties_object, endangered_searches, harmed_users,
+    lost_ids, object_of, removed_object, users_of,
 };
 use gantrycd_identity::mention::{NameForm, ReferringType};
 use gantrycd_identity::{IdHash, Mention, Mode, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::ObjectName;
-use gantrycd_plan::{Action, Doubt};
+use gantrycd_plan::{Action, Uncertainty};
 
 use super::configured_ids::configured_uses;
 use super::id_users::IdUsers;
@@ -83,13 +83,15 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
         match user {
             User::Reader(reader) => readers.push(reader),
             User::Search(row) => _ = searches.insert(row),
-            User::Mention(row, used, grade)
+            User::Mention(row, used, confidence)
                 if is_lost(&used.mention, used.action == Action::Create) =>
             {
-                mentions.push((row, used, grade))
+                mentions.push((row, used, confidence))
             }
-            User::Argument(party, it, grade) if is_lost(&it.mention, it.is_new && !it.is_read) => {
-                arguments.push((party, it, grade))
+            User::Argument(party, it, confidence)
+                if is_lost(&it.mention, it.is_new && !it.is_read) =>
+            {
+                arguments.push((party, it, confidence))
             }
             // The object keeps this id, or an equal new object gets it.
             User::Mention(..) | User::Argument(..) => {}
@@ -99,24 +101,24 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     }
     // A rule knows more about a data source than its arguments show.
     let by_rule = list_reader_addresses(snapshot, &readers);
-    for (row, used, grade) in mentions {
+    for (row, used, confidence) in mentions {
         let address = || (row.stack, snapshot.address_text(row).unwrap_or_default());
         if !used.is_read || !by_rule.contains(&address()) {
-            ids.add_mention(row, used, grade);
+            ids.add_mention(row, used, confidence);
         }
     }
-    for (party, argument, grade) in arguments {
+    for (party, argument, confidence) in arguments {
         if !argument.is_read
             || !by_rule.contains(&(party.stack, argument.block.address.to_string()))
         {
-            ids.add_argument(party, argument, grade);
+            ids.add_argument(party, argument, confidence);
         }
     }
     let mut conflicts: Vec<_> = broken_readers(claims, owner, &readers)
         .into_iter()
         .collect();
     for conflict in &mut conflicts {
-        doubt_names_from_outputs(snapshot, conflict);
+        mark_output_names_uncertain(snapshot, conflict);
     }
     let [staying, leaving] = find_harmed_ids(snapshot, claims, owner, ids);
     match conflicts.first_mut() {
@@ -128,7 +130,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
             subject: ConflictSubject::UsedObject,
             causes: [owner.into()].into(),
             harm: None,
-            victims: leaving.into(),
+            consumers: leaving.into(),
             timing: Timing::UntilApply,
         });
     }
@@ -154,13 +156,14 @@ fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> 
     }
     let is_emptied = empties_object(claims, owner);
     let names = || claims.facts(owner.stack).ids.names_of_row(owner.row);
-    let has_heir = |name: ObjectName| {
+    let has_successor = |name: ObjectName| {
         let mut new = configured_uses(snapshot).names_with(name.id);
         new.any(|(stack, new)| stack == owner.stack && name.is_served_by(&new.name))
     };
     for name in names() {
         // The block of a record often has only the start of its host.
-        let is_passed_on = has_heir(name) || name.form == NameForm::Host && names().any(has_heir);
+        let is_passed_on =
+            has_successor(name) || name.form == NameForm::Host && names().any(has_successor);
         if lost.names.contains(&name.id) && !is_passed_on {
             gone.push(name.id);
         } else if is_emptied {
@@ -198,7 +201,7 @@ fn list_former_users(
     claims: &ClaimIndex,
     owner: RowRef,
     users: &[User],
-) -> Vec<Victim> {
+) -> Vec<AffectedConsumer> {
     let former = snapshot
         .revision
         .as_ref()
@@ -234,18 +237,21 @@ fn find_harmed_ids(
     claims: &ClaimIndex,
     owner: RowRef,
     ids: IdUsers,
-) -> [Vec<Victim>; 2] {
+) -> [Vec<AffectedConsumer>; 2] {
     let [mut staying, mut leaving] = ids.finish().map(|users| harmed_users(claims, owner, users));
     if empties_object(claims, owner) {
         // The permission stays valid, but the data that it gave access to is gone.
         for user in &mut staying {
-            user.doubt
-                .take_if(|it| *it == HarmDoubt::Weak(WeakUse::Permission));
+            user.uncertainty
+                .take_if(|it| *it == HarmUncertainty::Weak(WeakUse::Permission));
         }
     }
     if ResourceType::find(&snapshot.address(owner).resource_type).users_survive {
-        for user in staying.iter_mut().filter(|user| !user.grade.is_possible()) {
-            user.doubt = Some(HarmDoubt::Weak(WeakUse::Survives));
+        for user in staying
+            .iter_mut()
+            .filter(|user| !user.confidence.is_possible())
+        {
+            user.uncertainty = Some(HarmUncertainty::Weak(WeakUse::Survives));
         }
         leaving.clear();
     }
@@ -258,14 +264,16 @@ fn find_harmed_ids(
 
 /// Adds a doubt to each data source that takes its name from a changing output of the owner,
 /// because it may follow that output to a new object.
-fn doubt_names_from_outputs(snapshot: &Snapshot, conflict: &mut Conflict) {
+fn mark_output_names_uncertain(snapshot: &Snapshot, conflict: &mut Conflict) {
     let owner = conflict.causes[0].stack;
-    for victim in conflict.victims.to_mut() {
-        if let (Some(row), None) = (victim.party.row(), &victim.doubt)
+    for consumer in conflict.consumers.to_mut() {
+        if let (Some(row), None) = (consumer.party.row(), &consumer.uncertainty)
             && unstable_output_owners(snapshot, row).contains(&owner)
         {
             let address = snapshot.planned_address(row).to_string();
-            victim.doubt = Some(HarmDoubt::Use(Doubt::UnknownName(address.into())));
+            consumer.uncertainty = Some(HarmUncertainty::Use(Uncertainty::UnknownName(
+                address.into(),
+            )));
         }
     }
 }

@@ -16,13 +16,14 @@ use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
 use gantrycd_claims::{
-    Grade, HarmDoubt, RowOrStack, RowRef, User, Victim, WeakUse, object_of, rows_losing, users_of,
+    AffectedConsumer, Confidence, HarmUncertainty, RowOrStack, RowRef, User, WeakUse, object_of,
+    rows_losing, users_of,
 };
 use gantrycd_identity::{MentionKind, is_echo};
 use gantrycd_plan::uses::{
     FutureUse, IdArgument, Question, RowMention, UseEdit, find_use_edit, future_use, selects_entry,
 };
-use gantrycd_plan::{Action, Doubt};
+use gantrycd_plan::{Action, Uncertainty};
 
 use super::configured_ids::configured_uses;
 use crate::snapshot::Snapshot;
@@ -36,9 +37,9 @@ pub(crate) struct IdUsers<'a> {
     /// Empty if the owner has no full id.
     full_id: &'a str,
     /// The users that keep the use, by party and attribute.
-    staying: BTreeMap<(RowOrStack, Option<ArcStr>), Victim>,
+    staying: BTreeMap<(RowOrStack, Option<ArcStr>), AffectedConsumer>,
     /// The users whose own next apply ends the use.
-    pub(super) leaving: Vec<Victim>,
+    pub(super) leaving: Vec<AffectedConsumer>,
 }
 
 impl<'a> IdUsers<'a> {
@@ -60,12 +61,12 @@ impl<'a> IdUsers<'a> {
 
     /// Adds a row whose state or real plan has the id, as staying or leaving. A row that does not
     /// need the object is left out.
-    pub(crate) fn add_mention(&mut self, row: RowRef, used: &RowMention, grade: Grade) {
+    pub(crate) fn add_mention(&mut self, row: RowRef, used: &RowMention, confidence: Confidence) {
         let snapshot = self.snapshot;
-        let mut user = Victim {
+        let mut user = AffectedConsumer {
             part: Some(used.mention.attribute.clone()),
-            grade,
-            ..Victim::new(row, used.action == Action::Create)
+            confidence,
+            ..AffectedConsumer::new(row, used.action == Action::Create)
         };
         let is_gone = (snapshot.stacks.get_lazy(row.stack))
             .is_some_and(|stack| stack.orphaned_copy().is_some());
@@ -75,18 +76,18 @@ impl<'a> IdUsers<'a> {
             future = content.decide(self.resource_type, self.full_id);
         }
         let mut edit = None;
-        if let FutureUse::MayStay(Doubt::UnknownArgument(_)) = future {
+        if let FutureUse::MayStay(Uncertainty::UnknownArgument(_)) = future {
             edit = find_edit(snapshot, row, used);
         }
         if edit == Some(UseEdit::Ends) {
             future = FutureUse::Ends;
         }
         // A change that removes an object and its name elsewhere shows that the name has meant it.
-        let is_meant = !grade.is_possible()
+        let is_meant = !confidence.is_possible()
             || snapshot.revision.as_ref().is_some_and(|it| {
                 it.edits(row.stack) && self.owner.is_some_and(|owner| it.edits(owner.stack))
             });
-        user.doubt = match future {
+        user.uncertainty = match future {
             FutureUse::Echo => return,
             FutureUse::MayStay(_) if self.is_attached_by_owner(row, used) => return,
             FutureUse::Found(question) if self.finds_other_object(used, &question) => return,
@@ -94,15 +95,15 @@ impl<'a> IdUsers<'a> {
             // one. So these need no order of applies.
             FutureUse::Ends if is_permission || used.is_read || !is_meant => return,
             FutureUse::Ends => return self.leaving.push(user),
-            _ if grade.is_possible() => to_doubt(grade),
+            _ if confidence.is_possible() => to_uncertainty(confidence),
             FutureUse::Found(_) if self.is_unselected_entry(row, used) => {
-                Some(HarmDoubt::Weak(WeakUse::InList))
+                Some(HarmUncertainty::Weak(WeakUse::InList))
             }
-            _ if is_gone => Some(HarmDoubt::Weak(WeakUse::NoDirectory)),
-            _ if is_permission => Some(HarmDoubt::Weak(WeakUse::Permission)),
-            FutureUse::Ignored => Some(HarmDoubt::Weak(WeakUse::IgnoredChanges)),
-            FutureUse::MayStay(_) if edit.is_some() => Some(HarmDoubt::Weak(WeakUse::Edited)),
-            FutureUse::MayStay(doubt) => Some(HarmDoubt::Use(doubt)),
+            _ if is_gone => Some(HarmUncertainty::Weak(WeakUse::NoDirectory)),
+            _ if is_permission => Some(HarmUncertainty::Weak(WeakUse::Permission)),
+            FutureUse::Ignored => Some(HarmUncertainty::Weak(WeakUse::IgnoredChanges)),
+            FutureUse::MayStay(_) if edit.is_some() => Some(HarmUncertainty::Weak(WeakUse::Edited)),
+            FutureUse::MayStay(uncertainty) => Some(HarmUncertainty::Use(uncertainty)),
             FutureUse::Stays | FutureUse::Found(_) | FutureUse::DependsOnObject(_) => None,
         };
         self.add_staying(user);
@@ -161,40 +162,46 @@ impl<'a> IdUsers<'a> {
     }
 
     /// Adds a block whose configuration has the id, as staying.
-    pub(crate) fn add_argument(&mut self, party: RowOrStack, argument: &IdArgument, grade: Grade) {
+    pub(crate) fn add_argument(
+        &mut self,
+        party: RowOrStack,
+        argument: &IdArgument,
+        confidence: Confidence,
+    ) {
         // `find_unknown_uses` names it in the coverage.
         if argument.gap.is_some() {
             return;
         }
         let location = argument.location.clone();
-        self.add_staying(Victim {
+        self.add_staying(AffectedConsumer {
             part: Some(argument.part()),
-            grade,
+            confidence,
             is_read: argument.is_read,
-            doubt: match argument.mention.kind {
-                _ if grade.is_possible() => to_doubt(grade),
-                MentionKind::Permission => Some(HarmDoubt::Weak(WeakUse::Permission)),
+            uncertainty: match argument.mention.kind {
+                _ if confidence.is_possible() => to_uncertainty(confidence),
+                MentionKind::Permission => Some(HarmUncertainty::Weak(WeakUse::Permission)),
                 MentionKind::Use | MentionKind::Binding => {
-                    argument.doubt.clone().map(HarmDoubt::Use)
+                    argument.uncertainty.clone().map(HarmUncertainty::Use)
                 }
             },
             location: location.map(|location| self.snapshot.written_location(location)),
-            ..Victim::new(party, argument.is_new)
+            ..AffectedConsumer::new(party, argument.is_new)
         });
     }
 
     /// Adds a user that keeps the id. If an attribute has the id twice, the worse harm counts.
-    pub(crate) fn add_staying(&mut self, user: Victim) {
+    pub(crate) fn add_staying(&mut self, user: AffectedConsumer) {
         let key = (user.party, user.part.clone());
         let known = self.staying.get(&key);
-        let rank = |it: &Victim| (!it.is_harmed(), it.doubt.is_some(), it.grade);
+        let rank =
+            |it: &AffectedConsumer| (!it.is_harmed(), it.uncertainty.is_some(), it.confidence);
         if known.is_none_or(|known| rank(&user) < rank(known)) {
             self.staying.insert(key, user);
         }
     }
 
     /// The users that keep the id, and those that give it up. Both lists are sorted.
-    pub(crate) fn finish(mut self) -> [Vec<Victim>; 2] {
+    pub(crate) fn finish(mut self) -> [Vec<AffectedConsumer>; 2] {
         self.leaving
             .sort_by_key(|user| (user.party, user.part.clone()));
         self.leaving.dedup();
@@ -202,10 +209,10 @@ impl<'a> IdUsers<'a> {
     }
 }
 
-fn to_doubt(grade: Grade) -> Option<HarmDoubt> {
-    match grade {
-        Grade::Possible(reason) => Some(HarmDoubt::Weak(WeakUse::Possible(reason))),
-        Grade::Proven | Grade::Named => None,
+fn to_uncertainty(confidence: Confidence) -> Option<HarmUncertainty> {
+    match confidence {
+        Confidence::Possible(reason) => Some(HarmUncertainty::Weak(WeakUse::Possible(reason))),
+        Confidence::Proven | Confidence::Named => None,
     }
 }
 
@@ -230,7 +237,7 @@ fn find_future_use(
     snapshot: &Snapshot,
     row: RowRef,
     used: &RowMention,
-    user: &mut Victim,
+    user: &mut AffectedConsumer,
 ) -> FutureUse {
     let Some(stack) = snapshot.stacks.try_plan(row.stack) else {
         return snapshot.published_use(row, &used.mention);
@@ -243,6 +250,6 @@ fn find_future_use(
         (Action::Destroy, _) => FutureUse::Ends,
         (_, Some(future)) => future,
         (_, None) if stack.plan.is_some() => FutureUse::Stays,
-        (_, None) => FutureUse::MayStay(Doubt::NoConfiguration),
+        (_, None) => FutureUse::MayStay(Uncertainty::NoConfiguration),
     }
 }

@@ -21,12 +21,12 @@ use super::configured_ids::configured_uses;
 use crate::snapshot::Snapshot;
 
 pub fn row_coverage(snapshot: &Snapshot, row: RowRef) -> ResourceCoverage {
-    let is_in_doubt = snapshot.row(row).extras.replacement_doubt.is_some();
+    let is_uncertain = snapshot.row(row).extras.replacement_uncertainty.is_some();
     match snapshot
         .stack(row)
         .row_coverage(row.row, &snapshot.registry)
     {
-        ResourceCoverage::Compared if is_in_doubt && is_needed_by_others(snapshot, row) => {
+        ResourceCoverage::Compared if is_uncertain && is_needed_by_others(snapshot, row) => {
             ResourceCoverage::NotCompared(GapReason::MayReplace)
         }
         coverage => coverage,
@@ -45,8 +45,8 @@ pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
     users_of(snapshot, owner)
         .into_iter()
         .find_map(|user| match user {
-            User::Mention(row, used, grade)
-                if !grade.is_possible() && holds_object(&snapshot.claims, owner, used) =>
+            User::Mention(row, used, confidence)
+                if !confidence.is_possible() && holds_object(&snapshot.claims, owner, used) =>
             {
                 Some(row)
             }

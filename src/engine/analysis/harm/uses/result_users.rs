@@ -19,9 +19,11 @@
 //! 1. `to_read` selects the data sources among the users of the object: `data.aws_vpc.main`.
 //! 2. `list_result_users` finds the references to their results: `data.aws_vpc.main.id`. A
 //!    reference counts if its value is a lost id, and the older revision has it too.
-//! 3. `to_victim` names the argument with that reference: `vpc_id` of `aws_flow_log.all`.
+//! 3. `to_affected_consumer` names the argument with that reference: `vpc_id` of `aws_flow_log.all`.
 
-use gantrycd_claims::{Grade, HarmDoubt, RowOrStack, RowRef, Uncertainty, User, Victim, WeakUse};
+use gantrycd_claims::{
+    AffectedConsumer, Ambiguity, Confidence, HarmUncertainty, RowOrStack, RowRef, User, WeakUse,
+};
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::{AssumedRead, StackId};
 use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
@@ -29,11 +31,11 @@ use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
 use crate::snapshot::Snapshot;
 
 /// A data source that has found an object, and still asks for it. `address` is a text such as
-/// `data.aws_vpc.main`, and `grade` is the evidence that it means this object.
+/// `data.aws_vpc.main`, and `confidence` is the evidence that it means this object.
 struct Read {
     stack: StackId,
     address: String,
-    grade: Grade,
+    confidence: Confidence,
 }
 
 /// Lists the resources that keep a lost id, as in `vpc_id = data.aws_vpc.main.id`.
@@ -45,14 +47,14 @@ pub(super) fn list_result_users(
     owner: RowRef,
     users: &[User],
     lost: &[IdHash],
-) -> Vec<Victim> {
-    let mut victims = Vec::new();
+) -> Vec<AffectedConsumer> {
+    let mut consumers = Vec::new();
     let Some(revision) = snapshot
         .revision
         .as_ref()
         .filter(|it| it.edited.contains_key(&owner.stack) && !lost.is_empty())
     else {
-        return victims;
+        return consumers;
     };
     for read in users.iter().filter_map(|user| to_read(snapshot, user)) {
         let older = revision.edited.get(&read.stack);
@@ -61,24 +63,24 @@ pub(super) fn list_result_users(
             Some(older) => older
                 .result_references()
                 .iter()
-                .any(|old| old.carrier == new.carrier && old.block.address == new.block.address),
+                .any(|old| old.export == new.export && old.block.address == new.block.address),
             None => !revision.edits(read.stack),
         };
         // The carrier of a reference is the data source with the attribute that is read, such as
         // `id`.
         for reference in snapshot.stacks.lazy(read.stack).result_references() {
-            if reference.carrier.data_source.to_string() == read.address
+            if reference.export.data_source.to_string() == read.address
                 && let Some(id) = reference
-                    .carrier
+                    .export
                     .find_value(snapshot.stack(owner), owner.row)
                 && lost.contains(&id)
                 && is_applied(reference)
             {
-                victims.push(to_victim(snapshot, &read, reference));
+                consumers.push(to_affected_consumer(snapshot, &read, reference));
             }
         }
     }
-    victims
+    consumers
 }
 
 /// Returns the data source behind a user. Returns `None` for other kinds of users, and if a real
@@ -95,18 +97,20 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
         Some(Read {
             stack: row.stack,
             address: snapshot.planned_address(row).to_string(),
-            grade: Grade::Named,
+            confidence: Confidence::Named,
         })
     };
     match user {
         User::Search(row) => for_row(*row),
         User::Reader(reader) if reader.name.is_some() => for_row(reader.party.row()?),
-        User::Argument(party, argument, grade) if argument.is_read && argument.gap.is_none() => {
+        User::Argument(party, argument, confidence)
+            if argument.is_read && argument.gap.is_none() =>
+        {
             let stack = snapshot.stacks.get_lazy(party.stack)?;
             (!stack.knows_all_rows()).then(|| Read {
                 stack: stack.id,
                 address: argument.block.address.to_string(),
-                grade: *grade,
+                confidence: *confidence,
             })
         }
         _ => None,
@@ -115,11 +119,15 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
 
 /// Builds the victim for the argument that has a reference. A link that is only possible, and an id
 /// in a permission, are only worth a note.
-fn to_victim(snapshot: &Snapshot, read: &Read, reference: &Reference<FoundAttribute>) -> Victim {
-    let grade = if reference.is_uncertain {
-        Grade::Possible(Uncertainty::SeveralObjects)
+fn to_affected_consumer(
+    snapshot: &Snapshot,
+    read: &Read,
+    reference: &Reference<FoundAttribute>,
+) -> AffectedConsumer {
+    let confidence = if reference.is_uncertain {
+        Confidence::Possible(Ambiguity::SeveralObjects)
     } else {
-        read.grade
+        read.confidence
     };
     let is_permission = reference.kind == MentionKind::Permission;
     // A block without a row is named by its stack, so the part must have its address.
@@ -137,19 +145,19 @@ fn to_victim(snapshot: &Snapshot, read: &Read, reference: &Reference<FoundAttrib
             format!("{}.{}", reference.block.address, reference.argument).into(),
         ),
     };
-    Victim {
+    AffectedConsumer {
         part: Some(part),
-        grade,
+        confidence,
         is_from_read: !is_permission,
-        doubt: match grade {
-            Grade::Possible(reason) => Some(HarmDoubt::Weak(WeakUse::Possible(reason))),
-            _ if is_permission => Some(HarmDoubt::Weak(WeakUse::Permission)),
-            _ => reference.doubt.clone().map(HarmDoubt::Use),
+        uncertainty: match confidence {
+            Confidence::Possible(reason) => Some(HarmUncertainty::Weak(WeakUse::Possible(reason))),
+            _ if is_permission => Some(HarmUncertainty::Weak(WeakUse::Permission)),
+            _ => reference.uncertainty.clone().map(HarmUncertainty::Use),
         },
         location: reference
             .location
             .clone()
             .map(|it| snapshot.written_location(it)),
-        ..Victim::new(party, false)
+        ..AffectedConsumer::new(party, false)
     }
 }

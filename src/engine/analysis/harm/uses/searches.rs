@@ -15,7 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_claims::{
-    Conflict, ConflictSubject, RowRef, Timing, Victim, WaitReason, is_searched, searches_of,
+    AffectedConsumer, Conflict, ConflictSubject, RowRef, Timing, WaitReason, is_searched,
+    searches_of,
 };
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
@@ -45,8 +46,8 @@ pub(super) fn add_broken_searches(
     conflicts: &mut Vec<Conflict>,
 ) {
     // Many stacks ask the same question.
-    let mut answers = FxHashMap::default();
-    let mut victims: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    let mut results = FxHashMap::default();
+    let mut consumers: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (reader, owners) in endangered {
         let Some(search_type) = SearchType::find(&snapshot.address(reader).resource_type) else {
             continue;
@@ -68,22 +69,22 @@ pub(super) fn add_broken_searches(
             criteria: search.criteria,
             scope: search.scope,
         };
-        let answer = answers.entry(question);
+        let answer = results.entry(question);
         let Some(lost) = answer.or_insert_with_key(|it| find_lost_part(snapshot, it)) else {
             continue;
         };
         let facts = snapshot.claims.facts(reader.stack);
         let joins_users = is_removed && !search_type.is_list;
-        victims
+        consumers
             .entry((joins_users, owners))
             .or_default()
-            .push(Victim {
+            .push(AffectedConsumer {
                 part: Some(lost.clone()),
-                doubt: facts.reader_doubt(search.doubt.as_ref()),
-                ..Victim::new(reader, false)
+                uncertainty: facts.reader_uncertainty(search.uncertainty.as_ref()),
+                ..AffectedConsumer::new(reader, false)
             });
     }
-    for ((joins_users, owners), victims) in victims {
+    for ((joins_users, owners), consumers) in consumers {
         let has_users = |conflict: &&mut Conflict| {
             matches!(
                 conflict.subject,
@@ -91,8 +92,8 @@ pub(super) fn add_broken_searches(
             ) && conflict.timing == Timing::AfterApply
         };
         match conflicts.iter_mut().find(has_users) {
-            Some(conflict) if joins_users => conflict.add_users(victims),
-            _ => conflicts.extend(Conflict::with_searches(&owners, victims)),
+            Some(conflict) if joins_users => conflict.add_users(consumers),
+            _ => conflicts.extend(Conflict::with_searches(&owners, consumers)),
         }
     }
 }

@@ -14,7 +14,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{
-    Grade, Link, LinkEnd, RowRef, Timing, may_share_objects, owners_found_by, single_searches,
+    Confidence, Link, LinkEnd, RowRef, Timing, may_share_objects, owners_found_by, single_searches,
 };
 use gantrycd_identity::MentionKind;
 use gantrycd_identity::search::FILTER_BLOCK;
@@ -24,14 +24,14 @@ use gantrycd_plan::uses::{ExactSearch, GainedObject, searchable_objects};
 use rayon::prelude::*;
 
 use super::searches::{differs_in_scope, has_blocks_of_type};
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
 /// Finds the searches that get a second result. Returns one link from each of them to each object
 /// that starts to meet it, sorted by that object.
-pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<Link> {
+pub fn find_second_matches(snapshot: &Snapshot, truncated: &mut TruncatedSearches) -> Vec<Link> {
     let (readers, types): (BTreeSet<_>, BTreeSet<_>) = single_searches(&snapshot.claims).unzip();
-    let gained = list_gains(snapshot, &types, cuts);
+    let gained = list_gains(snapshot, &types, truncated);
     // Most runs end here, before any search is evaluated.
     if gained.is_empty() {
         return Vec::new();
@@ -41,7 +41,7 @@ pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<L
         .map(|reader| (reader, snapshot.stacks.lazy(reader).exact_searches()));
     let by_reader: Vec<_> = by_reader.collect();
     for (reader, searches) in &by_reader {
-        cuts.add(*reader, &searches.limits);
+        truncated.add(*reader, &searches.limits);
     }
     let links = by_reader.par_iter().flat_map_iter(|(reader, searches)| {
         searches
@@ -58,7 +58,7 @@ pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<L
 fn list_gains<'a>(
     snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
-    cuts: &mut CutSearches,
+    truncated: &mut TruncatedSearches,
 ) -> Vec<(StackId, &'a GainedObject)> {
     let may_gain = |stack: &&LazyStack| {
         types.iter().any(|it| has_blocks_of_type(stack, it))
@@ -71,7 +71,7 @@ fn list_gains<'a>(
         .map(|stack| (stack.id, &stack.search_changes().gained));
     let mut gained = Vec::new();
     for (stack, objects) in by_stack.collect::<Vec<_>>() {
-        cuts.add(stack, &objects.limits);
+        truncated.add(stack, &objects.limits);
         gained.extend(objects.found.iter().map(|object| (stack, object)));
     }
     gained.retain(|(_, object)| types.contains(&*object.object_type));
@@ -106,7 +106,7 @@ fn link_search(
                 user: reader.into(),
                 attribute: FILTER_BLOCK.into(),
                 owner: LinkEnd::new(creator.into(), Some(&object.block)),
-                grade: Grade::Proven,
+                confidence: Confidence::Proven,
                 kind: MentionKind::Use,
                 timing: Timing::AfterApply,
                 is_read: true,

@@ -1,7 +1,8 @@
 //! Finds the blocks that still use a name, an ID or a parent that an applied edit has removed.
 
 use gantrycd_claims::{
-    Grade, ObjectKey, RowRef, User, Victim, WeakUse, may_share_objects, rows_with_key,
+    AffectedConsumer, Confidence, ObjectKey, RowRef, User, WeakUse, may_share_objects,
+    rows_with_key,
 };
 use gantrycd_identity::Address;
 use gantrycd_identity::mention::NameForm;
@@ -10,11 +11,11 @@ use gantrycd_plan::uses::DeclaredName;
 use gantrycd_plan::{Action, overlap_uses_of_row};
 
 use crate::revision::orphans::{OlderObject, find_uses};
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 
 impl StackEdit<'_> {
     /// Adds the blocks that still use a name or an id which the owner's apply has ended.
-    pub(crate) fn add_users_of_names(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_users_of_names(&self, found: &mut ConsumersByAddress) {
         for (text, names) in self.list_ended_names() {
             let Some(address) = Address::parse(text) else {
                 continue;
@@ -23,36 +24,36 @@ impl StackEdit<'_> {
             // The other users of the row are those of its new object.
             let mut users = object.find_users(&self.older.snapshot, self.current);
             users.retain(|user| matches!(user, User::Manager(_) | User::Reader(_)));
-            let mut victims = Vec::new();
+            let mut consumers = Vec::new();
             for user in self.list_users(&names) {
                 match user {
                     User::Mention(row, used, _)
                         if self.reads_output(row, &used.mention.attribute) =>
                     {
-                        victims.push(weaken(self.for_row(row), WeakUse::NeedsApply));
+                        consumers.push(weaken(self.for_row(row), WeakUse::NeedsApply));
                     }
-                    User::Mention(row, used, Grade::Possible(reason))
+                    User::Mention(row, used, Confidence::Possible(reason))
                         if used.is_read && !self.older.revision.edits(row.stack) =>
                     {
-                        victims.push(weaken(self.for_row(row), WeakUse::Possible(reason)));
+                        consumers.push(weaken(self.for_row(row), WeakUse::Possible(reason)));
                     }
                     _ => users.push(user),
                 }
             }
             for used in find_uses(self.current, &object, users) {
-                victims.push(Victim {
+                consumers.push(AffectedConsumer {
                     is_read: used.is_read,
-                    doubt: self
+                    uncertainty: self
                         .current
                         .claims
                         .facts(used.user)
-                        .reader_doubt(used.doubt.as_ref()),
-                    ..to_victim(used.user, used.address, Some(used.location))
+                        .reader_uncertainty(used.uncertainty.as_ref()),
+                    ..to_affected_consumer(used.user, used.address, Some(used.location))
                 });
             }
-            victims.retain(|victim| victim.party.stack != self.new.id);
-            if !victims.is_empty() && self.is_lost(&address) {
-                found.insert(text.clone(), victims);
+            consumers.retain(|consumer| consumer.party.stack != self.new.id);
+            if !consumers.is_empty() && self.is_lost(&address) {
+                found.insert(text.clone(), consumers);
             }
         }
     }
@@ -89,7 +90,7 @@ impl StackEdit<'_> {
 
     /// Adds the rows that need a parent or a slot which only the older revision has. A slot is a
     /// name or a setting that only one resource can have, such as the policy of a bucket.
-    pub(crate) fn add_users_of_keys(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_users_of_keys(&self, found: &mut ConsumersByAddress) {
         let claims = &self.current.claims;
         let uses = self
             .older
@@ -118,12 +119,14 @@ impl StackEdit<'_> {
                     && let address = self.old.force().address(owned.row)
                     && self.is_lost(address)
                 {
-                    let victims = found.entry(address.to_string().into()).or_default();
+                    let consumers = found.entry(address.to_string().into()).or_default();
                     // Its name often shows the same use.
-                    if victims.iter().all(|it| it.party.stack != row.stack) {
-                        let doubt = claims.facts(row.stack).reader_doubt(need.doubt.as_deref());
-                        victims.push(Victim {
-                            doubt,
+                    if consumers.iter().all(|it| it.party.stack != row.stack) {
+                        let uncertainty = claims
+                            .facts(row.stack)
+                            .reader_uncertainty(need.uncertainty.as_deref());
+                        consumers.push(AffectedConsumer {
+                            uncertainty,
                             ..self.for_row(row)
                         });
                     }

@@ -12,12 +12,12 @@ use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::{GivenValues, Stack, replan};
 
 use crate::harm::changed_values::is_great_loss;
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer};
 use crate::snapshot::Snapshot;
 
 impl StackEdit<'_> {
     /// Adds the objects that readers lose through an output whose new value the state has already.
-    pub(crate) fn add_applied_outputs(&self, reviewed: &Snapshot, found: &mut VictimsByAddress) {
+    pub(crate) fn add_applied_outputs(&self, reviewed: &Snapshot, found: &mut ConsumersByAddress) {
         let claims = &reviewed.claims;
         for state in claims.facts(self.new.id).state.addresses() {
             let readers = claims
@@ -53,7 +53,7 @@ impl StackEdit<'_> {
                         && removes(reader.force())
                         && is_great_loss(reviewed, row)
                     {
-                        let victim = to_victim(
+                        let consumer = to_affected_consumer(
                             reader.id,
                             reviewed.address(row).to_string(),
                             reviewed.target_location(row),
@@ -61,7 +61,7 @@ impl StackEdit<'_> {
                         found
                             .entry(format!("output.{name}").into())
                             .or_default()
-                            .push(victim);
+                            .push(consumer);
                     }
                 }
             }

@@ -20,12 +20,12 @@ use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_plan::PlaceMatch;
 
 use crate::harm::uses::configured_uses;
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 
 impl StackEdit<'_> {
     /// Adds the resources that get a new object from an output, while their own state has another
     /// one.
-    pub(crate) fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_readers_of_old_ids(&self, found: &mut ConsumersByAddress) {
         let claims = &self.current.claims;
         let ids = &claims.facts(self.new.id).ids;
         let named: BTreeSet<_> = found.values().flatten().map(|it| it.party.stack).collect();
@@ -41,7 +41,7 @@ impl StackEdit<'_> {
             let names = ids.names_of_row(lost.row).map(|name| name.id);
             let own: BTreeSet<_> = ids.owned.ids_of_row(lost.row).chain(names).collect();
             self.add_outdated_searches(owner, &own, found);
-            for used in configured_uses(self.current).carried_from(owner.into()) {
+            for used in configured_uses(self.current).exported_from(owner.into()) {
                 let (Some(user), wanted) = (used.user.row(), &used.argument.mention) else {
                     continue;
                 };
@@ -62,14 +62,14 @@ impl StackEdit<'_> {
                             && rows_losing(claims, it.mention.id).next().is_none()
                     })
                 {
-                    let victim = weaken(
+                    let consumer = weaken(
                         self.for_argument(user.stack, &used.argument),
                         WeakUse::NeedsApply,
                     );
                     found
                         .entry(used.block.address.clone())
                         .or_default()
-                        .push(victim);
+                        .push(consumer);
                 }
             }
         }
@@ -80,7 +80,7 @@ impl StackEdit<'_> {
         &self,
         owner: RowRef,
         own: &BTreeSet<IdHash>,
-        found: &mut VictimsByAddress,
+        found: &mut ConsumersByAddress,
     ) {
         let address = self.current.planned_address(owner);
         let mut objects = self.old.written_objects().iter();
@@ -98,13 +98,13 @@ impl StackEdit<'_> {
                     .all(|it| !own.contains(&it.id))
                 && row.own_ids().all(|id| !own.contains(&id))
             {
-                let victim = to_victim(
+                let consumer = to_affected_consumer(
                     reader.id,
                     search.address.to_string(),
                     search.location.clone(),
                 );
-                let victims = found.entry(address.to_string().into()).or_default();
-                victims.push(weaken(victim, WeakUse::NeedsApply));
+                let consumers = found.entry(address.to_string().into()).or_default();
+                consumers.push(weaken(consumer, WeakUse::NeedsApply));
             }
         }
     }

@@ -7,12 +7,12 @@ use gantrycd_claims::{ObjectKey, RowRef, WeakUse};
 use gantrycd_identity::Address;
 use gantrycd_plan::Action;
 
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, weaken};
 
 impl StackEdit<'_> {
     /// Adds the stacks that manage or import an object whose block the change deletes, and whose
     /// row is gone.
-    pub(crate) fn add_other_managers(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_other_managers(&self, found: &mut ConsumersByAddress) {
         let older = &self.older.snapshot;
         let unrecorded: BTreeSet<_> = self
             .old

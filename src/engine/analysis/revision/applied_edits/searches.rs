@@ -11,13 +11,13 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::Victim;
+use gantrycd_claims::AffectedConsumer;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use crate::revision::searches::{list_candidates, list_own_objects, list_searches};
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer};
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
@@ -45,7 +45,7 @@ impl<'a> StackEdit<'a> {
     }
 
     /// Adds the searches that find an object of the older revision, and none today.
-    pub(crate) fn add_searches(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_searches(&self, found: &mut ConsumersByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.old, self.new) {
             let rows: Vec<_> = records
@@ -73,7 +73,7 @@ impl<'a> StackEdit<'a> {
     }
 
     /// Adds the searches that find one object in the older revision, and a second one today.
-    pub(crate) fn add_second_matches(&self, found: &mut VictimsByAddress) {
+    pub(crate) fn add_second_matches(&self, found: &mut ConsumersByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.new, self.old) {
             let record = records
@@ -138,12 +138,12 @@ fn list_reachable<'a>(
 }
 
 fn add_reader(
-    found: &mut VictimsByAddress,
+    found: &mut ConsumersByAddress,
     object: &WrittenObject,
     reader: &LazyStack,
     search: &WrittenSearch,
 ) {
-    let victim = to_victim(
+    let consumer = to_affected_consumer(
         reader.id,
         search.address.to_string(),
         search.location.clone(),
@@ -151,8 +151,8 @@ fn add_reader(
     found
         .entry(object.address.to_string().into())
         .or_default()
-        .push(Victim {
+        .push(AffectedConsumer {
             is_read: true,
-            ..victim
+            ..consumer
         });
 }

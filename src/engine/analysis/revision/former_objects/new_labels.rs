@@ -8,14 +8,14 @@
 //!
 //! The apply destroys and creates the topic at the same time. Only luck leaves it to its readers.
 
-use gantrycd_claims::{RowRef, User, Victim, WeakUse, broken_readers};
+use gantrycd_claims::{AffectedConsumer, RowRef, User, WeakUse, broken_readers};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{NewAddress, new_addresses};
 
-use super::{Fate, FormerObject};
+use super::{FormerObject, ObjectChange};
 use crate::harm::uses::users_of;
 use crate::revision::OlderSnapshot;
-use crate::revision::stack_edit::{to_victim, weaken};
+use crate::revision::stack_edit::{to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
 pub(super) fn find_relabelled_objects(
@@ -25,8 +25,8 @@ pub(super) fn find_relabelled_objects(
 ) -> Vec<FormerObject> {
     let mut found = Vec::new();
     for row in older.list_harmful_rows(reviewed, owner) {
-        let victims = list_victims(reviewed, row);
-        if !victims.is_empty()
+        let consumers = list_consumers(reviewed, row);
+        if !consumers.is_empty()
             && matches!(
                 new_addresses(reviewed.stack(row)).get(&row.row),
                 Some(NewAddress::Evident(_))
@@ -35,8 +35,8 @@ pub(super) fn find_relabelled_objects(
             found.push(FormerObject {
                 owner,
                 address: reviewed.address(row).to_string().into(),
-                fate: Fate::Relabelled(row),
-                victims,
+                change_kind: ObjectChange::Relabelled(row),
+                consumers,
                 causes: Vec::new(),
             });
         }
@@ -46,7 +46,7 @@ pub(super) fn find_relabelled_objects(
 
 /// Lists the data sources of other stacks that read the object. The list is empty if the
 /// destruction harms a stack in any order, because that has its own finding and fix.
-fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
+fn list_consumers(snapshot: &Snapshot, owner: RowRef) -> Vec<AffectedConsumer> {
     let mut readers = Vec::new();
     for user in users_of(snapshot, owner) {
         match user {
@@ -68,12 +68,12 @@ fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
         .filter_map(|reader| reader.party.row())
         .filter(|row| row.stack != owner.stack)
         .map(|row| {
-            let victim = to_victim(
+            let consumer = to_affected_consumer(
                 row.stack,
                 snapshot.address(row).to_string(),
                 snapshot.target_location(row),
             );
-            weaken(victim, WeakUse::Recreated)
+            weaken(consumer, WeakUse::Recreated)
         })
         .collect()
 }

@@ -13,7 +13,7 @@ use gantrycd_claims::WeakUse;
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::predict::WrittenName;
 
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
@@ -21,7 +21,7 @@ impl StackEdit<'_> {
     pub(super) fn add_possible_duplicates(
         &self,
         reviewed: &Snapshot,
-        found: &mut VictimsByAddress,
+        found: &mut ConsumersByAddress,
     ) {
         let rows = self
             .older
@@ -45,13 +45,13 @@ impl StackEdit<'_> {
                     && self.find_copy(versions.old, name).is_some()
                 {
                     let header = other.resource(copy.block).base().header_location();
-                    let victim = to_victim(
+                    let consumer = to_affected_consumer(
                         other.id,
                         copy.address.to_string(),
                         Some(self.current.written_location(header)),
                     );
-                    let victims = found.entry(name.address.to_string().into()).or_default();
-                    victims.push(weaken(victim, WeakUse::PossibleDuplicate));
+                    let consumers = found.entry(name.address.to_string().into()).or_default();
+                    consumers.push(weaken(consumer, WeakUse::PossibleDuplicate));
                 }
             }
         }

@@ -12,11 +12,11 @@
 use std::ops::Deref;
 
 use arcstr::ArcStr;
-use gantrycd_claims::{OwnerlessReader, Victim};
+use gantrycd_claims::{AffectedConsumer, OwnerlessReader};
 use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
-use crate::revision::stack_edit::{StackEdit, VictimsByAddress};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit};
 use crate::scopes::may_share_scope;
 
 impl StackEdit<'_> {
@@ -25,7 +25,7 @@ impl StackEdit<'_> {
     pub(crate) fn add_recorded_readers<'r>(
         &self,
         ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
-        found: &mut VictimsByAddress,
+        found: &mut ConsumersByAddress,
     ) {
         let ended = self.list_ended_names();
         if ended.is_empty() || ownerless.is_empty() {
@@ -41,17 +41,17 @@ impl StackEdit<'_> {
                     && !may_have_name(self.new, name)
                     && self.is_lost(&name.address)
                 {
-                    let victims = found.entry(address.clone()).or_default();
+                    let consumers = found.entry(address.clone()).or_default();
                     // A predicted id often shows the same use.
-                    if victims.iter().all(|it| it.party.stack != reader.stack) {
-                        let doubt = self
+                    if consumers.iter().all(|it| it.party.stack != reader.stack) {
+                        let uncertainty = self
                             .current
                             .claims
                             .facts(reader.stack)
-                            .reader_doubt(wanted.doubt.as_ref());
-                        victims.push(Victim {
+                            .reader_uncertainty(wanted.uncertainty.as_ref());
+                        consumers.push(AffectedConsumer {
                             is_read: true,
-                            doubt,
+                            uncertainty,
                             ..self.for_row(reader)
                         });
                     }

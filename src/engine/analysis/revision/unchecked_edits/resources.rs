@@ -41,9 +41,9 @@ impl EditAudit<'_> {
                 let is_needed = known.holds_data
                     || known.loses.is_some()
                     || self.has_consumers(&edit.address.to_string());
-                let doubt =
+                let uncertainty =
                     (edit.action == Action::Unknown && is_needed).then_some(GapReason::MayReplace);
-                match gap.or(doubt) {
+                match gap.or(uncertainty) {
                     Some(gap) => Some(gap.into()),
                     None => self.others.find_unknown_consumers(self.stack),
                 }

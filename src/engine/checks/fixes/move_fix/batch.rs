@@ -9,7 +9,7 @@ use gantrycd_analysis::{Snapshot, stack_moves};
 use gantrycd_base::text::with_unix_line_ends;
 
 use super::{DirectoryMove, MoveRefusal};
-use crate::fixes::trial::try_edits;
+use crate::fixes::validator::try_edits;
 use crate::model::{Edit, Fix};
 
 /// Builds the fix of each move, and the snapshot after all of them. Returns `None` if two fixes get

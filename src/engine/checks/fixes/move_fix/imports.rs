@@ -22,8 +22,8 @@ use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId};
 use gantrycd_language::syntax::string_literal;
-use gantrycd_plan::moves::{Arrival, Mismatch, MovedObject, PlacementMatch};
-use gantrycd_plan::{Doubt, Stack};
+use gantrycd_plan::moves::{DestinationAction, Mismatch, MovedObject, PlacementMatch};
+use gantrycd_plan::{Stack, Uncertainty};
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
 use super::{BlockTarget, DirectoryMove};
@@ -57,7 +57,7 @@ pub(super) fn find_ids<'a>(all: &DirectoryMove<'a>, obstacles: &mut Obstacles) -
 }
 
 fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
-    if let Arrival::Replaced(cause) = &object.arrival {
+    if let DestinationAction::Replaced(cause) = &object.arrival {
         return Err(MoveObstacle::Replaced(cause.clone()));
     }
     if object.placement >= PlacementMatch::Unlikely {
@@ -68,11 +68,11 @@ fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
         Some(Mismatch::EqualBlocks) => return Err(MoveObstacle::EqualBlocks),
         None => {}
     }
-    match &object.doubt {
+    match &object.uncertainty {
         // At worst the apply replaces the object, as it would without the import.
-        Some(Doubt::UnknownName(_)) if !object.is_irreplaceable() => {}
-        Some(Doubt::UnknownName(_)) => return Err(MoveObstacle::UnknownName(new)),
-        Some(doubt) => return Err(MoveObstacle::Unknown(doubt.clone(), new)),
+        Some(Uncertainty::UnknownName(_)) if !object.is_irreplaceable() => {}
+        Some(Uncertainty::UnknownName(_)) => return Err(MoveObstacle::UnknownName(new)),
+        Some(uncertainty) => return Err(MoveObstacle::Unknown(uncertainty.clone(), new)),
         None => {}
     }
     object.import_id.clone().map_err(MoveObstacle::NoImportId)

@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_base::text::{quote, quote_briefly, shell_word};
 use gantrycd_identity::{Address, ImportRefusal};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::Doubt;
+use gantrycd_plan::Uncertainty;
 
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_obstacle::ForgetObstacle;
 use crate::fixes::ignore_changes_fix::IgnoreRefusal;
-use crate::fixes::trial::TrialFailure;
-use crate::model::steps::{Learn, Recipe, Refusal};
-use crate::model::{Command, Phrase, advise_on_doubt};
+use crate::fixes::validator::ValidationFailure;
+use crate::model::steps::{Investigate, Recipe, Refusal};
+use crate::model::{Command, Phrase, advise_on_uncertainty};
 
 /// Where users learn to move a resource that the fix refuses.
 const BY_HAND: Recipe = Recipe::MoveByHand;
@@ -71,7 +71,7 @@ pub enum MoveRefusal {
     )]
     SplitEnvironments(StackId),
     #[error("{0}. See {BY_HAND}")]
-    Trial(#[from] TrialFailure),
+    FixValidator(#[from] ValidationFailure),
 }
 
 /// The reason why one resource cannot move. Its text follows a list of addresses.
@@ -98,7 +98,7 @@ pub(super) enum MoveObstacle {
     )]
     Replaced(String),
     #[error("{0}")]
-    Unknown(Doubt, StackId),
+    Unknown(Uncertainty, StackId),
     #[error(
         "its name is unknown, so the apply may replace it. Move the locals and variables that the \
          name depends on too, copy the name from the state into its block, or set the variables \
@@ -156,7 +156,9 @@ impl MoveObstacle {
         let cause = Phrase::from(self.to_string());
         match self {
             Self::NoImportId(refusal) => cause.then("; ").then(describe_import_remedy(refusal)),
-            Self::Unknown(doubt, stack) => cause.then("; ").then(describe_remedy(doubt, *stack)),
+            Self::Unknown(uncertainty, stack) => {
+                cause.then("; ").then(describe_remedy(uncertainty, *stack))
+            }
             Self::NotRemovable(ForgetObstacle::UnreadCall(stack)) => {
                 cause.then(". ").then(Command::download([stack.name()]))
             }
@@ -181,19 +183,19 @@ fn describe_import_remedy(refusal: &ImportRefusal) -> Phrase {
     remedy.into()
 }
 
-fn describe_remedy(doubt: &Doubt, stack: StackId) -> Phrase {
-    if let Some(step) = advise_on_doubt(doubt, stack) {
+fn describe_remedy(uncertainty: &Uncertainty, stack: StackId) -> Phrase {
+    if let Some(step) = advise_on_uncertainty(uncertainty, stack) {
         return step;
     }
-    Phrase::from(match doubt {
-        Doubt::UnknownInstances(_) | Doubt::UnknownArgument(_) => {
+    Phrase::from(match uncertainty {
+        Uncertainty::UnknownInstances(_) | Uncertainty::UnknownArgument(_) => {
             format!(
                 "if it depends on variables, set them for {stack} in `gantrycd.hcl`. Otherwise \
                  see {BY_HAND}"
             )
         }
-        Doubt::UnreadModule(_) => "correct the `source` of the module call".to_owned(),
-        Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
+        Uncertainty::UnreadModule(_) => "correct the `source` of the module call".to_owned(),
+        Uncertainty::ModuleInDownload(_) => format!("run `init` in {stack}"),
         _ => format!(
             "follow the advice from `gantrycd-ls check {}`, or see {BY_HAND}",
             shell_word(stack.name())
@@ -253,8 +255,8 @@ impl MoveRefusal {
     }
 
     #[expect(clippy::disallowed_methods, reason = "this is the fix's own refusal")]
-    pub(crate) fn to_step(&self) -> Learn {
-        Learn::Refusal(Refusal::new(self.describe()))
+    pub(crate) fn to_step(&self) -> Investigate {
+        Investigate::Refusal(Refusal::new(self.describe()))
     }
 
     /// The whole cause, with one line for each resource.

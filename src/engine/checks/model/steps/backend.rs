@@ -14,9 +14,9 @@ pub enum Backend {
     RestoreAddress(StackId),
     /// The old state can't simply be copied, for this reason.
     RestoreOrCompare(String),
-    /// Copy the state to the new address of `heir`, once `check` has shown that address is empty.
+    /// Copy the state to the new address of `relocated_stack`, once `check` has shown that address is empty.
     Copy {
-        heir: StackId,
+        relocated_stack: StackId,
         check: Option<Command>,
     },
     RenameWorkspace {
@@ -78,13 +78,16 @@ impl Backend {
                 .then(format!(
                     ". Copying the old state may be unsafe, because {reason}"
                 )),
-            Self::Copy { heir, check } => {
+            Self::Copy {
+                relocated_stack,
+                check,
+            } => {
                 let mut help = Phrase::from(
                     "restore the old address in the backend. To use the new one instead, ",
                 );
                 if let Some(fetch) = check {
                     help = help.then(fetch.clone()).then(format!(
-                        " first. Only if it reports \"no state yet\" for {heir}, "
+                        " first. Only if it reports \"no state yet\" for {relocated_stack}, "
                     ));
                 }
                 help.then("copy the state with `state pull` and `state push`")

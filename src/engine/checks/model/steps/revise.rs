@@ -8,7 +8,7 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
-use super::{Learn, Recipe, name_stacks};
+use super::{Investigate, Recipe, name_stacks};
 use crate::model::{Command, Phrase};
 
 /// Requires that the edit is the user's own, and that no state shows it applied. Without a base,
@@ -75,7 +75,7 @@ impl Revise {
     }
 
     /// The step that replaces this one if no base shows which instance the edit has changed.
-    pub(crate) fn fallback_without_base(&self) -> Option<Learn> {
+    pub(crate) fn fallback_without_base(&self) -> Option<Investigate> {
         let recipe = if self.is_about_new_resource() {
             Recipe::NewInstance
         } else {
@@ -84,7 +84,7 @@ impl Revise {
         let target = &self.target;
         target
             .is_shared
-            .then(|| Learn::SharedBlock(target.clone(), recipe))
+            .then(|| Investigate::SharedBlock(target.clone(), recipe))
     }
 
     pub(super) fn describe(&self) -> Phrase {

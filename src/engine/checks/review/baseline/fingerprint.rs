@@ -56,13 +56,13 @@ impl FingerprintForm {
     /// A hash of code, relative path, stack, address, underlined text and the files of listed
     /// victims. Lines and messages are left out, because they change with other parts of the code.
     fn hash(self, snapshot: &Snapshot, finding: &Finding) -> String {
-        let (code, lists_victims) = match (self, finding.code) {
+        let (code, lists_consumers) = match (self, finding.code) {
             (Self::OtherCode, "duplicate-identity" | "duplicate-elsewhere") => ("same-slot", true),
             (Self::OtherCode, "same-slot") if finding.elsewhere.is_empty() => {
                 ("duplicate-identity", false)
             }
             (Self::OtherCode, "same-slot") => ("duplicate-elsewhere", false),
-            (_, code) => (code, finding.listed_victims().is_some()),
+            (_, code) => (code, finding.listed_consumers().is_some()),
         };
         let location = stable_location(snapshot, finding);
         let source = snapshot.source(&location.path);
@@ -74,11 +74,11 @@ impl FingerprintForm {
             .text
             .related
             .iter()
-            .map(|victim| snapshot.relative(&victim.location.path));
+            .map(|consumer| snapshot.relative(&consumer.location.path));
         let elsewhere = finding.elsewhere.iter();
-        let victims: Vec<_> = here
-            .chain(elsewhere.map(|victim| victim.stack.stack_key.to_string().into()))
-            .take_while(|_| lists_victims)
+        let consumers: Vec<_> = here
+            .chain(elsewhere.map(|consumer| consumer.stack.stack_key.to_string().into()))
+            .take_while(|_| lists_consumers)
             .collect();
         let parts = [
             code,
@@ -87,7 +87,11 @@ impl FingerprintForm {
             finding.address.as_deref().unwrap_or_default(),
             &underlined,
         ];
-        hash_parts(parts.into_iter().chain(victims.iter().map(|path| &**path)))
+        hash_parts(
+            parts
+                .into_iter()
+                .chain(consumers.iter().map(|path| &**path)),
+        )
     }
 }
 

@@ -12,7 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack};
 use gantrycd_inputs::project::StackId;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
@@ -30,7 +30,8 @@ type Rename<'a> = &'a dyn Fn(StackId) -> StackId;
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct AcceptedParties {
     causes: HarmsByParty,
-    victims: HarmsByParty,
+    #[serde(rename = "victims")]
+    consumers: HarmsByParty,
     /// The victims whose harm was not proven. An older release did not write them, so its baseline
     /// accepts the proof too.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -49,11 +50,11 @@ enum Certainty {
 }
 
 impl Certainty {
-    fn new(victim: &Victim, is_error: bool) -> Self {
-        match victim.doubt {
+    fn new(consumer: &AffectedConsumer, is_error: bool) -> Self {
+        match consumer.uncertainty {
             None if is_error => Self::Proven,
             None => Self::Likely,
-            Some(_) if victim.is_harmed() => Self::Doubtful,
+            Some(_) if consumer.is_harmed() => Self::Doubtful,
             Some(_) => Self::Weak,
         }
     }
@@ -85,7 +86,7 @@ impl AcceptedParties {
             self.causes.entry(hash).or_default().extend(harm);
             return;
         };
-        if self.victims.contains_key(&hash) {
+        if self.consumers.contains_key(&hash) {
             certainty = certainty.max(self.certainty(&hash));
         }
         if certainty == Certainty::Proven {
@@ -93,11 +94,11 @@ impl AcceptedParties {
         } else {
             self.unproven.insert(hash.clone(), certainty);
         }
-        self.victims.entry(hash).or_default().extend(harm);
+        self.consumers.entry(hash).or_default().extend(harm);
     }
 
-    fn certainty(&self, victim: &str) -> Certainty {
-        *self.unproven.get(victim).unwrap_or(&Certainty::Proven)
+    fn certainty(&self, consumer: &str) -> Certainty {
+        *self.unproven.get(consumer).unwrap_or(&Certainty::Proven)
     }
 
     /// Whether the loss of an object was accepted before its owner's apply. It had rows for its
@@ -117,9 +118,9 @@ impl AcceptedParties {
                     })
             })
         };
-        let is_known = |victim: &Victim| {
-            let stack = victim.party.stack;
-            if !victim.is_read {
+        let is_known = |consumer: &AffectedConsumer| {
+            let stack = consumer.party.stack;
+            if !consumer.is_read {
                 // The hash has the attribute with the id, which only the old row of the owner could
                 // show.
                 return snapshot
@@ -127,13 +128,13 @@ impl AcceptedParties {
                     .as_ref()
                     .is_some_and(|revision| !revision.edits(stack));
             }
-            let reader = victim.part.as_deref().unwrap_or_default();
+            let reader = consumer.part.as_deref().unwrap_or_default();
             // A recorded read, a search, and a read that is not applied yet.
             [(reader, ""), (reader, object), ("", reader)]
                 .into_iter()
-                .any(|(address, part)| contains(&self.victims, stack.name(), address, part))
+                .any(|(address, part)| contains(&self.consumers, stack.name(), address, part))
         };
-        contains(&self.causes, owner, object, "") && conflict.victims.iter().all(is_known)
+        contains(&self.causes, owner, object, "") && conflict.consumers.iter().all(is_known)
     }
 
     /// Decides for each finding whether all its parties are known with this harm. A finding without
@@ -170,13 +171,13 @@ impl AcceptedParties {
         match kind.harm {
             Some(harm) if !kind.is_mutual => {
                 let accepted = match party.certainty {
-                    Some(_) => &self.victims,
+                    Some(_) => &self.consumers,
                     None => &self.causes,
                 };
                 accepted.get(&hash).is_some_and(|it| it.contains(&harm))
             }
             // An accepted takeover becomes a plain duplicate when it is applied.
-            _ => [&self.causes, &self.victims]
+            _ => [&self.causes, &self.consumers]
                 .into_iter()
                 .filter_map(|accepted| accepted.get(&hash))
                 .any(|harms| kind.is_resolved || !harms.is_empty()),
@@ -251,22 +252,22 @@ fn list_parties<'a>(
 ) -> impl Iterator<Item = Party<'a>> {
     let stacks: FxHashSet<_> = finding.parties.iter().map(|party| party.stack).collect();
     let is_cause = finding.is_cause();
-    let is_victim = !is_cause && !conflict.is_mutual();
+    let is_affected = !is_cause && !conflict.is_mutual();
     let causes = conflict.causes.iter().map(|&id| Party {
         id,
         part: None,
         certainty: None,
     });
-    let victims = conflict.victims.iter().map(move |victim| Party {
-        id: victim.party,
-        part: victim.part.as_deref(),
-        certainty: Some(Certainty::new(victim, is_error)),
+    let consumers = conflict.consumers.iter().map(move |consumer| Party {
+        id: consumer.party,
+        part: consumer.part.as_deref(),
+        certainty: Some(Certainty::new(consumer, is_error)),
     });
-    causes.chain(victims).filter(move |party| {
+    causes.chain(consumers).filter(move |party| {
         let is_opposite = if party.certainty.is_some() {
             is_cause
         } else {
-            is_victim
+            is_affected
         };
         is_opposite || party.id.stack.is_elsewhere() || stacks.contains(&party.id.stack)
     })

@@ -32,7 +32,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{Snapshot, cut_searches};
+use gantrycd_analysis::{Snapshot, truncated_searches};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::{describe_stack, describe_stacks};
 use gantrycd_inputs::config::ConfigFile;
@@ -76,25 +76,29 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 /// Gives one finding for all stacks in which a search ends at the same limit and expression.
 fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
     let mut groups = BTreeMap::<_, BTreeSet<StackId>>::new();
-    for cut in cut_searches(snapshot)
+    for search in truncated_searches(snapshot)
         .0
         .iter()
-        .filter(|cut| cut.limit.hides_values())
+        .filter(|search| search.limit.hides_values())
     {
         let of_plan = snapshot
             .stacks
-            .lazy(cut.stack)
+            .lazy(search.stack)
             .outline
             .coverage
             .gaps
             .get(&GapReason::Limit);
-        let is_reported = of_plan.is_some_and(|gap| gap.causes.contains(&*cut.limit.to_string()));
-        if cut.is_for_move || !is_reported {
-            let location = cut.location.clone().map(|it| snapshot.written_location(it));
+        let is_reported =
+            of_plan.is_some_and(|gap| gap.causes.contains(&*search.limit.to_string()));
+        if search.is_for_move || !is_reported {
+            let location = search
+                .location
+                .clone()
+                .map(|it| snapshot.written_location(it));
             groups
-                .entry((cut.limit, location, cut.is_for_move))
+                .entry((search.limit, location, search.is_for_move))
                 .or_default()
-                .insert(cut.stack);
+                .insert(search.stack);
         }
     }
     let mut findings = Vec::new();

@@ -98,7 +98,7 @@ enum AddressChange<'a> {
 
 impl<'a> AddressChange<'a> {
     fn new(snapshot: &Snapshot, state: &'a AbandonedState, new_address: &'a str) -> Self {
-        if state.heirs.len() > 1 {
+        if state.relocated_stacks.len() > 1 {
             return Self::Move;
         }
         if state.has_lost_backend(snapshot) {
@@ -126,51 +126,56 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
     let all = find_abandoned_states(snapshot);
     for state in &all {
-        if takes_other_state(snapshot, &state.heirs) {
+        if takes_other_state(snapshot, &state.relocated_stacks) {
             // `shared-state` reports this edit. A copy would overwrite the state of the other
             // stack.
             continue;
         }
         // The backend files of a directory share one block.
         let mut by_location: BTreeMap<Location, Vec<StackId>> = BTreeMap::new();
-        for &heir in &state.heirs {
-            if let Some(location) = snapshot.stacks.lazy(heir).backend_location() {
-                by_location.entry(location).or_default().push(heir);
+        for &relocated_stack in &state.relocated_stacks {
+            if let Some(location) = snapshot.stacks.lazy(relocated_stack).backend_location() {
+                by_location
+                    .entry(location)
+                    .or_default()
+                    .push(relocated_stack);
             }
         }
-        for (location, heirs) in by_location {
-            findings.push(describe(snapshot, state, &all, location, &heirs));
+        for (location, relocated_stacks) in by_location {
+            findings.push(describe(snapshot, state, &all, location, &relocated_stacks));
         }
     }
     findings
 }
 
 /// Whether a stack has left its state for one over which it has a conflict with another stack.
-pub(super) fn takes_other_state(snapshot: &Snapshot, heirs: &[StackId]) -> bool {
-    let [heir] = *heirs else {
+pub(super) fn takes_other_state(snapshot: &Snapshot, relocated_stacks: &[StackId]) -> bool {
+    let [relocated_stack] = *relocated_stacks else {
         return false;
     };
-    let Some(address) = snapshot.stacks.lazy(heir).find_state_address() else {
+    let Some(address) = snapshot.stacks.lazy(relocated_stack).find_state_address() else {
         return false;
     };
     find_conflicts(snapshot, &SharedKey::State(address))
         .iter()
         .any(|conflict| {
             conflict.subject == ConflictSubject::State
-                && conflict.parties().any(|party| party.stack == heir)
+                && conflict
+                    .parties()
+                    .any(|party| party.stack == relocated_stack)
         })
 }
 
-/// Builds the finding at one backend. `heirs` are the stacks with that backend which have the code
+/// Builds the finding at one backend. `relocated_stacks` are the stacks with that backend which have the code
 /// of the abandoned state.
 fn describe(
     snapshot: &Snapshot,
     state: &AbandonedState,
     all: &[AbandonedState],
     location: Location,
-    heirs: &[StackId],
+    relocated_stacks: &[StackId],
 ) -> Finding {
-    let stacks = heirs.iter().map(|id| snapshot.stacks.lazy(*id));
+    let stacks = relocated_stacks.iter().map(|id| snapshot.stacks.lazy(*id));
     let addresses = stacks.clone().filter_map(|it| {
         if state.is_for_workspaces {
             it.workspace_pattern()
@@ -181,11 +186,11 @@ fn describe(
     let addresses: Vec<_> = addresses
         .map(|it| it.describe_pattern(&snapshot.root))
         .collect();
-    let quoted = quote_briefly(heirs.len(), &addresses);
-    let addresses = join_briefly(heirs.len(), addresses);
+    let quoted = quote_briefly(relocated_stacks.len(), &addresses);
+    let addresses = join_briefly(relocated_stacks.len(), addresses);
     let mut contents = stacks.map(|stack| StateContent::new(stack));
     let is_empty = !state.is_for_workspaces && contents.all(|it| it == StateContent::Empty);
-    let names = describe_stacks(heirs);
+    let names = describe_stacks(relocated_stacks);
     let change = AddressChange::new(snapshot, state, &addresses);
     let title = match (is_empty, change) {
         (true, _) => format!("The next apply of {names} creates its resources again"),
@@ -222,10 +227,13 @@ fn describe(
              `gantrycd-ls refresh --all-workspaces`",
         );
     }
-    finding.parties = heirs.iter().map(|&heir| heir.into()).collect();
-    finding.moved_stacks = heirs.to_vec();
+    finding.parties = relocated_stacks
+        .iter()
+        .map(|&relocated_stack| relocated_stack.into())
+        .collect();
+    finding.moved_stacks = relocated_stacks.to_vec();
     // After a move or a split, the directory or the file is new, and no argument is to blame.
-    if heirs == [state.former]
+    if relocated_stacks == [state.former]
         && let Some(argument) =
             locate_new_address(snapshot, snapshot.stacks.lazy(state.former), &state.address)
     {

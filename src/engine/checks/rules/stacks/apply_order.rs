@@ -93,11 +93,11 @@ fn remove_unfinished_moves(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
             conflict.subject,
             ConflictSubject::Order(WaitReason::Import { .. })
         );
-        !conflict.victims.iter().all(|victim| {
+        !conflict.consumers.iter().all(|consumer| {
             let (row, other) = if is_import {
-                (cause, victim.party)
+                (cause, consumer.party)
             } else {
-                (victim.party, cause)
+                (consumer.party, cause)
             };
             moving.contains(&(row, other.stack))
         })
@@ -126,7 +126,7 @@ impl StackCycles {
     fn find(&self, conflict: &Conflict) -> Option<&[StackId]> {
         let cycle = self.by_stack.get(&conflict.causes[0].stack)?;
         let is_on_cycle = conflict
-            .victims
+            .consumers
             .iter()
             .any(|it| self.by_stack.get(&it.party.stack) == Some(cycle));
         is_on_cycle.then(|| &*self.cycles[*cycle])
@@ -135,7 +135,7 @@ impl StackCycles {
     /// Builds a title such as "Apply stack `web` first: it still uses this zone". `reason`
     /// follows the names of the stacks that come first, as in `uses this zone`.
     fn title(&self, conflict: &Conflict, reason: &str) -> String {
-        let stacks = conflict.victim_stacks();
+        let stacks = conflict.consumer_stacks();
         let first = describe_stacks(&stacks);
         match (self.find(conflict), stacks.len()) {
             (Some(_), _) => format!("No apply order is safe: {first} {reason}"),
@@ -148,7 +148,7 @@ impl StackCycles {
     fn advise(&self, finding: Finding, conflict: &Conflict) -> Finding {
         let Some(cycle) = self.find(conflict) else {
             return finding.with_step(Apply {
-                stacks: conflict.victim_stacks(),
+                stacks: conflict.consumer_stacks(),
                 time: ApplyTime::Before,
             });
         };

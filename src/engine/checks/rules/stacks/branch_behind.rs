@@ -39,7 +39,7 @@ use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use crate::model::steps::Learn;
+use crate::model::steps::Investigate;
 use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -82,7 +82,7 @@ pub(crate) fn advise_merge<'a>(
         let mut finding = CHECK
             .finding(locate(snapshot, merge, stack)?, title)
             .with_note("applying from this checkout can undo those commits")
-            .with_step(Learn::Merge(revision.to_owned()));
+            .with_step(Investigate::Merge(revision.to_owned()));
         // The tip may have deleted the stack.
         finding.parties.extend(
             snapshot

@@ -46,7 +46,7 @@ use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::takes_blocks;
 use crate::fixes::keep_fix::keep_fix;
 use crate::model::causes::ChangingParty;
-use crate::model::{Audience, Check, CheckScope, Finding, Severity, codes, no_fixes};
+use crate::model::{Check, CheckScope, Finding, NoteVisibility, Severity, codes, no_fixes};
 use crate::remedies::kept_object::{advise_on_loss, advise_on_replacement, offer_to_keep};
 
 pub(crate) const CHECK: Check = Check {
@@ -149,7 +149,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             format!("The next apply {verb} {}{result}", with_article(noun)),
         )
         .with_label(describe_change(snapshot, row))
-        .with_notes_for(Audience::Stories, [note])
+        .with_notes_for(NoteVisibility::Stories, [note])
         .with_step(step)
         .with_row(snapshot, row);
     finding.causes.changing_parties = vec![ChangingParty {

@@ -68,7 +68,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let noun = wording.noun();
     let (count, stacks) = wording.stack_names();
     let is_imported = |row| wording.snapshot.row(row).change.action == Action::Import;
-    if !wording.has_recorded_victim() && !wording.conflict.victim_rows().any(is_imported) {
+    if !wording.has_recorded_consumer() && !wording.conflict.consumer_rows().any(is_imported) {
         let title = format!(
             "The next apply destroys {} that a new resource in {stacks} needs",
             with_article(noun)
@@ -91,8 +91,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Harm::Fails => format!("The next apply fails to {verb} {object} that {stacks} use{ending}"),
         _ => format!("The next apply {verb}s {object} that {stacks} need{ending}"),
     };
-    let deletion = match wording.conflict.victim_rows().next() {
-        Some(only) if wording.conflict.victims.len() == 1 => {
+    let deletion = match wording.conflict.consumer_rows().next() {
+        Some(only) if wording.conflict.consumers.len() == 1 => {
             let content = wording.snapshot.noun(only);
             format!(
                 "this also deletes {} managed by {stacks}",
@@ -101,7 +101,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         }
         _ => format!(
             "this also deletes {} resources managed by {stacks}",
-            wording.conflict.victims.len()
+            wording.conflict.consumers.len()
         ),
     };
     let setting = used

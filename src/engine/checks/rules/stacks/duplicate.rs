@@ -25,7 +25,7 @@ use gantrycd_claims::{
     listed_settings, own_contents, slot_overlaps,
 };
 use gantrycd_identity::Identity;
-use gantrycd_identity::stand_in::readable_id;
+use gantrycd_identity::placeholder::readable_id;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ResolvedRow};
 

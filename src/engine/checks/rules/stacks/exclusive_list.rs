@@ -83,7 +83,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         if conflict.relation() == Some(OverlapRelation::List)
             && conflict.causes[0].stack.is_elsewhere()
         {
-            let children = conflict.victim_rows();
+            let children = conflict.consumer_rows();
             findings.extend(children.filter_map(|row| child_finding(snapshot, conflict, row)));
         }
     }
@@ -119,7 +119,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let used = wording.used;
     let noun = wording.noun();
     let (_, stacks) = wording.stack_names();
-    let apply = if wording.has_recorded_victim() {
+    let apply = if wording.has_recorded_consumer() {
         "The next apply"
     } else {
         "A later apply"

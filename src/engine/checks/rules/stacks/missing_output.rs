@@ -52,7 +52,7 @@ use gantrycd_language::eval::Location;
 
 use super::breaks_reader::outputs::owner_finding;
 use crate::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
-use crate::model::steps::{Add, Learn, Step};
+use crate::model::steps::{Add, Investigate, Step};
 use crate::model::{Check, CheckScope, Finding, FindingNote, Severity, codes};
 
 pub(crate) const CHECK: Check = Check {
@@ -113,7 +113,7 @@ fn reader_findings(
         format!(" once {owner} is applied")
     };
     let step: Step = match suggest_name(snapshot, output) {
-        Some(similar) => Learn::SimilarOutput(similar.to_owned()).into(),
+        Some(similar) => Investigate::SimilarOutput(similar.to_owned()).into(),
         None => Add::NewOutput {
             name: name.to_string(),
             owner,
@@ -156,9 +156,9 @@ fn reader_findings(
 fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<Item = Finding> {
     let owner = conflict.causes[0].stack;
     let mut locations = BTreeMap::<_, Vec<_>>::new();
-    for victim in conflict.victims.iter() {
-        if let Some(location) = &victim.location {
-            locations.entry(location).or_default().push(victim.party);
+    for consumer in conflict.consumers.iter() {
+        if let Some(location) = &consumer.location {
+            locations.entry(location).or_default().push(consumer.party);
         }
     }
     locations.into_iter().map(move |(location, readers)| {
@@ -201,7 +201,7 @@ fn readers_by_location<'a>(
     output: &'a MissingOutput,
 ) -> BTreeMap<&'a Location, (bool, Vec<RowOrStack>)> {
     let mut readers = BTreeMap::new();
-    let parties = conflict.victims.iter().map(|victim| victim.party);
+    let parties = conflict.consumers.iter().map(|consumer| consumer.party);
     for reader in parties.filter(|party| !party.stack.is_elsewhere()) {
         let reads = snapshot
             .stacks

@@ -38,7 +38,9 @@ mod absent_units;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use gantrycd_analysis::{Snapshot, find_abandoned_copy, find_heirs_of_copy, is_state_written};
+use gantrycd_analysis::{
+    Snapshot, find_abandoned_copy, find_stacks_relocated_from_copy, is_state_written,
+};
 use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
 use gantrycd_claims::{RowOrStack, RowRef};
 use gantrycd_inputs::project::{StackId, StateAddress};
@@ -95,7 +97,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 struct FormerOwner<'a> {
     stack: StackId,
     /// The stacks that have its configuration today.
-    heirs: Vec<StackId>,
+    relocated_stacks: Vec<StackId>,
     /// The revision that shows the address. `None` if a stored state does.
     revision: Option<&'a str>,
 }
@@ -110,16 +112,16 @@ impl<'a> FormerOwner<'a> {
     ) -> Option<Self> {
         let digest = address.to_stored(&snapshot.root).map(|it| it.digest);
         if let Some(stack) = digest.and_then(|digest| stored.get(&*digest)) {
-            let mut heirs = find_heirs_of_copy(snapshot, stack);
-            if heirs.is_empty()
+            let mut relocated_stacks = find_stacks_relocated_from_copy(snapshot, stack);
+            if relocated_stacks.is_empty()
                 && let Some(revision) = &snapshot.revision
                 && revision.former_owner(address).is_some()
             {
-                heirs = revision.heirs(stack.id);
+                relocated_stacks = revision.relocated_stacks(stack.id);
             }
             return Some(Self {
                 stack: stack.id,
-                heirs,
+                relocated_stacks,
                 revision: None,
             });
         }
@@ -127,7 +129,7 @@ impl<'a> FormerOwner<'a> {
         let stack = revision.former_owner(address)?;
         Some(Self {
             stack,
-            heirs: revision.heirs(stack),
+            relocated_stacks: revision.relocated_stacks(stack),
             revision: snapshot.base_of(stack),
         })
     }
@@ -182,8 +184,8 @@ fn state_findings(
 ) -> Vec<Finding> {
     let owner = former.stack;
     let name = quote(address.describe(&snapshot.root));
-    let describe = |reader: RowRef| match former.heirs.len() {
-        1 if takes_other_state(snapshot, &former.heirs) => (
+    let describe = |reader: RowRef| match former.relocated_stacks.len() {
+        1 if takes_other_state(snapshot, &former.relocated_stacks) => (
             format!(
                 "{owner} used to write the state {name}, but now points to another stack's state"
             ),
@@ -193,7 +195,7 @@ fn state_findings(
             format!("{owner} used to write the state {name}, but its backend has changed"),
             Add::Update(
                 vec![reader.stack],
-                ConsumerUpdate::NewState(former.heirs.clone()),
+                ConsumerUpdate::NewState(former.relocated_stacks.clone()),
             )
             .into(),
         ),
@@ -234,7 +236,7 @@ fn state_findings(
             .with_step(help);
         let stored = former.revision.is_none().then_some(owner);
         finding.further_sources.extend(stored);
-        finding.moved_stacks.clone_from(&former.heirs);
+        finding.moved_stacks.clone_from(&former.relocated_stacks);
         Some(finding)
     });
     findings.collect()
@@ -254,7 +256,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         } else {
             ("uses", "that object will be gone")
         };
-        let doubt = used.doubt.as_ref();
+        let uncertainty = used.uncertainty.as_ref();
         let assumption = [snapshot.stacks.get_lazy(user), revision.find_deleted(owner)]
             .into_iter()
             .flatten()
@@ -271,7 +273,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
             .with_caveats(assumption)
-            .with_caveats(doubt.map(|it| {
+            .with_caveats(uncertainty.map(|it| {
                 FindingNote::from(format!("couldn't determine whether {user} still needs it"))
                     .because(it)
             }))

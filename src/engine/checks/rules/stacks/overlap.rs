@@ -20,7 +20,7 @@ use gantrycd_plan::{Action, OverlapUse, object_noun};
 
 use super::harm_wording::describe_change;
 use crate::model::steps::Step;
-use crate::model::{Audience, Check, Finding};
+use crate::model::{Check, Finding, NoteVisibility};
 use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
 
 /// The phrases that the checks for overlaps share.
@@ -74,7 +74,7 @@ fn join_by_block<'a>(all: impl Iterator<Item = OverlapWording<'a>>) -> Vec<Overl
         let key = (
             wording.location.clone(),
             conflict.harm,
-            conflict.victims.first().party.stack.is_elsewhere(),
+            conflict.consumers.first().party.stack.is_elsewhere(),
             is_removal.then_some(wording.cause),
         );
         let first = *positions.entry(key).or_insert(joined.len());
@@ -105,8 +105,8 @@ impl<'a> OverlapWording<'a> {
     /// Whether this finding names each victim of another overlap.
     fn covers(&self, other: &Conflict) -> bool {
         other
-            .victims
-            .difference(&self.conflict.victims)
+            .consumers
+            .difference(&self.conflict.consumers)
             .all(|party| party == self.cause.into())
     }
 
@@ -116,9 +116,9 @@ impl<'a> OverlapWording<'a> {
         (self.describe_endpoint().into_iter())
             .fold(finding, Finding::with_detail)
             .with_notes(self.describe_shared_block())
-            .with_notes_for(Audience::Messages, self.describe_resource())
-            .with_victims(self.conflict, |victim| {
-                format!("{} {verb}", self.snapshot.describe_party(victim.party))
+            .with_notes_for(NoteVisibility::Messages, self.describe_resource())
+            .with_consumers(self.conflict, |consumer| {
+                format!("{} {verb}", self.snapshot.describe_party(consumer.party))
             })
     }
 
@@ -171,7 +171,7 @@ impl<'a> OverlapWording<'a> {
 
     /// The step if the victims need an object that the cause removes.
     pub(super) fn advise_on_removal(&self) -> Step {
-        let consumers = self.conflict.victim_stacks();
+        let consumers = self.conflict.consumer_stacks();
         match self.snapshot.row(self.cause).change.action {
             Action::Destroy => advise_on_deletion(self.snapshot, self.cause, consumers),
             // An edit of its key has the same effect as a replacement.
@@ -184,8 +184,11 @@ impl<'a> OverlapWording<'a> {
     }
 
     /// Whether a victim already uses the key in its state.
-    pub(super) fn has_recorded_victim(&self) -> bool {
-        self.conflict.victims.iter().any(|victim| !victim.is_new)
+    pub(super) fn has_recorded_consumer(&self) -> bool {
+        self.conflict
+            .consumers
+            .iter()
+            .any(|consumer| !consumer.is_new)
     }
 
     /// The word for the slot, the child or the parent.
@@ -207,7 +210,7 @@ impl<'a> OverlapWording<'a> {
 
     /// The number and the list of the names of the other stacks.
     pub(super) fn stack_names(&self) -> (usize, String) {
-        let stacks = self.conflict.victim_stacks();
+        let stacks = self.conflict.consumer_stacks();
         (stacks.len(), describe_stacks(&stacks))
     }
 
@@ -215,10 +218,10 @@ impl<'a> OverlapWording<'a> {
     pub(super) fn row_names(&self) -> String {
         let names = self
             .conflict
-            .victims
+            .consumers
             .iter()
-            .map(|victim| self.snapshot.describe_party(victim.party));
-        join_briefly(self.conflict.victims.len(), names)
+            .map(|consumer| self.snapshot.describe_party(consumer.party));
+        join_briefly(self.conflict.consumers.len(), names)
     }
 }
 

@@ -78,7 +78,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     if used.rule().is_range && used.action == Action::Create {
         return Some(range_finding(wording));
     }
-    let verb = if wording.has_recorded_victim() {
+    let verb = if wording.has_recorded_consumer() {
         "manages it"
     } else {
         "creates it too"
@@ -89,7 +89,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .with_notes(used.rule().note.map(String::from));
 
     let finding = if used.is_further_key() {
-        with_lookup_doubt(finding)
+        with_lookup_uncertainty(finding)
     } else {
         finding
     };
@@ -99,7 +99,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         cause,
         ..
     } = wording;
-    let other = conflict.victim_rows().next()?;
+    let other = conflict.consumer_rows().next()?;
     Some(match used.action {
         Action::Destroy => wording
             .with_removal(finding)
@@ -121,13 +121,13 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         }
         _ => finding
             .with_essentials(["they overwrite each other's changes"])
-            .with_step(advise_release(snapshot, cause, conflict.victim_rows())),
+            .with_step(advise_release(snapshot, cause, conflict.consumer_rows())),
     })
 }
 
 fn range_finding(wording: &OverlapWording) -> Finding {
     let (_, stacks) = wording.stack_names();
-    let apply = if wording.has_recorded_victim() {
+    let apply = if wording.has_recorded_consumer() {
         "next"
     } else {
         "second"
@@ -138,12 +138,12 @@ fn range_finding(wording: &OverlapWording) -> Finding {
         .with_summary(format!("it overlaps the range of {}", wording.row_names()))
         .with_step(Target::for_row(wording.snapshot, wording.cause).revise(Revision::OtherRange));
     if wording.used.is_further_key() {
-        return with_lookup_doubt(finding);
+        return with_lookup_uncertainty(finding);
     }
     finding
 }
 
-fn with_lookup_doubt(finding: Finding) -> Finding {
+fn with_lookup_uncertainty(finding: Finding) -> Finding {
     finding.with_severity(Severity::Warning).with_caveats([
         "both stacks get the same value from a data source, unless its result has changed \
              since the last apply",
@@ -155,7 +155,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
     let object = name_object(wording.snapshot, wording.cause, noun);
     let (count, stacks) = wording.stack_names();
     let manages = if count == 1 { "manages" } else { "manage" };
-    match (harm, wording.has_recorded_victim()) {
+    match (harm, wording.has_recorded_consumer()) {
         (Harm::Destroys, _) => {
             format!(
                 "The next apply destroys {} managed by {stacks}",
@@ -178,7 +178,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
 fn describe_slot(wording: &OverlapWording) -> String {
     let rule = wording.used.rule();
     let others = wording.row_names();
-    let ending = if wording.conflict.victims.len() == 1 {
+    let ending = if wording.conflict.consumers.len() == 1 {
         "s"
     } else {
         ""
@@ -209,7 +209,7 @@ fn describe_slot(wording: &OverlapWording) -> String {
         Some("server") => " per server",
         _ => "",
     };
-    let conflict = if wording.has_recorded_victim() {
+    let conflict = if wording.has_recorded_consumer() {
         format!("already manage{ending} it")
     } else {
         format!("create{ending} one too")

@@ -56,7 +56,7 @@
 mod elsewhere;
 
 use crate::model::codes;
-use crate::remedies::own_state::Departure;
+use crate::remedies::own_state::StackToRelocate;
 use std::cell::LazyCell;
 use std::collections::HashMap;
 
@@ -81,13 +81,13 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let (between_repositories, local): (Vec<_>, Vec<_>) = (conflicts.iter())
         .filter(|conflict| conflict.subject == ConflictSubject::State)
-        .partition(|conflict| conflict.victims.first().party.stack.is_elsewhere());
+        .partition(|conflict| conflict.consumers.first().party.stack.is_elsewhere());
     let (overwrites, destructions): (Vec<_>, Vec<_>) =
         local.into_iter().partition(|conflict| conflict.is_mutual());
     let causes = destructions.iter().map(|it| (it.causes[0].stack, *it));
     let mut worst: HashMap<_, _> = causes.into_iter().collect();
     for conflict in &destructions {
-        for stack in conflict.victim_stacks() {
+        for stack in conflict.consumer_stacks() {
             worst.entry(stack).or_insert(conflict);
         }
     }
@@ -96,8 +96,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         let id = own.causes[0].stack;
         let conflict = worst.get(&id).unwrap_or(own);
         let count = overwrites.len();
-        let total =
-            (own.victims.len() > 1).then(|| format!("{count} stacks in total write to this state"));
+        let total = (own.consumers.len() > 1)
+            .then(|| format!("{count} stacks in total write to this state"));
         let finding =
             describe(snapshot, id, conflict, &destructions, &abandoned)?.with_notes(total);
         Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
@@ -116,7 +116,7 @@ fn describe(
     abandoned: &[AbandonedState],
 ) -> Option<Finding> {
     let cause = conflict.causes[0].stack;
-    let (other, victim) = match conflict.victims.first().party.stack {
+    let (other, consumer) = match conflict.consumers.first().party.stack {
         first if cause == id => (first, first),
         _ => (cause, id),
     };
@@ -135,9 +135,9 @@ fn describe(
             )
     } else {
         let destroyed = conflict
-            .victims
+            .consumers
             .iter()
-            .filter(|it| it.party.stack == victim);
+            .filter(|it| it.party.stack == consumer);
         let destroyed: Vec<_> = destroyed.filter_map(|it| it.part.as_ref()).collect();
         let resources = count_noun(destroyed.len(), "resource");
         let title = if cause == id {
@@ -160,8 +160,8 @@ fn describe(
     let others = prefix_in_use(snapshot.stacks.lazy(other));
     let is_prefix = own.is_some() && own == others;
     let is_one_sided =
-        !conflict.is_mutual() && destructions.iter().all(|it| it.causes[0].stack != victim);
-    let departure = Departure::prove(
+        !conflict.is_mutual() && destructions.iter().all(|it| it.causes[0].stack != consumer);
+    let departure = StackToRelocate::prove(
         snapshot,
         &[id, other],
         is_one_sided.then_some(cause),

@@ -63,14 +63,16 @@ use std::cmp::Reverse;
 
 use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations, stack_moves};
 use gantrycd_base::text::{quote, quote_briefly};
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim, slot_overlaps};
+use gantrycd_claims::{
+    AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack, Timing, slot_overlaps,
+};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
-use gantrycd_plan::moves::{Arrival, MovedObject};
+use gantrycd_plan::moves::{DestinationAction, MovedObject};
 
 use super::harm_wording::describe_change;
 use crate::model::{Check, CheckScope, Finding, Fix, Severity};
-use crate::remedies::moves::Handover;
+use crate::remedies::moves::MoveAdvisor;
 use problem::MoveProblem;
 
 pub(crate) const CHECK: Check = Check {
@@ -101,7 +103,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             snapshot,
             found,
             problems: &problems,
-            handover: Handover::new(snapshot, found),
+            handover: MoveAdvisor::new(snapshot, found),
         };
         // The gate of the old stack must see its destruction, also if the new stack has a worse
         // problem.
@@ -134,7 +136,8 @@ fn has_other_finding(snapshot: &Snapshot, found: &StackMove, object: &MovedObjec
         .duplicates_of_row(row)
         .flat_map(|(it, _)| &it.conflicts);
     let mut conflicts = duplicates.chain(slot_overlaps(&snapshot.claims, row));
-    object.arrival == Arrival::Imported && conflicts.any(|it| it.harm == Some(Harm::Destroys))
+    object.arrival == DestinationAction::Imported
+        && conflicts.any(|it| it.harm == Some(Harm::Destroys))
 }
 
 /// The problems of one move, the worst first.
@@ -142,7 +145,7 @@ struct MoveReport<'a> {
     snapshot: &'a Snapshot,
     found: &'a StackMove,
     problems: &'a [MoveProblem<'a>],
-    handover: Handover<'a>,
+    handover: MoveAdvisor<'a>,
 }
 
 impl MoveReport<'_> {
@@ -199,7 +202,7 @@ impl MoveReport<'_> {
         let finding = finding
             .with_severity(main.severity_in(stack))
             .with_essentials(main.describe_harm(snapshot))
-            .with_caveats(main.describe_doubts())
+            .with_caveats(main.describe_uncertainties())
             .with_notes(others);
         let finding = match main.import_harm() {
             Some(harm) if !main.object.is_destroyed => {
@@ -230,12 +233,12 @@ impl MoveReport<'_> {
         let &StackMove { from, to, .. } = self.found;
         let alike = self.problems.iter().filter(|it| it.harm() == main.harm());
         let rows = alike.map(|problem| RowOrStack::from(self.found.old_row(problem.object)));
-        let (causes, victims) = if main.object.is_destroyed {
-            (rows.collect(), vec![Victim::new(to, true)])
+        let (causes, consumers) = if main.object.is_destroyed {
+            (rows.collect(), vec![AffectedConsumer::new(to, true)])
         } else {
             (
                 [to.into()].into(),
-                rows.map(|row| Victim::new(row, false)).collect(),
+                rows.map(|row| AffectedConsumer::new(row, false)).collect(),
             )
         };
         let mut waits = self.problems.iter().filter_map(MoveProblem::waiting_stack);
@@ -244,7 +247,7 @@ impl MoveReport<'_> {
             subject: ConflictSubject::Move { from, to, waiting },
             causes,
             harm: main.harm(),
-            victims: victims.into(),
+            consumers: consumers.into(),
             timing: Timing::AfterApply,
         }
     }

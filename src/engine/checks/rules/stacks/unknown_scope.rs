@@ -42,7 +42,7 @@
 //! }
 //! ```
 
-mod namesakes;
+mod name_index;
 mod typed_blocks;
 mod wording;
 
@@ -58,7 +58,7 @@ use rayon::prelude::*;
 
 use crate::fixes::ignore_comment_fix;
 use crate::model::{Check, CheckScope, Finding, Fix, Severity, codes};
-use namesakes::Namesakes;
+use name_index::NameIndex;
 use typed_blocks::TypedBlock;
 use wording::ScopeWording;
 
@@ -78,7 +78,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let names = UnscopedNames::new(&snapshot.claims);
     let taken = list_set_scopes(snapshot);
     let blocks = TypedBlock::list(snapshot);
-    let mut namesakes = Namesakes::new(snapshot);
+    let mut name_index = NameIndex::new(snapshot);
     let mut findings = Vec::new();
     let mut marked = BTreeMap::<StackId, Vec<&TypedBlock>>::new();
     for block in &blocks {
@@ -88,7 +88,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             Some(collision) => {
                 Some(ScopeWording::new(snapshot, &collision, &taken).finding_at(block))
             }
-            None => namesakes.check(block, &taken),
+            None => name_index.check(block, &taken),
         };
         if let Some(finding) = finding {
             findings.push(finding);

@@ -278,14 +278,14 @@ impl SourceSearch<'_> {
     fn add_parts(&mut self, context: SourceContext, collection: &Expression) -> Option<()> {
         let mut result = Some(());
         for (index, element) in (0..).zip(collection.elements()) {
-            if self.is_cut() {
+            if self.is_truncated() {
                 break;
             }
             let flow = context.flow.below(Some(InstanceKey::Index(index)));
             result = self.add(context.with(&flow), element, &[]).and(result);
         }
         for entry in collection.entries() {
-            if self.is_cut() {
+            if self.is_truncated() {
                 break;
             }
             let flow = context
@@ -296,7 +296,7 @@ impl SourceSearch<'_> {
             }
             result = self.add(context.with(&flow), &entry.value, &[]).and(result);
         }
-        if self.is_cut() {
+        if self.is_truncated() {
             self.found
                 .known
                 .push(context.scope.evaluate_source(collection));

@@ -17,9 +17,9 @@ use gantrycd_identity::{Address, ProviderRules};
 
 use crate::evaluation::{Evaluations, Guesses, Instance};
 use crate::model::{Place, PlaceMatch, Stack};
-use crate::moves::likeness::compare_names;
-use crate::moves::pasted_block::{BlockLikeness, PastedBlock};
-use crate::moves::signs::first_unread_call;
+use crate::moves::fingerprints::first_unread_call;
+use crate::moves::pasted_block::{BlockSimilarity, PastedBlock};
+use crate::moves::similarity::compare_names;
 use crate::predict::with_evaluations;
 
 use super::instances::have_same_kinds_of_keys;
@@ -58,7 +58,7 @@ fn pair_resources(
     let mut found = Vec::new();
     for block in pasted
         .iter()
-        .filter(|it| it.likeness >= BlockLikeness::Likely)
+        .filter(|it| it.similarity >= BlockSimilarity::Likely)
     {
         let mut objects = Vec::new();
         let mut has_other_name = false;

@@ -12,8 +12,8 @@
 use std::sync::Arc;
 
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRole};
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::replacement::ArgumentChange;
-use gantrycd_identity::stand_in::has_stand_in;
 use gantrycd_identity::template::{at_path, split_path, unknown};
 use gantrycd_identity::{
     Address, IdOrigin, ImportEffects, ImportRefusal, OnConflict, PlacementPart, ProviderRules,
@@ -25,54 +25,59 @@ use super::MoveSearch;
 use super::loss::find_loss;
 use crate::evaluation::Evaluations;
 use crate::model::{
-    Action, Doubt, ImportRisks, OverlapUse, PendingImport, Stack, overlap_uses_of_row,
+    Action, ImportRisks, OverlapUse, PendingImport, Stack, Uncertainty, overlap_uses_of_row,
 };
-use crate::moves::likeness::compare_arguments;
-use crate::moves::moved_object::{Arrival, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
-use crate::moves::signs::MoveSign;
+use crate::moves::fingerprints::MoveFingerprint;
+use crate::moves::moved_object::{
+    DestinationAction, Mismatch, MoveEvidence, MovedObject, PlacementMatch,
+};
+use crate::moves::similarity::compare_arguments;
 use crate::predict::{
     explain_regenerated_name, explain_replacement, find_import_risks, find_placement, on_conflict,
     own_placement,
 };
 
 impl MoveSearch<'_, '_, '_> {
-    /// Describes the move of a row to a new resource, with its evidence. `sign` is the hash of an
+    /// Describes the move of a row to a new resource, with its evidence. `fingerprint` is the hash of an
     /// id, a name or an address that both have. Returns `None` if the new resource certainly is
     /// another object.
     pub(super) fn compare(
         &self,
         row: RowId,
         address: &Address,
-        sign: Option<MoveSign>,
+        fingerprint: Option<MoveFingerprint>,
     ) -> Option<MovedObject> {
         let evaluations = self.new_evaluations;
         let recorded = &self.old.record(row)?.row;
         let new_row = self.free.get(address).copied().flatten();
         let placement @ [scope, _] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
-        let has_id = matches!(sign, Some(MoveSign::Id(_)));
+        let has_id = matches!(fingerprint, Some(MoveFingerprint::Id(_)));
         let is_name_open =
-            sign.is_some_and(|it| it.is_block()) && self.is_name_open(recorded, address);
+            fingerprint.is_some_and(|it| it.is_block()) && self.is_name_open(recorded, address);
         if !is_name_open && self.has_different_id(row, new_row)
             || !has_id && placement.contains(&PlacementMatch::Different)
         {
             return None;
         }
         let new_block = evaluations.find_resource(address);
-        let mut doubt = None;
-        let mut evidence = match sign {
-            Some(MoveSign::Id(_)) => MoveEvidence::Id,
-            Some(MoveSign::ImportId(_)) if scope == PlacementMatch::Same => MoveEvidence::Id,
-            Some(MoveSign::ImportId(_)) => MoveEvidence::Name,
+        let mut uncertainty = None;
+        let mut evidence = match fingerprint {
+            Some(MoveFingerprint::Id(_)) => MoveEvidence::Id,
+            Some(MoveFingerprint::ImportId(_)) if scope == PlacementMatch::Same => MoveEvidence::Id,
+            Some(MoveFingerprint::ImportId(_)) => MoveEvidence::Name,
             _ if is_name_open => MoveEvidence::Address,
             _ if self.has_other_keys(row, new_row) => return None,
-            Some(MoveSign::Name(_) | MoveSign::Block(_) | MoveSign::Type(_)) | None => {
-                let likeness = compare_arguments(evaluations, recorded, address)?;
-                if likeness.has_unknown_name {
-                    doubt = Some(Doubt::UnknownName(address.to_string().into()));
+            Some(
+                MoveFingerprint::Name(_) | MoveFingerprint::Block(_) | MoveFingerprint::Type(_),
+            )
+            | None => {
+                let similarity = compare_arguments(evaluations, recorded, address)?;
+                if similarity.has_unknown_name {
+                    uncertainty = Some(Uncertainty::UnknownName(address.to_string().into()));
                 }
-                match (sign, likeness.is_named) {
-                    (None, _) => MoveEvidence::Company,
+                match (fingerprint, similarity.is_named) {
+                    (None, _) => MoveEvidence::AccompaniesMove,
                     (Some(_), true) => MoveEvidence::Name,
                     (Some(_), false) => MoveEvidence::Address,
                 }
@@ -83,10 +88,10 @@ impl MoveSearch<'_, '_, '_> {
         let is_other_object = self.new.is_ignored(new_block)
             && (self.new.uses_emulator || self.old.rows[row].change.action == Action::Forget);
         if !has_id && placement.contains(&PlacementMatch::Unlikely) || is_other_object {
-            evidence = MoveEvidence::Company;
+            evidence = MoveEvidence::AccompaniesMove;
         }
         Some(MovedObject {
-            doubt,
+            uncertainty,
             ..self.describe_pair(row, recorded, address, evidence)
         })
     }
@@ -112,7 +117,7 @@ impl MoveSearch<'_, '_, '_> {
             evidence,
             placement,
             import_id: find_import_id(self.new_evaluations, recorded, address),
-            doubt: None,
+            uncertainty: None,
             mismatch: None,
             risks: ImportRisks::default(),
             loss: None,
@@ -131,16 +136,16 @@ impl MoveSearch<'_, '_, '_> {
                 find_import_risks(evaluations, address, record.map(|it| &it.row))
             }
         };
-        if object.arrival == Arrival::Imported
+        if object.arrival == DestinationAction::Imported
             && self.new.plan.is_none()
             && let Some(record) = self.old.record(object.old_row)
             && let Some(path) = find_replacing_argument(evaluations, &record.row, address)
         {
-            object.arrival = Arrival::Replaced(format!("`{path}` changes"));
+            object.arrival = DestinationAction::Replaced(format!("`{path}` changes"));
             object.mismatch = Some(Mismatch::OtherValues);
         }
-        if object.arrival == Arrival::Imported && !object.risks.unread.is_empty() {
-            object.arrival = Arrival::ImportedInPart;
+        if object.arrival == DestinationAction::Imported && !object.risks.unread.is_empty() {
+            object.arrival = DestinationAction::ImportedInPart;
         }
         object
     }
@@ -190,7 +195,7 @@ impl MoveSearch<'_, '_, '_> {
         claims.is_some_and(|(old, new)| {
             let are_comparable = [old, new]
                 .iter()
-                .all(|it| it.origin == IdOrigin::Discovered && !has_stand_in(&it.id));
+                .all(|it| it.origin == IdOrigin::Discovered && !has_placeholder(&it.id));
             are_comparable && old.id != new.id
         })
     }
@@ -239,7 +244,7 @@ impl MoveSearch<'_, '_, '_> {
         if ResourceType::find(&address.resource_type).is_scope {
             return PlacementMatch::Same;
         }
-        let (old, mismatch) = match recorded.filter(|text| !has_stand_in(text)) {
+        let (old, mismatch) = match recorded.filter(|text| !has_placeholder(text)) {
             Some(text) => (Some(text.into()), PlacementMatch::Different),
             // The old block is gone, and has probably set the same value.
             None if own_placement(self.new_evaluations, address, part).is_some()
@@ -257,33 +262,35 @@ impl MoveSearch<'_, '_, '_> {
         match old.zip(find_placement(self.new_evaluations, address, part)) {
             Some((old, new)) if old == new => PlacementMatch::Same,
             // A label may stand for any id.
-            Some((old, new)) if has_stand_in(&old) == has_stand_in(&new) => mismatch,
+            Some((old, new)) if has_placeholder(&old) == has_placeholder(&new) => mismatch,
             _ => PlacementMatch::Unknown,
         }
     }
 
-    fn find_arrival(&self, recorded: &StateRow, address: &Address) -> Arrival {
+    fn find_arrival(&self, recorded: &StateRow, address: &Address) -> DestinationAction {
         let imports = &self.new.imports;
         match imports.by_address.get(address) {
             Some(PendingImport {
                 replacement: Some(cause),
                 ..
-            }) => Arrival::Replaced(cause.clone()),
-            Some(_) if self.new.plan.is_some() => Arrival::Imported,
+            }) => DestinationAction::Replaced(cause.clone()),
+            Some(_) if self.new.plan.is_some() => DestinationAction::Imported,
             Some(_) => {
                 let evaluations = self.new_evaluations;
                 let cause = explain_replacement(evaluations, recorded, address).or_else(|| {
                     explain_regenerated_name(evaluations, recorded, address, &self.regenerated)
                 });
-                cause.map_or(Arrival::Imported, Arrival::Replaced)
+                cause.map_or(DestinationAction::Imported, DestinationAction::Replaced)
             }
             None if imports.is_partial && !self.new.imports_of(address).is_empty() => {
-                Arrival::Imported
+                DestinationAction::Imported
             }
             None => {
                 let new_row = self.free.get(address).copied().flatten();
                 let of_row = new_row.and_then(|row| find_conflict(self.new, row));
-                Arrival::Created(of_row.or_else(|| on_conflict(self.new_evaluations, address)))
+                DestinationAction::Created(
+                    of_row.or_else(|| on_conflict(self.new_evaluations, address)),
+                )
             }
         }
     }

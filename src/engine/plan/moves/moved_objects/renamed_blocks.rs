@@ -16,9 +16,9 @@ use std::collections::BTreeMap;
 use gantrycd_identity::{Address, PlacementPart};
 use gantrycd_inputs::project::RowId;
 
-use crate::moves::likeness::{Likeness, Pairing, compare_arguments, pair};
 use crate::moves::moved_object::{Mismatch, MoveEvidence, MovedObject, PlacementMatch};
-use crate::moves::pasted_block::{BlockLikeness, PastedBlock};
+use crate::moves::pasted_block::{BlockSimilarity, PastedBlock};
+use crate::moves::similarity::{Pairing, Similarity, compare_arguments, pair};
 
 use super::MoveSearch;
 use super::loss::find_loss;
@@ -32,8 +32,8 @@ impl MoveSearch<'_, '_, '_> {
         let unpaired = self.unpaired_rows();
         let mut refuted = Vec::new();
         for block in pasted {
-            if block.likeness == BlockLikeness::OtherDescription {
-                self.doubt_addresses_in(block);
+            if block.similarity == BlockSimilarity::OtherDescription {
+                self.weaken_address_matches_in(block);
                 continue;
             }
             let mut targets = Vec::new();
@@ -45,7 +45,7 @@ impl MoveSearch<'_, '_, '_> {
                 continue;
             }
             let compare = |search: &Self, row, address: &Address| {
-                let mut object = search.compare_pasted(row, address, block.likeness)?;
+                let mut object = search.compare_pasted(row, address, block.similarity)?;
                 if block.is_ambiguous {
                     object.mismatch.get_or_insert(Mismatch::EqualBlocks);
                 }
@@ -59,10 +59,10 @@ impl MoveSearch<'_, '_, '_> {
 
     /// Weakens the pairs in a block that only their address supports. Labels such as `this` are too
     /// common to outweigh another description.
-    fn doubt_addresses_in(&mut self, block: &PastedBlock) {
+    fn weaken_address_matches_in(&mut self, block: &PastedBlock) {
         for object in self.found.values_mut() {
             if object.evidence == MoveEvidence::Address && block.declares(&object.new_address) {
-                object.evidence = MoveEvidence::Company;
+                object.evidence = MoveEvidence::AccompaniesMove;
             }
         }
     }
@@ -71,19 +71,22 @@ impl MoveSearch<'_, '_, '_> {
         &self,
         row: RowId,
         address: &Address,
-        likeness: BlockLikeness,
+        similarity: BlockSimilarity,
     ) -> Option<MovedObject> {
-        let evidence = match likeness {
-            BlockLikeness::OtherDescription | BlockLikeness::Common => MoveEvidence::Company,
-            BlockLikeness::Imported => MoveEvidence::Import,
-            BlockLikeness::Likely | BlockLikeness::Same => MoveEvidence::Arguments,
+        let evidence = match similarity {
+            BlockSimilarity::OtherDescription | BlockSimilarity::Common => {
+                MoveEvidence::AccompaniesMove
+            }
+            BlockSimilarity::Imported => MoveEvidence::Import,
+            BlockSimilarity::Likely | BlockSimilarity::Same => MoveEvidence::Arguments,
         };
         if let Some(object) = self.compare(row, address, None) {
             return Some(MovedObject { evidence, ..object });
         }
         // The same text gives another object, as beside another `local.prefix`. That is no move to
         // finish, but the user may not expect to lose the data.
-        if likeness != BlockLikeness::Same || find_loss(self.new_evaluations, address).is_none() {
+        if similarity != BlockSimilarity::Same || find_loss(self.new_evaluations, address).is_none()
+        {
             return None;
         }
         let recorded = &self.old.record(row)?.row;
@@ -103,12 +106,12 @@ impl MoveSearch<'_, '_, '_> {
     /// apart.
     pub(super) fn pair_by_values(&mut self) {
         let rows = self.unpaired_rows();
-        for (row, address, likeness) in self.pair_by_type(rows, |it| it.is_distinct()) {
+        for (row, address, similarity) in self.pair_by_type(rows, |it| it.is_distinct()) {
             let Some(mut object) = self.compare(row, &address, None) else {
                 continue;
             };
             if object.placement <= PlacementMatch::Unknown {
-                object.evidence = if likeness.is_named {
+                object.evidence = if similarity.is_named {
                     MoveEvidence::Name
                 } else {
                     MoveEvidence::Arguments
@@ -130,8 +133,8 @@ impl MoveSearch<'_, '_, '_> {
     fn pair_by_type(
         &self,
         rows: impl IntoIterator<Item = RowId>,
-        is_enough: fn(&Likeness) -> bool,
-    ) -> Vec<(RowId, Address, Likeness)> {
+        is_enough: fn(&Similarity) -> bool,
+    ) -> Vec<(RowId, Address, Similarity)> {
         let mut by_type = BTreeMap::<&str, (Vec<RowId>, Vec<&Address>)>::new();
         for row in rows {
             let resource_type = &self.old.address(row).resource_type;
@@ -146,12 +149,12 @@ impl MoveSearch<'_, '_, '_> {
         for (rows, free) in by_type.values() {
             let pairings = pair(self.new_evaluations, rows, free, |row, address| {
                 let recorded = &self.old.record(*row)?.row;
-                let likeness = compare_arguments(self.new_evaluations, recorded, address);
-                likeness.filter(|it| is_enough(it) && self.compare(*row, address, None).is_some())
+                let similarity = compare_arguments(self.new_evaluations, recorded, address);
+                similarity.filter(|it| is_enough(it) && self.compare(*row, address, None).is_some())
             });
             for (row, pairing) in rows.iter().zip(pairings) {
-                if let Pairing::One(address, likeness) = pairing {
-                    pairs.push((*row, (*address).clone(), likeness));
+                if let Pairing::One(address, similarity) = pairing {
+                    pairs.push((*row, (*address).clone(), similarity));
                 }
             }
         }

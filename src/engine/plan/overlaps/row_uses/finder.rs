@@ -15,7 +15,7 @@ use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use crate::model::{
-    Action, Doubt, Endpoint, GapReason, IdentityAfter, KeyGaps, OverlapUse, StackContext,
+    Action, Endpoint, GapReason, IdentityAfter, KeyGaps, OverlapUse, StackContext, Uncertainty,
 };
 use crate::overlaps::new_names::NameOwners;
 use crate::overlaps::realms::RealmFinder;
@@ -33,7 +33,7 @@ pub(crate) struct OverlapFinder<'a> {
     pub(in crate::overlaps) name_owners: FxHashMap<ArcStr, NameOwners>,
     pub gaps: KeyGaps,
     /// The kinds of slots that the next apply may fill under an unknown key.
-    unknown_slots: Vec<(&'static OverlapRule, Arc<Doubt>)>,
+    unknown_slots: Vec<(&'static OverlapRule, Arc<Uncertainty>)>,
 }
 
 impl<'a> OverlapFinder<'a> {
@@ -128,7 +128,7 @@ impl<'a> OverlapFinder<'a> {
                 .any(|it| it.role() == OverlapRole::Slot && it.stays())
         {
             self.add_unknown_slots(&row.address.resource_type, || {
-                Doubt::UnknownName(row.address.to_string().into())
+                Uncertainty::UnknownName(row.address.to_string().into())
             });
         }
         let source = |input| match row.record {
@@ -216,7 +216,11 @@ impl<'a> OverlapFinder<'a> {
     }
 
     /// Records that the next apply may create any object of a type.
-    pub(crate) fn add_unknown_slots(&mut self, resource_type: &str, doubt: impl Fn() -> Doubt) {
+    pub(crate) fn add_unknown_slots(
+        &mut self,
+        resource_type: &str,
+        uncertainty: impl Fn() -> Uncertainty,
+    ) {
         let ids = OverlapType::find(resource_type)
             .into_iter()
             .flat_map(|it| &it.rules);
@@ -229,7 +233,7 @@ impl<'a> OverlapFinder<'a> {
                 .iter()
                 .any(|(known, _)| std::ptr::eq(*known, rule))
             {
-                self.unknown_slots.push((rule, doubt().into()));
+                self.unknown_slots.push((rule, uncertainty().into()));
             }
         }
     }
@@ -237,12 +241,12 @@ impl<'a> OverlapFinder<'a> {
     /// Adds a doubt to each destroyed slot that the apply may fill again.
     pub(crate) fn finish(self, uses: &mut [OverlapUse]) -> KeyGaps {
         for used in uses.iter_mut().filter(|it| it.action == Action::Destroy) {
-            if let Some((_, doubt)) = self
+            if let Some((_, uncertainty)) = self
                 .unknown_slots
                 .iter()
                 .find(|(it, _)| it.may_meet(used.rule()))
             {
-                used.doubt = Some(doubt.clone());
+                used.uncertainty = Some(uncertainty.clone());
             }
         }
         self.gaps

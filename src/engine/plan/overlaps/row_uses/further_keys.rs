@@ -21,7 +21,7 @@ use std::sync::Arc;
 use gantrycd_identity::overlap::{
     KeyInput, KeySource, KeyValues, OverlapRole, OverlapRule, RuleId,
 };
-use gantrycd_identity::stand_in::lookup_stand_in;
+use gantrycd_identity::placeholder::lookup_placeholder;
 use gantrycd_identity::{IdHash, SENSITIVE, find_ids};
 
 use crate::model::{Action, OverlapUse, UseDetails};
@@ -73,7 +73,7 @@ impl<'a> RowReader<'a, '_> {
                 is_further_key: true,
                 ..UseDetails::default()
             })),
-            doubt: None,
+            uncertainty: None,
         })
     }
 
@@ -86,7 +86,7 @@ impl<'a> RowReader<'a, '_> {
             .map(|(_, id)| id)
             .or_else(|| self.find_hidden_id(path))
         {
-            return Some(values::known(Some(lookup_stand_in(id))));
+            return Some(values::known(Some(lookup_placeholder(id))));
         }
         if !asks {
             return None;

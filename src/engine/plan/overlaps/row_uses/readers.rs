@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use gantrycd_identity::overlap::{KeyInput, KeySource, RuleId};
 
-use crate::model::{Action, Doubt, IdentityAfter, OverlapUse, UseDetails};
+use crate::model::{Action, IdentityAfter, OverlapUse, Uncertainty, UseDetails};
 
 use super::{Keys, RowReader};
 
@@ -35,16 +35,20 @@ impl RowReader<'_, '_> {
         let name = || row.address.to_string().into();
         // A real plan has just read its data sources.
         let is_current = self.stack.plan.is_some() && row.record.is_some();
-        let (keys, source, doubt): (_, KeySource, _) = match rule.keys(&configured) {
+        let (keys, source, uncertainty): (_, KeySource, _) = match rule.keys(&configured) {
             _ if is_current => (old.clone(), &recorded, None),
-            keys if keys.is_empty() => (old.clone(), &recorded, Some(Doubt::UnknownName(name()))),
-            keys => (keys, &configured, row.resolved.extras.doubt.clone()),
+            keys if keys.is_empty() => (
+                old.clone(),
+                &recorded,
+                Some(Uncertainty::UnknownName(name())),
+            ),
+            keys => (keys, &configured, row.resolved.extras.uncertainty.clone()),
         };
         let details = Arc::new(UseDetails {
             scope: self.find_scope(rule, source),
             ..UseDetails::default()
         });
-        let doubt = doubt.map(Arc::new);
+        let uncertainty = uncertainty.map(Arc::new);
         let uses = keys.into_iter().map(|key| OverlapUse {
             row: row.position,
             key,
@@ -56,7 +60,7 @@ impl RowReader<'_, '_> {
             },
             effect: rule.effect,
             details: Some(details.clone()),
-            doubt: doubt.clone(),
+            uncertainty: uncertainty.clone(),
         });
         uses.collect()
     }

@@ -250,7 +250,7 @@ output "id" { value = aws_s3_bucket.logs.id }"#;
         applied,
     ));
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
-    assert!(findings[0].conflict.as_ref().unwrap().is_doubtful());
+    assert!(findings[0].conflict.as_ref().unwrap().is_uncertain());
 }
 
 #[test]

@@ -31,10 +31,10 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
         actions(&workspace(&format!("$0{renamed}"), BUCKET, SHARES_BUCKET)),
         [""; 0]
     );
-    let in_victim = SHARES_BUCKET.replace("resource", "$0resource");
-    assert_eq!(actions(&workspace(&renamed, BUCKET, &in_victim)), [""; 0]);
+    let in_consumer = SHARES_BUCKET.replace("resource", "$0resource");
+    assert_eq!(actions(&workspace(&renamed, BUCKET, &in_consumer)), [""; 0]);
 
-    let unchanged = actions(&workspace(&bucket(""), BUCKET, &in_victim));
+    let unchanged = actions(&workspace(&bucket(""), BUCKET, &in_consumer));
     assert!(unchanged.contains(&"Ignore aws_s3_bucket.b with a comment".to_owned()));
 }
 

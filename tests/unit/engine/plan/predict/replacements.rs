@@ -49,7 +49,10 @@ fn describe(row: &ResolvedRow) -> Option<String> {
     let address = &row.address;
     Some(match row.change.action {
         Action::Replace => format!("{address}: {}", row.change.evidence.describe_cause()?),
-        _ => format!("{address}? {}", row.extras.replacement_doubt?.describe()),
+        _ => format!(
+            "{address}? {}",
+            row.extras.replacement_uncertainty?.describe()
+        ),
     })
 }
 
@@ -166,12 +169,12 @@ fn recorded_zones_count_while_their_data_source_has_no_edit() {
         edit_network("names[count.index]", "names[0]")[0],
         "aws_subnet.s[1]: `availability_zone` changes"
     );
-    let doubts = edit_network(
+    let uncertainties = edit_network(
         r#"state = "available""#,
         r#"exclude_names = ["eu-west-1a"]"#,
     );
     assert_eq!(
-        doubts[0],
+        uncertainties[0],
         "aws_subnet.s[0]? `availability_zone` may differ from the value in the state"
     );
 }
@@ -185,15 +188,18 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
             &network_state(),
         )
     };
-    let doubts = [
+    let uncertainties = [
         "aws_vpc.v? `cidr_block` may differ from the value in the state",
         "aws_subnet.s[0]? `vpc_id` may differ from the value in the state",
         "aws_subnet.s[1]? `vpc_id` may differ from the value in the state",
         "aws_instance.i? `subnet_id` may differ from the value in the state",
     ];
-    assert_eq!(with_variable("{}"), doubts);
+    assert_eq!(with_variable("{}"), uncertainties);
     // The pipeline may override a default.
-    assert_eq!(with_variable(r#"{ default = "10.9.0.0/16" }"#), doubts);
+    assert_eq!(
+        with_variable(r#"{ default = "10.9.0.0/16" }"#),
+        uncertainties
+    );
     assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), [""; 0]);
     let file = "{}\n#- terraform.tfvars\nrange = \"10.9.0.0/16\"";
     assert_eq!(with_variable(file)[0], "aws_vpc.v: `cidr_block` changes");
@@ -201,17 +207,17 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
 
 #[test]
 fn a_data_source_leaves_no_doubt_unless_it_is_new_or_its_result_is_changed() {
-    let doubt = ["aws_instance.i? `ami` may differ from the value in the state"];
+    let uncertainty = ["aws_instance.i? `ami` may differ from the value in the state"];
     assert_eq!(
         edit_network("data.aws_ami.latest.id", "lower(data.aws_ami.latest.id)"),
-        doubt
+        uncertainty
     );
     assert_eq!(
         predict(
             &NETWORK.replace("latest", "other"),
             &network_state().replace("data.aws_ami.latest", "data.aws_x.x")
         ),
-        doubt
+        uncertainty
     );
 }
 
@@ -236,10 +242,10 @@ fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement
             &unedited.replace("8, count.index", "8, 5 * count.index"),
             &state,
         );
-        let doubt = doubted
+        let uncertainty = doubted
             .map(|it| format!("aws_instance.i? `{it}` may differ from the value in the state"));
         assert_eq!(found[0], "aws_subnet.s[1]: `cidr_block` changes");
-        assert_eq!(found.get(1), doubt.as_ref(), "{ami}, {subnet}");
+        assert_eq!(found.get(1), uncertainty.as_ref(), "{ami}, {subnet}");
     }
 }
 

@@ -48,7 +48,7 @@ pub(super) fn findings(
     for mut reads in by_pair.into_values() {
         reads.sort_by(|a, b| a.location.cmp(&b.location));
         let EarlyRead { conflict, .. } = reads[0];
-        let owner = conflict.victims.first().party.stack;
+        let owner = conflict.consumers.first().party.stack;
         let key = (reads[0].location.clone(), owner, cycles.find(conflict));
         by_location.entry(key).or_default().push(reads);
     }
@@ -61,7 +61,7 @@ pub(super) fn findings(
 fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycles) -> Finding {
     let first = &by_reader[0][0];
     let further = &by_reader[0][1..];
-    let owner = first.conflict.victims.first().party.stack;
+    let owner = first.conflict.consumers.first().party.stack;
     let readers: Vec<_> = by_reader
         .iter()
         .map(|reads| reads[0].conflict.causes[0])
@@ -102,7 +102,7 @@ impl<'a> EarlyRead<'a> {
                 (location, format!("the {noun} {}", quote(&read.name)))
             }
             ConflictSubject::Order(WaitReason::NewTags) => {
-                let noun = snapshot.noun(conflict.victims.first().party.row()?);
+                let noun = snapshot.noun(conflict.consumers.first().party.row()?);
                 (
                     snapshot.target_location(conflict.causes[0])?,
                     format!("the new tag to the {noun}"),

@@ -13,7 +13,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
-use gantrycd_claims::{Conflict, ConflictSubject, Victim, WaitReason};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, WaitReason};
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::Action;
 
@@ -51,7 +51,7 @@ pub(super) fn finding(
             "this data source finds nothing".to_owned(),
         ),
         Some(OverlapRole::Content) => {
-            let parent = conflict.victim_rows().next()?;
+            let parent = conflict.consumer_rows().next()?;
             let parent = snapshot.noun(parent);
             (
                 "create",
@@ -76,20 +76,20 @@ pub(super) fn finding(
         ),
     };
     let still = if verb == "use" { "still " } else { "" };
-    let ending = if conflict.victim_stacks().len() == 1 {
+    let ending = if conflict.consumer_stacks().len() == 1 {
         "s"
     } else {
         ""
     };
     let title = cycles.title(conflict, &format!("{still}{verb}{ending} {object}"));
     let mut conflict = conflict.clone();
-    for victim in conflict.victims.to_mut() {
-        victim.location = snapshot.target_location(victim.party);
+    for consumer in conflict.consumers.to_mut() {
+        consumer.location = snapshot.target_location(consumer.party);
     }
-    let describe = |victim: &Victim| snapshot.describe_party(victim.party);
+    let describe = |consumer: &AffectedConsumer| snapshot.describe_party(consumer.party);
     let users = join_briefly(
-        conflict.victims.len(),
-        conflict.victims.iter().map(describe),
+        conflict.consumers.len(),
+        conflict.consumers.iter().map(describe),
     );
     let block = snapshot.change_location(cause);
     let mut finding = CHECK
@@ -97,7 +97,7 @@ pub(super) fn finding(
         .with_summary(format!("the change to {users} hasn't been applied yet"))
         .with_essentials([format!("in the wrong order, {risk}")])
         .with_notes(describe_destroyed_users(snapshot, &conflict))
-        .with_victims(&conflict, |it| {
+        .with_consumers(&conflict, |it| {
             format!("{} has to change first", describe(it))
         });
     if !matches!(
@@ -114,7 +114,7 @@ pub(super) fn finding(
 /// a use by destroying the resource that has it.
 fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
     let destroyed: Vec<_> = conflict
-        .victim_rows()
+        .consumer_rows()
         .filter(|row| {
             matches!(
                 snapshot.row(*row).change.action,

@@ -17,7 +17,9 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{OutputRef, Snapshot, ValueEffect, ValueHarm, ValueSource, value_harms};
 use gantrycd_base::text::{describe_stacks, join_briefly, quote, with_article};
-use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef, Victim};
+use gantrycd_claims::{
+    AffectedConsumer, Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef,
+};
 use gantrycd_inputs::project::StackId;
 
 use super::CHECK;
@@ -41,14 +43,14 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
         is_small,
         effect,
     } = &harms[0];
-    let victims = harms.iter().map(|harm| match &harm.effect {
-        ValueEffect::Fails(stack, location) => Victim {
+    let affected_consumers = harms.iter().map(|harm| match &harm.effect {
+        ValueEffect::Fails(stack, location) => AffectedConsumer {
             location: Some(location.clone()),
-            ..Victim::new(*stack, false)
+            ..AffectedConsumer::new(*stack, false)
         },
-        ValueEffect::Removes { row, .. } => Victim {
+        ValueEffect::Removes { row, .. } => AffectedConsumer {
             location: snapshot.target_location(*row),
-            ..Victim::new(*row, false)
+            ..AffectedConsumer::new(*row, false)
         },
     });
     let (subject, owner): (_, RowOrStack) = match source {
@@ -58,8 +60,8 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
         ),
         ValueSource::Parameter(row) => (ConflictSubject::PassedValue, (*row).into()),
     };
-    let conflict = Conflict::breaking(subject, owner, victims.collect())?;
-    let stacks = conflict.victim_stacks();
+    let conflict = Conflict::breaking(subject, owner, affected_consumers.collect())?;
+    let stacks = conflict.consumer_stacks();
     let names = describe_stacks(&stacks);
     let (impact, consequence) = match effect {
         ValueEffect::Fails(stack, _) => (
@@ -68,7 +70,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
         ),
         ValueEffect::Removes { row, .. } => {
             let objects = conflict
-                .victims
+                .consumers
                 .iter()
                 .map(|it| snapshot.describe_party(it.party));
             (
@@ -94,8 +96,8 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
             Severity::Warning
         })
         .with_note(consequence)
-        .with_victims(&conflict, |victim| {
-            format!("{} depends on it", snapshot.describe_party(victim.party))
+        .with_consumers(&conflict, |consumer| {
+            format!("{} depends on it", snapshot.describe_party(consumer.party))
         })
         .with_conflict(snapshot, &conflict, vec![owner]);
     if let ValueSource::Output(output) = source {

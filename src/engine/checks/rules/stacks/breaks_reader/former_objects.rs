@@ -11,9 +11,11 @@
 //! The plan of `events` is empty, but that of `billing` fails. Only the older revision shows that
 //! `events` had the topic.
 
-use gantrycd_analysis::{Fate, FormerObject, Snapshot, former_objects, locate_deletion};
+use gantrycd_analysis::{FormerObject, ObjectChange, Snapshot, former_objects, locate_deletion};
 use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
-use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Uncertainty, Victim, WeakUse};
+use gantrycd_claims::{
+    AffectedConsumer, Ambiguity, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
+};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::NodeId;
@@ -23,7 +25,7 @@ use gantrycd_plan::causes::Likelihood;
 use super::CHECK;
 use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_known_site;
-use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Learn, name_stacks};
+use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate, Investigate, name_stacks};
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 
@@ -42,14 +44,14 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let conflict = Conflict::breaking(
         ConflictSubject::FormerObject,
         *owner,
-        former.victims.clone(),
+        former.consumers.clone(),
     )?;
     let is_harmful = conflict.harm.is_some();
     let worst = conflict
-        .victims
+        .consumers
         .iter()
         .filter(|it| it.is_harmed() == is_harmful);
-    let mut stacks: Vec<_> = worst.map(|victim| victim.party.stack).collect();
+    let mut stacks: Vec<_> = worst.map(|consumer| consumer.party.stack).collect();
     stacks.sort_unstable();
     stacks.dedup();
     let names = describe_stacks(&stacks);
@@ -60,34 +62,34 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         (None, Some(resource)) => with_article(object_noun(&resource.resource_type)),
         (None, None) => "an object".to_owned(),
     };
-    let (title, help) = match (former.fate, is_harmful) {
-        (Fate::Relabelled(row), _) => (
+    let (title, help) = match (former.change_kind, is_harmful) {
+        (ObjectChange::Relabelled(row), _) => (
             format!("The next apply destroys and recreates {object} that {names} read{ending}"),
             advise_on_loss(snapshot, row),
         ),
-        (Fate::SecondMatch, _) => (
+        (ObjectChange::SecondMatch, _) => (
             format!(
                 "A lookup in {names} {} because it now also matches {quoted}",
                 if is_harmful { "fails" } else { "may fail" }
             ),
             Add::Update(stacks, ConsumerUpdate::NarrowLookup).into(),
         ),
-        (Fate::NewValue, _) => (
+        (ObjectChange::NewValue, _) => (
             format!(
                 "The new value of {object} makes {names} destroy {}",
-                quote(conflict.victims.first().part.as_deref()?)
+                quote(conflict.consumers.first().part.as_deref()?)
             ),
-            Learn::Plan(stacks).into(),
+            Investigate::Plan(stacks).into(),
         ),
-        (Fate::Leaving, true) => (
+        (ObjectChange::Leaving, true) => (
             format!("This change removes {object} that {names} read{ending}"),
             Add::Update(stacks, ConsumerUpdate::StopUsing(address.to_string())).into(),
         ),
-        (Fate::Gone, true) => (
+        (ObjectChange::Gone, true) => (
             format!("{owner} no longer has {object} that {names} need{ending}"),
             Add::Update(stacks, ConsumerUpdate::CatchUp(address.to_string())).into(),
         ),
-        (Fate::Gone, false) if conflict.victims.iter().all(needs_apply) => (
+        (ObjectChange::Gone, false) if conflict.consumers.iter().all(needs_apply) => (
             format!("{names} still use{ending} the old ID of {object}"),
             Apply {
                 stacks,
@@ -95,25 +97,27 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             }
             .into(),
         ),
-        _ if conflict.victims.iter().all(may_be_duplicate) => (
+        _ if conflict.consumers.iter().all(may_be_duplicate) => (
             format!(
                 "This change destroys {object} that {} may also manage",
                 name_stacks(&stacks)
             ),
-            Learn::WhichStateOwns.into(),
+            Investigate::WhichStateOwns.into(),
         ),
-        _ if conflict.victims.iter().all(may_ask_elsewhere) => (
+        _ if conflict.consumers.iter().all(may_ask_elsewhere) => (
             format!("After this change, {names} may not find {object}"),
-            Learn::Plan(stacks).into(),
+            Investigate::Plan(stacks).into(),
         ),
         _ => (
             format!("This change removes {object} that {names} may need"),
-            Learn::Plan(stacks).into(),
+            Investigate::Plan(stacks).into(),
         ),
     };
     let location = locate_block(snapshot, former).or_else(|| snapshot.target_location(*owner))?;
-    let is_applied = matches!(former.fate, Fate::Gone | Fate::SecondMatch | Fate::NewValue)
-        && snapshot.stacks.lazy(*owner).real_state().is_some();
+    let is_applied = matches!(
+        former.change_kind,
+        ObjectChange::Gone | ObjectChange::SecondMatch | ObjectChange::NewValue
+    ) && snapshot.stacks.lazy(*owner).real_state().is_some();
     let mut finding = CHECK
         .finding(location, capitalize(&title))
         .with_severity(Severity::Warning)
@@ -122,10 +126,10 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
                 .then(|| format!("this change to {quoted} has already been applied in {owner}")),
         )
         .with_step(help)
-        .with_victims(&conflict, describe_use)
+        .with_consumers(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
-    if let Fate::Relabelled(row) = former.fate {
+    if let ObjectChange::Relabelled(row) = former.change_kind {
         finding = finding.with_label(format!("{quoted} has a new address, but no `moved` block"));
         finding = offer_to_keep(snapshot, finding, [row]);
     }
@@ -149,33 +153,33 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     Some(finding)
 }
 
-fn describe_use(victim: &Victim) -> String {
-    let stack = victim.party.stack;
-    match (&victim.doubt, &victim.part) {
-        (Some(HarmDoubt::Weak(WeakUse::OnlyInState)), Some(block)) => {
+fn describe_use(consumer: &AffectedConsumer) -> String {
+    let stack = consumer.party.stack;
+    match (&consumer.uncertainty, &consumer.part) {
+        (Some(HarmUncertainty::Weak(WeakUse::OnlyInState)), Some(block)) => {
             format!("the state of {stack} contains {}", quote(block))
         }
-        _ if may_be_duplicate(victim) => format!("{stack} uses the same name"),
+        _ if may_be_duplicate(consumer) => format!("{stack} uses the same name"),
         _ => format!("{stack} refers to it"),
     }
 }
 
 /// Whether a reader may search in another account, because a scope is unknown. The object of such a
 /// reader may only get other tags, and still exist.
-fn may_ask_elsewhere(victim: &Victim) -> bool {
-    victim.is_read
-        && victim.doubt
-            == Some(HarmDoubt::Weak(WeakUse::Possible(
-                Uncertainty::UnknownScope,
+fn may_ask_elsewhere(consumer: &AffectedConsumer) -> bool {
+    consumer.is_read
+        && consumer.uncertainty
+            == Some(HarmUncertainty::Weak(WeakUse::Possible(
+                Ambiguity::UnknownScope,
             )))
 }
 
-fn may_be_duplicate(victim: &Victim) -> bool {
-    victim.doubt == Some(HarmDoubt::Weak(WeakUse::PossibleDuplicate))
+fn may_be_duplicate(consumer: &AffectedConsumer) -> bool {
+    consumer.uncertainty == Some(HarmUncertainty::Weak(WeakUse::PossibleDuplicate))
 }
 
-fn needs_apply(victim: &Victim) -> bool {
-    victim.doubt == Some(HarmDoubt::Weak(WeakUse::NeedsApply))
+fn needs_apply(consumer: &AffectedConsumer) -> bool {
+    consumer.uncertainty == Some(HarmUncertainty::Weak(WeakUse::NeedsApply))
 }
 
 /// The innermost block of the address, or the line at which the change has deleted it.

@@ -16,17 +16,17 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stacks, quote, with_article};
 use gantrycd_claims::{
-    Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse, empties_object, find_new_read,
-    has_successor, is_bound_to, is_held_by,
+    AffectedConsumer, Confidence, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
+    empties_object, find_new_read, has_successor, is_bound_to, is_held_by,
 };
-use gantrycd_identity::stand_in::readable_id;
+use gantrycd_identity::placeholder::readable_id;
 use gantrycd_plan::Action;
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
 use crate::fixes::keep_fix::{is_kept_by_move, move_step};
 use crate::model::steps::{Add, Apply, ApplyTime, ConsumerUpdate};
-use crate::model::{Audience, Finding, Severity};
+use crate::model::{Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
 
@@ -36,8 +36,8 @@ const MAX_NOTES: usize = 3;
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let owner = conflict.causing_row()?;
     let action = snapshot.row(owner).change.action;
-    let victims = worst_of_each_stack(snapshot, conflict);
-    let first = *victims.first()?;
+    let consumers = worst_of_each_stack(snapshot, conflict);
+    let first = *consumers.first()?;
     let claims = snapshot.claims_of(conflict);
     let is_emptied = empties_object(claims, owner);
     let has_successor = action.removes_object() && has_successor(claims, owner);
@@ -46,17 +46,17 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let argument = harmed_argument(snapshot, first);
     let is_asked_for = argument.is_none() || is_search(snapshot, first);
     let is_read = is_asked_for || first.is_read;
-    let is_renamed = !action.removes_object() && first.grade != Grade::Proven;
+    let is_renamed = !action.removes_object() && first.confidence != Confidence::Proven;
     let noun = snapshot.noun(owner);
     let user = first.party.stack;
     // The title must not state a possible use as a certain one.
-    let alike = victims
+    let alike = consumers
         .iter()
-        .filter(|it| it.grade.is_possible() == first.grade.is_possible());
-    let stacks: Vec<_> = alike.clone().map(|victim| victim.party.stack).collect();
+        .filter(|it| it.confidence.is_possible() == first.confidence.is_possible());
+    let stacks: Vec<_> = alike.clone().map(|consumer| consumer.party.stack).collect();
     let readers =
         alike.filter(|it| harmed_argument(snapshot, it).is_none() || is_search(snapshot, it));
-    let readers: Vec<_> = readers.map(|victim| victim.party.stack).collect();
+    let readers: Vec<_> = readers.map(|consumer| consumer.party.stack).collect();
     let verb = match readers.len() {
         0 => "use",
         count if count == stacks.len() => "read",
@@ -77,19 +77,23 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         Some(_) if is_unbound => Some(format!(
             "the new {noun} has the same ID, but {user} stays attached to the old one"
         )),
-        Some(argument) if argument.starts_with("provider.") && !first.grade.is_possible() => Some(
-            format!("the provider in {user} can then no longer authenticate"),
-        ),
+        Some(argument) if argument.starts_with("provider.") && !first.confidence.is_possible() => {
+            Some(format!(
+                "the provider in {user} can then no longer authenticate"
+            ))
+        }
         // The title says it all.
-        Some(_) if first.grade.is_possible() => None,
+        Some(_) if first.confidence.is_possible() => None,
         Some(_) if !is_read => Some(format!("{user} is left with a reference to the old {noun}")),
-        _ if first.doubt == Some(HarmDoubt::Weak(WeakUse::InList)) => Some(format!(
+        _ if first.uncertainty == Some(HarmUncertainty::Weak(WeakUse::InList)) => Some(format!(
             "the next plan for {failing} then gets a shorter list"
         )),
-        _ if first.doubt.is_some() => Some(format!("the next plan for {failing} may then fail")),
+        _ if first.uncertainty.is_some() => {
+            Some(format!("the next plan for {failing} may then fail"))
+        }
         _ => Some(format!("the next plan for {failing} then fails")),
     };
-    let is_proven = argument.is_none() && !is_emptied && first.doubt.is_none();
+    let is_proven = argument.is_none() && !is_emptied && first.uncertainty.is_none();
     let severity = if is_proven {
         Severity::Error
     } else {
@@ -109,7 +113,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         with_article(noun),
         describe_stacks(&stacks),
         match stacks.len() {
-            _ if first.grade.is_possible() => format!("may {verb}"),
+            _ if first.confidence.is_possible() => format!("may {verb}"),
             1 => format!("{verb}s"),
             _ => verb.to_owned(),
         },
@@ -121,7 +125,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         }
         _ => None,
     };
-    let describe = |victim: &Victim| describe_use(snapshot, victim);
+    let describe = |consumer: &AffectedConsumer| describe_use(snapshot, consumer);
     let is_created_again = is_emptied || is_unbound || is_held && has_successor;
     let is_moved = is_kept_by_move(snapshot, owner);
     let step = match action {
@@ -137,7 +141,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         }
         _ => advise_on_replacement(snapshot, owner, stacks),
     };
-    let way_out = (first.grade == Grade::Named).then(|| {
+    let way_out = (first.confidence == Confidence::Named).then(|| {
         format!(
             "if {user} refers to a different {noun}, add `# gantrycd-ls: allow breaks-reader` \
              above its block"
@@ -162,15 +166,15 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         } else {
             describe_change(snapshot, owner)
         })
-        .with_notes_for(Audience::Messages, object)
+        .with_notes_for(NoteVisibility::Messages, object)
         .with_notes_for(
-            Audience::Messages,
-            victims.iter().take(MAX_NOTES).map(|it| describe(it)),
+            NoteVisibility::Messages,
+            consumers.iter().take(MAX_NOTES).map(|it| describe(it)),
         )
         .with_notes(consequence)
         .with_details(way_out)
         .with_step(step)
-        .with_victims(conflict, describe);
+        .with_consumers(conflict, describe);
     let finding = offer_to_keep(
         snapshot,
         finding,
@@ -180,43 +184,46 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
 }
 
 /// One victim for each stack, from the worst harm to the mildest.
-fn worst_of_each_stack<'a>(snapshot: &Snapshot, conflict: &'a Conflict) -> Vec<&'a Victim> {
-    let rank = |victim: &Victim| {
-        let is_user = harmed_argument(snapshot, victim).is_some();
+fn worst_of_each_stack<'a>(
+    snapshot: &Snapshot,
+    conflict: &'a Conflict,
+) -> Vec<&'a AffectedConsumer> {
+    let rank = |consumer: &AffectedConsumer| {
+        let is_user = harmed_argument(snapshot, consumer).is_some();
         (
-            victim.grade.is_possible(),
-            !victim.is_harmed(),
+            consumer.confidence.is_possible(),
+            !consumer.is_harmed(),
             is_user,
-            victim.doubt.is_some(),
+            consumer.uncertainty.is_some(),
         )
     };
-    let mut victims: Vec<_> = conflict.victims.iter().collect();
-    victims.sort_by_key(|victim| (victim.party.stack, rank(victim)));
-    victims.dedup_by_key(|victim| victim.party.stack);
-    victims.sort_by_key(|victim| rank(victim));
-    victims
+    let mut consumers: Vec<_> = conflict.consumers.iter().collect();
+    consumers.sort_by_key(|consumer| (consumer.party.stack, rank(consumer)));
+    consumers.dedup_by_key(|consumer| consumer.party.stack);
+    consumers.sort_by_key(|consumer| rank(consumer));
+    consumers
 }
 
 /// The argument in which a victim has the id or name of the object. Returns `None` for a block that
 /// asks for the object by its name or id.
-fn harmed_argument<'a>(snapshot: &Snapshot, victim: &'a Victim) -> Option<&'a str> {
-    match find_new_read(&snapshot.claims, victim) {
+fn harmed_argument<'a>(snapshot: &Snapshot, consumer: &'a AffectedConsumer) -> Option<&'a str> {
+    match find_new_read(&snapshot.claims, consumer) {
         Some(_) => None,
-        None => victim.part.as_deref(),
+        None => consumer.part.as_deref(),
     }
 }
 
-fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
-    let name = snapshot.describe_party(victim.party);
-    match &victim.part {
-        _ if is_search(snapshot, victim) => describe_search(snapshot, victim),
-        Some(block) if harmed_argument(snapshot, victim).is_none() => {
+fn describe_use(snapshot: &Snapshot, consumer: &AffectedConsumer) -> String {
+    let name = snapshot.describe_party(consumer.party);
+    match &consumer.part {
+        _ if is_search(snapshot, consumer) => describe_search(snapshot, consumer),
+        Some(block) if harmed_argument(snapshot, consumer).is_none() => {
             format!("{} in {name} reads it", quote(block))
         }
-        Some(attribute) if victim.grade == Grade::Proven => {
+        Some(attribute) if consumer.confidence == Confidence::Proven => {
             format!("{name} refers to it by ID in `{attribute}`")
         }
-        Some(attribute) if victim.is_from_read => format!("{name} refers to it in `{attribute}`"),
+        Some(attribute) if consumer.is_from_read => format!("{name} refers to it in `{attribute}`"),
         Some(attribute) => format!("{name} refers to it by name in `{attribute}`"),
         None => format!("{name} reads it"),
     }

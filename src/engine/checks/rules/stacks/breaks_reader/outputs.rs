@@ -66,19 +66,21 @@ pub(crate) fn owner_finding(
 ) -> Finding {
     let owner = output.owner;
     let name = &output.name;
-    let is_doubtful = conflict.is_doubtful();
+    let is_uncertain = conflict.is_uncertain();
     // The victims that are left out here get their own notes.
-    let victims = conflict
-        .victims
+    let affected_consumers = conflict
+        .consumers
         .iter()
-        .filter(|victim| is_doubtful || victim.doubt.is_none());
-    let readers: Vec<_> = victims.map(|victim| victim.party.stack).collect();
+        .filter(|consumer| is_uncertain || consumer.uncertainty.is_none());
+    let readers: Vec<_> = affected_consumers
+        .map(|consumer| consumer.party.stack)
+        .collect();
     let actor = if output.is_recorded {
         "The next apply"
     } else {
         "This edit"
     };
-    let (breaks, fails) = if is_doubtful {
+    let (breaks, fails) = if is_uncertain {
         ("may break", "may fail")
     } else {
         ("breaks", "fails")
@@ -111,7 +113,7 @@ pub(crate) fn owner_finding(
             output.failing_command(),
         ))
         .with_step(help)
-        .with_victims(conflict, |it| format!("{} reads it", it.party.stack))
+        .with_consumers(conflict, |it| format!("{} reads it", it.party.stack))
         .with_conflict(snapshot, conflict, vec![owner.into()])
 }
 
@@ -124,8 +126,8 @@ fn describe_lost_keys(
 ) -> Option<String> {
     let owner = snapshot.stacks.plan(output.owner);
     let lost = find_lost_keys(owner, &output.name);
-    let lines = conflict.victims.iter().filter_map(|victim| {
-        let location = victim.location.as_ref()?;
+    let lines = conflict.consumers.iter().filter_map(|consumer| {
+        let location = consumer.location.as_ref()?;
         let source = snapshot.source(&location.path)?;
         source.text()[source.line_start(location.span.start) as usize..]
             .lines()

@@ -13,7 +13,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stacks, join_briefly, quote, with_article};
-use gantrycd_claims::{Conflict, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
 use gantrycd_plan::object_noun;
@@ -27,14 +27,14 @@ use crate::rules::stacks::harm_wording::describe_change;
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let owner = conflict.causing_row()?;
     let first = conflict
-        .victims
+        .consumers
         .iter()
-        .min_by_key(|it| it.doubt.is_some())?;
+        .min_by_key(|it| it.uncertainty.is_some())?;
     let reader = first.party.row()?;
     let search_type = SearchType::find(&snapshot.address(reader).resource_type)?;
     let is_removed = snapshot.row(owner).change.action.removes_object();
     let noun = object_noun(search_type.finds);
-    let stacks = conflict.victim_stacks();
+    let stacks = conflict.consumer_stacks();
     let names = describe_stacks(&stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let title = match (search_type.is_list, is_removed) {
@@ -63,7 +63,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     } else {
         format!("no other {noun} matches the lookup, so the next plan for {names} fails")
     };
-    let describe = |victim: &Victim| describe_search(snapshot, victim);
+    let describe = |consumer: &AffectedConsumer| describe_search(snapshot, consumer);
     let others = conflict.causes[1..].iter();
     let others = (others.len() > 0).then(|| {
         let names = others.clone().map(|other| snapshot.describe_party(*other));
@@ -81,7 +81,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_summary(describe(first))
         .with_note(consequence)
         .with_step(step)
-        .with_victims(conflict, describe);
+        .with_consumers(conflict, describe);
     let finding = offer_to_keep(
         snapshot,
         finding,
@@ -91,21 +91,21 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
 }
 
 /// Whether a victim among the readers and users of an object searches for it.
-pub(super) fn is_search(snapshot: &Snapshot, victim: &Victim) -> bool {
-    let row = victim.party.row().filter(|row| !row.stack.is_elsewhere());
-    victim.part.is_some() && row.is_some_and(|row| snapshot.address(row).mode == Mode::Data)
+pub(super) fn is_search(snapshot: &Snapshot, consumer: &AffectedConsumer) -> bool {
+    let row = consumer.party.row().filter(|row| !row.stack.is_elsewhere());
+    consumer.part.is_some() && row.is_some_and(|row| snapshot.address(row).mode == Mode::Data)
 }
 
-pub(super) fn describe_search(snapshot: &Snapshot, victim: &Victim) -> String {
-    let row = victim.party.row();
+pub(super) fn describe_search(snapshot: &Snapshot, consumer: &AffectedConsumer) -> String {
+    let row = consumer.party.row();
     let search = row.and_then(|row| SearchType::find(&snapshot.address(row).resource_type));
     let verb = search.map_or("reads it", |_| "looks it up");
-    format!("{} {verb}", snapshot.describe_party(victim.party))
+    format!("{} {verb}", snapshot.describe_party(consumer.party))
 }
 
 /// Names the tag or attribute by which a victim searches. The value of a tag is never printed.
-fn describe_property(victim: &Victim) -> String {
-    let name = victim.part.as_deref().unwrap_or(FILTER_BLOCK);
+fn describe_property(consumer: &AffectedConsumer) -> String {
+    let name = consumer.part.as_deref().unwrap_or(FILTER_BLOCK);
     match name.strip_prefix(TAG_FILTER) {
         Some(key) => format!("the tag `{key}`"),
         None if name == FILTER_BLOCK => "the tags".to_owned(),

@@ -13,7 +13,7 @@
 
 use gantrycd_analysis::{Snapshot, second_matches};
 use gantrycd_base::text::{describe_stacks, quote};
-use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Link};
 
 use super::CHECK;
 use super::searches::describe_search;
@@ -33,12 +33,12 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
     let reader = links[0].user.row()?;
     let block = owner.block.as_ref()?;
     let stack = owner.stack();
-    let victims = links.iter().map(|link| Victim {
+    let consumers = links.iter().map(|link| AffectedConsumer {
         location: snapshot.target_location(link.user.party),
-        ..Victim::new(link.user.party, false)
+        ..AffectedConsumer::new(link.user.party, false)
     });
-    let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, victims.collect())?;
-    let stacks = conflict.victim_stacks();
+    let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, consumers.collect())?;
+    let stacks = conflict.consumer_stacks();
     let noun = snapshot.noun(reader);
     let names = describe_stacks(&stacks);
     let location = block
@@ -57,7 +57,7 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
             snapshot.describe_party(reader)
         ))
         .with_step(Add::Update(stacks, ConsumerUpdate::NarrowLookup))
-        .with_victims(&conflict, |victim| describe_search(snapshot, victim))
+        .with_consumers(&conflict, |consumer| describe_search(snapshot, consumer))
         .with_conflict(snapshot, &conflict, vec![stack.into()]);
     finding.address = Some(block.address.to_string());
     Some(finding)

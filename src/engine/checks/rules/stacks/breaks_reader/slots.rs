@@ -38,7 +38,7 @@ fn finding(wording: &OverlapWording) -> Finding {
         _ => ("read", "read"),
     };
     let (change, step) = if used.is_renamed() {
-        let consumers = wording.conflict.victim_stacks();
+        let consumers = wording.conflict.consumer_stacks();
         (
             "renames",
             Add::Update(consumers, ConsumerUpdate::NewName).into(),

@@ -58,13 +58,13 @@ fn is_in_one_stack(conflict: &Conflict) -> bool {
 fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let cause = find_cause(conflict)?;
     let (check, keepers) = if is_in_one_stack(conflict) {
-        let addresses = conflict.victim_rows().map(|row| snapshot.address(row));
+        let addresses = conflict.consumer_rows().map(|row| snapshot.address(row));
         (
             duplicate_in_stack::CHECK,
-            quote_briefly(conflict.victims.len(), addresses),
+            quote_briefly(conflict.consumers.len(), addresses),
         )
     } else {
-        let stacks = conflict.victim_stacks();
+        let stacks = conflict.consumer_stacks();
         (duplicate_identity::CHECK, describe_stacks(&stacks))
     };
     let object = with_article(object_noun(&snapshot.address(cause).resource_type));
@@ -79,8 +79,8 @@ fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
         .finding(location, title)
         .with_label(describe_change(snapshot, cause))
         .with_step(advise_on_loss(snapshot, cause))
-        .with_victims(conflict, |victim| {
-            format!("{} manages it too", snapshot.describe_party(victim.party))
+        .with_consumers(conflict, |consumer| {
+            format!("{} manages it too", snapshot.describe_party(consumer.party))
         });
     Some(offer_to_keep(snapshot, finding, [cause]).with_conflict(
         snapshot,

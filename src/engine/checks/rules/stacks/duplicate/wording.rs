@@ -9,7 +9,7 @@ use gantrycd_base::text::{
     capitalize, describe_counted_stacks, join_briefly, quote, quote_briefly, with_article,
 };
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
-use gantrycd_identity::stand_in::readable_id;
+use gantrycd_identity::placeholder::readable_id;
 use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -17,8 +17,8 @@ use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow,
 
 use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, describe_object, have_one_identity, is_tentative};
-use crate::model::steps::{Add, Alternative, Learn, Recipe, Step};
-use crate::model::{Audience, Check, Finding, Severity};
+use crate::model::steps::{Add, Alternative, Investigate, Recipe, Step};
+use crate::model::{Check, Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
 use crate::remedies::shared_object::{advise_handover, advise_release};
@@ -152,8 +152,8 @@ impl DuplicateWording<'_> {
         let noun = self.noun();
         let change = describe_change(self.snapshot, cause);
         let finding = if cause == self.row {
-            let victims: Vec<_> = self.conflict.victim_rows().collect();
-            let (_, keepers) = self.names(&NamedRows::new(&victims));
+            let consumers: Vec<_> = self.conflict.consumer_rows().collect();
+            let (_, keepers) = self.names(&NamedRows::new(&consumers));
             self.titled(format!(
                 "The next apply {verb} {} managed by {keepers}",
                 with_article(noun)
@@ -215,14 +215,14 @@ impl DuplicateWording<'_> {
             Some(old) if change.action == Action::Import => {
                 advise_handover(self.snapshot, *old, cause.stack)
             }
-            None if change.action == Action::Import => Learn::WhichStateOwns.into(),
+            None if change.action == Action::Import => Investigate::WhichStateOwns.into(),
             // The owner may be giving the object up, and another name would then hide its loss.
             Some(old)
                 if old.stack != cause.stack
                     && !old.stack.is_elsewhere()
                     && self.snapshot.row(*old).change.action == Action::Unknown =>
             {
-                Learn::Plan(vec![old.stack]).into()
+                Investigate::Plan(vec![old.stack]).into()
             }
             _ => self.advise_on_new(cause, owner.map(|_| Alternative::DataSource)),
         })
@@ -388,10 +388,10 @@ impl DuplicateWording<'_> {
             .finding(self.location.clone(), title)
             .with_summary(&self.facts)
             .with_notes_for(
-                Audience::OnlyReports,
+                NoteVisibility::OnlyReports,
                 [format!("the shared ID is {}", describe_object(self.group))],
             )
-            .with_notes_for(Audience::Editors, id)
+            .with_notes_for(NoteVisibility::Editors, id)
     }
 
     fn noun(&self) -> &str {

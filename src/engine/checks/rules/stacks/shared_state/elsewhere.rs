@@ -12,7 +12,7 @@
 //!
 //! An apply here destroys each resource of the other team that this configuration does not declare.
 
-use crate::remedies::own_state::Departure;
+use crate::remedies::own_state::StackToRelocate;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_first, quote, shell_word};
 use gantrycd_claims::Conflict;
@@ -22,14 +22,15 @@ use crate::model::Finding;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let id = conflict.causes[0].stack;
-    let other = conflict.victims.first().party.stack;
+    let other = conflict.consumers.first().party.stack;
     let stack = snapshot.stacks.plan(id);
     let destroyed: Vec<_> = conflict
-        .victims
+        .consumers
         .iter()
         .filter_map(|it| it.part.as_ref())
         .collect();
-    let departure = Departure::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);
+    let departure =
+        StackToRelocate::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);
     let (title, note) = match destroyed.len() {
         0 => (
             format!("Every apply overwrites the state of {other}"),

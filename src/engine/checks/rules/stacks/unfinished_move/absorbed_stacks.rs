@@ -13,7 +13,7 @@
 use crate::remedies::moves::advise_on_absorbed_stack;
 use gantrycd_analysis::{AbsorbedStack, Snapshot, declaration_locations, find_absorbed_stacks};
 use gantrycd_base::text::{capitalize, quote, quote_briefly};
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Harm, Timing};
 use gantrycd_plan::object_noun;
 
 use super::CHECK;
@@ -61,15 +61,15 @@ fn finding(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> Option<Finding> {
             describe_assumed_apply(revision).because(format!("no state is available for {from}"))
         ])
         .with_step(advise_on_absorbed_stack(snapshot, absorbed));
-    let victims = created.iter().map(|address| Victim {
+    let consumers = created.iter().map(|address| AffectedConsumer {
         part: Some(address.to_string().into()),
-        ..Victim::new(*to, true)
+        ..AffectedConsumer::new(*to, true)
     });
     let conflict = Conflict {
         subject: ConflictSubject::MissingImport,
         causes: [(*to).into()].into(),
         harm: Some(Harm::Fails),
-        victims: victims.collect(),
+        consumers: consumers.collect(),
         timing: Timing::AfterApply,
     };
     let mut finding = finding.with_conflict(snapshot, &conflict, vec![(*to).into()]);

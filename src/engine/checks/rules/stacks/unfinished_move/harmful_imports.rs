@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use gantrycd_analysis::{Snapshot, declaration_locations, is_import_added, stack_moves};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::capitalize;
-use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
+use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Harm, Timing};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{PendingImport, object_noun};
@@ -118,15 +118,15 @@ fn finding(
             "no state is available for {stack}, so the import may already have been applied"
         )]);
     }
-    let victim = Victim {
+    let consumer = AffectedConsumer {
         part: Some(address.to_string().into()),
-        ..Victim::new(stack, true)
+        ..AffectedConsumer::new(stack, true)
     };
     let conflict = Conflict {
         subject: ConflictSubject::ReplacedImport,
         causes: [stack.into()].into(),
         harm: (is_pending || is_added).then_some(Harm::Destroys),
-        victims: vec![victim].into(),
+        consumers: vec![consumer].into(),
         timing: Timing::AfterApply,
     };
     let mut finding = finding.with_conflict(snapshot, &conflict, vec![stack.into()]);

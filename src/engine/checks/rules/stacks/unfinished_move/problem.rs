@@ -19,7 +19,9 @@ use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::{Harm, RowRef};
 use gantrycd_identity::{ProviderRules, ResourceType};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::moves::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
+use gantrycd_plan::moves::{
+    DestinationAction, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch,
+};
 use gantrycd_plan::{OnConflict, object_noun};
 
 use super::import_harm::ImportHarm;
@@ -62,15 +64,20 @@ impl<'a> MoveProblem<'a> {
         object: &'a MovedObject,
     ) -> Option<Self> {
         let outcome = match (&object.arrival, object.is_destroyed) {
-            (Arrival::Imported, false) => return None,
-            (Arrival::Imported | Arrival::ImportedInPart | Arrival::Replaced(_), true) => {
-                MoveOutcome::Destroyed
+            (DestinationAction::Imported, false) => return None,
+            (
+                DestinationAction::Imported
+                | DestinationAction::ImportedInPart
+                | DestinationAction::Replaced(_),
+                true,
+            ) => MoveOutcome::Destroyed,
+            (DestinationAction::ImportedInPart | DestinationAction::Replaced(_), false) => {
+                MoveOutcome::Replaced
             }
-            (Arrival::ImportedInPart | Arrival::Replaced(_), false) => MoveOutcome::Replaced,
-            (Arrival::Created(_), true) => MoveOutcome::Recreated,
-            (Arrival::Created(None), false) => MoveOutcome::Abandoned,
-            (Arrival::Created(Some(OnConflict::Fails)), false) => MoveOutcome::Blocked,
-            (Arrival::Created(Some(_)), false) => MoveOutcome::Adopted,
+            (DestinationAction::Created(_), true) => MoveOutcome::Recreated,
+            (DestinationAction::Created(None), false) => MoveOutcome::Abandoned,
+            (DestinationAction::Created(Some(OnConflict::Fails)), false) => MoveOutcome::Blocked,
+            (DestinationAction::Created(Some(_)), false) => MoveOutcome::Adopted,
         };
         let row = found.old_row(object);
         Some(Self {
@@ -87,9 +94,11 @@ impl<'a> MoveProblem<'a> {
     /// import, and for a harmless one.
     pub(super) fn import_harm(&self) -> Option<ImportHarm<'a>> {
         match &self.object.arrival {
-            Arrival::Replaced(cause) => Some(ImportHarm::OtherValues(cause)),
-            Arrival::ImportedInPart => Some(ImportHarm::Unread(&self.object.risks.unread)),
-            Arrival::Created(_) | Arrival::Imported => None,
+            DestinationAction::Replaced(cause) => Some(ImportHarm::OtherValues(cause)),
+            DestinationAction::ImportedInPart => {
+                Some(ImportHarm::Unread(&self.object.risks.unread))
+            }
+            DestinationAction::Created(_) | DestinationAction::Imported => None,
         }
     }
 
@@ -261,7 +270,7 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
-    pub(super) fn describe_doubts(&self) -> Vec<FindingNote> {
+    pub(super) fn describe_uncertainties(&self) -> Vec<FindingNote> {
         let stack = self.found.to;
         let mut notes = Vec::new();
         let evidence = match self.object.evidence {
@@ -271,7 +280,7 @@ impl<'a> MoveProblem<'a> {
             MoveEvidence::Arguments => Some("shares argument values with the old one"),
             MoveEvidence::Name => Some("uses the old object's name"),
             MoveEvidence::Address => Some("has the same address as the old one"),
-            MoveEvidence::Company => Some("matches one that belongs to a moved object"),
+            MoveEvidence::AccompaniesMove => Some("matches one that belongs to a moved object"),
         };
         if let Some(evidence) = evidence
             && self.severity() < Severity::Error
@@ -291,8 +300,8 @@ impl<'a> MoveProblem<'a> {
             let provider = ProviderRules::for_type(&self.object.new_address.resource_type);
             let has_scopes = provider.has_identities() || provider.endpoint().is_some();
             if has_scopes && self.object.placement == PlacementMatch::Unknown {
-                let doubt = "the stacks may use different accounts";
-                notes.push(FindingNote::for_unknown_scope(doubt));
+                let uncertainty = "the stacks may use different accounts";
+                notes.push(FindingNote::for_unknown_scope(uncertainty));
             }
         }
         if self.is_removal_open {

@@ -9,7 +9,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
-use gantrycd_identity::stand_in::stand_in;
+use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{StackId, is_editable};
 use gantrycd_language::eval::Location;
@@ -19,7 +19,7 @@ use gantrycd_plan::{LazyStack, object_noun};
 use super::{CHECK, TypedBlock, identify_problem};
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
-use crate::model::steps::{Add, Learn, Step};
+use crate::model::steps::{Add, Investigate, Step};
 use crate::model::{Finding, Fix};
 
 pub(super) struct ScopeWording<'a> {
@@ -123,7 +123,7 @@ impl<'a> ScopeWording<'a> {
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(self.collision.stack))
         {
-            return Learn::WhetherDeployed.into();
+            return Investigate::WhetherDeployed.into();
         }
         self.advise_setting(has_fix).into()
     }
@@ -168,7 +168,7 @@ impl<'a> ScopeWording<'a> {
                 let label = self
                     .taken
                     .iter()
-                    .find(|label| stand_in(&settings.qualify_label(label)) == scope);
+                    .find(|label| placeholder(&settings.qualify_label(label)) == scope);
                 match (label, self.behavior.endpoint_source()) {
                     (None, Some(source)) => source.to_setting(scope)?,
                     _ => label.map_or(scope, |label| label).to_owned(),

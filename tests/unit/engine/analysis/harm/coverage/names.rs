@@ -55,7 +55,7 @@ data.aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/orders
         .iter()
         .find(|row| row.address.name == "t")
         .unwrap();
-    (row.change.action, row.extras.doubt.is_some())
+    (row.change.action, row.extras.uncertainty.is_some())
 }
 
 #[test]

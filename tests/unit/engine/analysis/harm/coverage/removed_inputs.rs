@@ -184,7 +184,7 @@ fn analyse(files: &Files, code: &str) -> (bool, Coverage) {
 #[test]
 fn a_finding_stays_or_the_coverage_names_the_gap() {
     let (mut silent, mut gaps) = (Vec::new(), 0);
-    for &(code, cause, victim) in HARMS.iter().step_by(full_or(1, 8)) {
+    for &(code, cause, consumer) in HARMS.iter().step_by(full_or(1, 8)) {
         for home in [Home::Root, Home::Local, Home::Installed] {
             let mut files = Files::new();
             // Only the outputs of a root module are in the state.
@@ -195,7 +195,7 @@ fn a_finding_stays_or_the_coverage_names_the_gap() {
                 cause,
                 if is_output { Home::Root } else { home },
             );
-            add_stack(&mut files, "b", victim, home);
+            add_stack(&mut files, "b", consumer, home);
             let (is_found, coverage) = analyse(&files, code);
             assert!(is_found, "{code} in {files:#?}");
             assert_eq!(coverage.gaps, [], "{files:#?}");

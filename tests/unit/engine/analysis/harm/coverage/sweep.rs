@@ -82,7 +82,7 @@ fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
         let mut reported = BTreeSet::new();
         for finding in checks::run(&snapshot, &Default::default()) {
             let conflict = finding.conflict.iter();
-            reported.extend(conflict.clone().flat_map(|it| it.victim_rows()));
+            reported.extend(conflict.clone().flat_map(|it| it.consumer_rows()));
             reported.extend(
                 conflict
                     .flat_map(|it| &it.causes[..])

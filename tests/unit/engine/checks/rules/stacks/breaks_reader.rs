@@ -138,9 +138,9 @@ fn a_reader_without_configuration_counts() {
 
 #[test]
 fn one_certain_reader_makes_an_error() {
-    let doubtful = topic_stacks("", "data.aws_sns_topic.t", BY_VARIABLE);
+    let uncertain = topic_stacks("", "data.aws_sns_topic.t", BY_VARIABLE);
     let certain = format!("#- c/main.tf\n{READER}\n#- c/terraform.tfstate\ndata.{TOPIC}");
-    assert_harm(&format!("{doubtful}\n{certain}"), Error);
+    assert_harm(&format!("{uncertain}\n{certain}"), Error);
 }
 
 #[test]

@@ -161,9 +161,9 @@ fn the_old_state_stands_in_for_an_unknown_value() {
             + &stack("b", &[&block, &variable, &import(DATABASE, "shop")], &[])
     };
     for variable in ["", "default = null"] {
-        let doubt =
+        let uncertainty =
             "warning in b: Stack `b` imports this cluster from stack `a` and may then destroy it";
-        assert_findings(&text(variable, "last"), &["information in a", doubt]);
+        assert_findings(&text(variable, "last"), &["information in a", uncertainty]);
         assert_findings(
             &text(variable, ""),
             &["information in a: Apply stack `b` first"],

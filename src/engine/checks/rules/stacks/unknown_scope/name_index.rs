@@ -29,18 +29,18 @@ use crate::model::steps::{Revision, Target};
 const MAX_STACKS: usize = 16;
 
 /// The written names of all stacks. Those of a type are read when a block first needs them.
-pub(super) struct Namesakes<'a> {
+pub(super) struct NameIndex<'a> {
     snapshot: &'a Snapshot,
-    by_type: HashMap<&'a str, Vec<Namesake<'a>>>,
+    by_type: HashMap<&'a str, Vec<NamedResource<'a>>>,
 }
 
 #[derive(Clone, Copy)]
-struct Namesake<'a> {
+struct NamedResource<'a> {
     stack: &'a LazyStack,
     name: &'a WrittenName,
 }
 
-impl<'a> Namesakes<'a> {
+impl<'a> NameIndex<'a> {
     pub(super) fn new(snapshot: &'a Snapshot) -> Self {
         Self {
             snapshot,
@@ -56,7 +56,7 @@ impl<'a> Namesakes<'a> {
         // A state shows the scope and the parents, so the exact comparison decides.
         let stacks =
             stacks.filter(|it| it.state.is_none() && it.completeness.predicts_identities());
-        for own in stacks.take(MAX_STACKS).flat_map(Namesake::list) {
+        for own in stacks.take(MAX_STACKS).flat_map(NamedResource::list) {
             if own.is_from(block)
                 && let Some(other) = self.find_other(block, own)
                 // Beside an error, a further suspect is noise.
@@ -70,7 +70,11 @@ impl<'a> Namesakes<'a> {
 
     /// Finds a resource of another stack that may have the same name. If there are several, the one
     /// with the fewest unknown parts wins.
-    fn find_other(&mut self, block: &TypedBlock, own: Namesake<'a>) -> Option<Namesake<'a>> {
+    fn find_other(
+        &mut self,
+        block: &TypedBlock,
+        own: NamedResource<'a>,
+    ) -> Option<NamedResource<'a>> {
         let snapshot = self.snapshot;
         let state = &snapshot.claims.facts(own.stack.id).state;
         let all = self
@@ -93,7 +97,7 @@ impl<'a> Namesakes<'a> {
     }
 }
 
-fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake<'a>> {
+fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<NamedResource<'a>> {
     snapshot
         .stacks
         .iter_lazy()
@@ -102,7 +106,7 @@ fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake
         .filter(|stack| {
             stack.completeness.predicts_identities() && stack.declares_type(resource_type)
         })
-        .flat_map_iter(|stack| Namesake::list(stack))
+        .flat_map_iter(|stack| NamedResource::list(stack))
         .filter(|it| it.name.address.resource_type == resource_type)
         .collect()
 }
@@ -110,13 +114,15 @@ fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake
 fn describe(
     snapshot: &Snapshot,
     block: &TypedBlock,
-    own: Namesake,
-    other: Namesake,
+    own: NamedResource,
+    other: NamedResource,
     taken: &BTreeSet<&str>,
 ) -> Finding {
     let noun = object_noun(&own.name.address.resource_type);
     let title = format!("This {noun} has the same name as one in {}", other.stack.id);
-    let doubt = own.describe_doubt().or_else(|| other.describe_doubt());
+    let uncertainty = own
+        .describe_uncertainty()
+        .or_else(|| other.describe_uncertainty());
     let collision = own
         .ask_for_scope(other)
         .or_else(|| other.ask_for_scope(own));
@@ -145,17 +151,17 @@ fn describe(
     let tentative = [own, other]
         .into_iter()
         .find(|it| it.stack.completeness.is_tentative());
-    match (doubt, tentative) {
-        (Some(doubt), _) => finding.with_caveats([doubt]),
+    match (uncertainty, tentative) {
+        (Some(uncertainty), _) => finding.with_caveats([uncertainty]),
         // Declaring the scopes wouldn't tell these two apart.
-        (None, Some(namesake)) => finding.tentative_in(namesake.stack.id).with_choices([]),
+        (None, Some(named)) => finding.tentative_in(named.stack.id).with_choices([]),
         (None, None) => {
             finding.with_caveats(["the match depends on a default or an unknown value"])
         }
     }
 }
 
-impl<'a> Namesake<'a> {
+impl<'a> NamedResource<'a> {
     fn list(stack: &'a LazyStack) -> impl Iterator<Item = Self> {
         stack
             .written_names()
@@ -175,7 +181,7 @@ impl<'a> Namesake<'a> {
         })
     }
 
-    fn describe_doubt(self) -> Option<String> {
+    fn describe_uncertainty(self) -> Option<String> {
         let id = self.stack.id;
         match &self.name.list_unknown_parts()[..] {
             [] => None,

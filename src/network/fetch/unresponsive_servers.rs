@@ -14,9 +14,9 @@ use super::targets::FetchTarget;
 const STATE_ARGUMENTS: [&str; 3] = ["bucket", "key", "workspace_key_prefix"];
 
 #[derive(Default)]
-pub(super) struct SilentServers(Mutex<HashSet<Digest>>);
+pub(super) struct UnresponsiveServers(Mutex<HashSet<Digest>>);
 
-impl SilentServers {
+impl UnresponsiveServers {
     /// Records the target's server as silent if both the direct read and the tool timed out.
     /// `outcome` is that of the tool, which ran because of `obstacle`.
     pub(super) fn record(

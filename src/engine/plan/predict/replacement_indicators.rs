@@ -16,7 +16,7 @@ use std::rc::Rc;
 
 use gantrycd_identity::mention::ID_ATTRIBUTES;
 use gantrycd_identity::replacement::{
-    ArgumentChange, ComparedArgument, ReplacementTable, Trait, ValueDigest,
+    ArgumentChange, ArgumentTrait, ComparedArgument, ReplacementTable, ValueDigest,
 };
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, InstanceKey, Mode, ResourceType, StateRow};
@@ -27,25 +27,25 @@ use index_vec::IndexSlice;
 use crate::evaluation::{
     ArgumentReading, BlockInstance, Evaluation, RecordedReferences, SourceAttribute,
 };
-use crate::model::{Action, ReplacementDoubt, ResolvedRow, TRIGGER};
+use crate::model::{Action, ReplacementUncertainty, ResolvedRow, TRIGGER};
 
 use super::Planner;
 use super::lookup_names::asks_for_other_object;
 
 /// Something that an argument of a row shows about its next apply.
-pub(super) struct Sign {
+pub(super) struct ReplacementIndicator {
     pub row: RowId,
     /// The path of the argument, or [`TRIGGER`].
     pub argument: &'static str,
-    pub kind: SignKind,
+    pub kind: IndicatorKind,
 }
 
-pub(super) enum SignKind {
+pub(super) enum IndicatorKind {
     /// It certainly has a new value.
     Changes(Effect),
     /// It is the id of a resource that the apply creates.
     IsNewId(Address, Effect),
-    Doubt(ReplacementDoubt),
+    Uncertainty(ReplacementUncertainty),
     /// It stays the same as long as another row keeps its object.
     Follows(RowId, CascadeStep),
 }
@@ -68,7 +68,7 @@ pub(super) enum CascadeStep {
     Trigger(Effect),
 }
 
-pub(super) struct SignFinder<'a> {
+pub(super) struct IndicatorFinder<'a> {
     planner: &'a Planner<'a>,
     rows: &'a IndexSlice<RowId, [ResolvedRow]>,
     references: Rc<RecordedReferences<'a>>,
@@ -86,7 +86,7 @@ struct RowArgument<'a> {
     recorded: &'a [ValueDigest],
 }
 
-impl<'a> SignFinder<'a> {
+impl<'a> IndicatorFinder<'a> {
     pub(super) fn new(
         planner: &'a Planner<'a>,
         rows: &'a IndexSlice<RowId, [ResolvedRow]>,
@@ -114,11 +114,11 @@ impl<'a> SignFinder<'a> {
 
     /// Adds the signs of a row's arguments and of its `replace_triggered_by`. `are_names_confirmed`
     /// says that the arguments in the id of the row have their recorded values.
-    pub(super) fn add_signs(
+    pub(super) fn add_indicators(
         &self,
         (at, record): (RowId, &StateRow),
         are_names_confirmed: bool,
-        signs: &mut Vec<Sign>,
+        indicators: &mut Vec<ReplacementIndicator>,
     ) {
         let Some(resource) = self.likely.resource_at(self.rows[at].planned_address()) else {
             return;
@@ -140,38 +140,38 @@ impl<'a> SignFinder<'a> {
                 argument,
                 recorded: &recorded,
             };
-            let count = signs.len();
+            let count = indicators.len();
             self.compare(&compared, &outer.1, &mut |kind| {
                 // The rules for names have their own doubt.
-                if !is_name || !matches!(kind, SignKind::Doubt(_)) {
+                if !is_name || !matches!(kind, IndicatorKind::Uncertainty(_)) {
                     let row = at;
                     let argument = argument.path;
-                    signs.push(Sign {
+                    indicators.push(ReplacementIndicator {
                         row,
                         argument,
                         kind,
                     });
                 }
             });
-            if signs.len() > count && resource.block.may_ignore_path(argument.path) {
-                signs.truncate(count);
+            if indicators.len() > count && resource.block.may_ignore_path(argument.path) {
+                indicators.truncate(count);
             }
         }
-        self.add_triggers(at, &resource, signs);
+        self.add_triggers(at, &resource, indicators);
     }
 
-    fn compare(&self, compared: &RowArgument, outer: &Value, add: &mut dyn FnMut(SignKind)) {
+    fn compare(&self, compared: &RowArgument, outer: &Value, add: &mut dyn FnMut(IndicatorKind)) {
         let &RowArgument {
             argument, recorded, ..
         } = compared;
         let reading = self.likely.read_argument_in(outer, argument);
-        let effect = if argument.has(Trait::Updates) {
+        let effect = if argument.has(ArgumentTrait::Updates) {
             Effect::Update
         } else {
             Effect::Replacement
         };
-        let unknown = || SignKind::Doubt(ReplacementDoubt::Unknown(argument.path));
-        let differs = || SignKind::Doubt(ReplacementDoubt::Differs(argument.path));
+        let unknown = || IndicatorKind::Uncertainty(ReplacementUncertainty::Unknown(argument.path));
+        let differs = || IndicatorKind::Uncertainty(ReplacementUncertainty::Differs(argument.path));
         match argument.compare(recorded, &reading.configured) {
             ArgumentChange::Same => {}
             ArgumentChange::Unknown => add(unknown()),
@@ -180,7 +180,7 @@ impl<'a> SignFinder<'a> {
                 add(match argument.compare(recorded, &certain.configured) {
                     ArgumentChange::Same | ArgumentChange::Unknown => unknown(),
                     ArgumentChange::Replaces if self.fits_table(compared.at) => {
-                        SignKind::Changes(effect)
+                        IndicatorKind::Changes(effect)
                     }
                     ArgumentChange::Replaces | ArgumentChange::MayReplace => differs(),
                 });
@@ -194,14 +194,16 @@ impl<'a> SignFinder<'a> {
                 .filter(|it| **it != reference.resource)
             {
                 let row = self.references.find_row(peer);
-                add(row.map_or_else(unknown, |row| SignKind::Follows(row, CascadeStep::Part)));
+                add(row.map_or_else(unknown, |row| {
+                    IndicatorKind::Follows(row, CascadeStep::Part)
+                }));
             }
         }
         for reference in reading.references {
             let is_proof = reference.is_whole && argument.is_replaced_by_unknown(recorded);
             add(match self.references.find_row(&reference.resource) {
-                Some(row) if is_proof => SignKind::Follows(row, CascadeStep::Id(effect)),
-                Some(row) => SignKind::Follows(row, CascadeStep::Part),
+                Some(row) if is_proof => IndicatorKind::Follows(row, CascadeStep::Id(effect)),
+                Some(row) => IndicatorKind::Follows(row, CascadeStep::Part),
                 None if is_proof
                     && self.is_created(&reference.resource)
                     && self.is_certain_reference(
@@ -210,7 +212,7 @@ impl<'a> SignFinder<'a> {
                         &reference.resource,
                     ) =>
                 {
-                    SignKind::IsNewId(reference.resource, effect)
+                    IndicatorKind::IsNewId(reference.resource, effect)
                 }
                 None => unknown(),
             });
@@ -220,7 +222,7 @@ impl<'a> SignFinder<'a> {
             match sources.flatten() {
                 Some(rows) => rows
                     .iter()
-                    .for_each(|row| add(SignKind::Follows(*row, CascadeStep::Part))),
+                    .for_each(|row| add(IndicatorKind::Follows(*row, CascadeStep::Part))),
                 None => add(unknown()),
             }
         }
@@ -342,16 +344,21 @@ impl<'a> SignFinder<'a> {
             .collect()
     }
 
-    fn add_triggers(&self, row: RowId, resource: &BlockInstance, signs: &mut Vec<Sign>) {
+    fn add_triggers(
+        &self,
+        row: RowId,
+        resource: &BlockInstance,
+        indicators: &mut Vec<ReplacementIndicator>,
+    ) {
         let mut add = |kind| {
             let argument = TRIGGER;
-            signs.push(Sign {
+            indicators.push(ReplacementIndicator {
                 row,
                 argument,
                 kind,
             });
         };
-        let unknown = || SignKind::Doubt(ReplacementDoubt::Unknown(TRIGGER));
+        let unknown = || IndicatorKind::Uncertainty(ReplacementUncertainty::Unknown(TRIGGER));
         let Some(triggers) = self.likely.find_triggers(resource) else {
             return add(unknown());
         };
@@ -361,8 +368,8 @@ impl<'a> SignFinder<'a> {
                 continue;
             };
             let arguments = ComparedArgument::list(Mode::Managed, &address.resource_type);
-            let are_updates_compared =
-                arguments.iter().any(|it| it.has(Trait::Updates)) && self.has_digests(other);
+            let are_updates_compared = arguments.iter().any(|it| it.has(ArgumentTrait::Updates))
+                && self.has_digests(other);
             let is_id = |name: &str| ID_ATTRIBUTES.contains(&name);
             let (link, is_complete) = match &path[..] {
                 [] => (CascadeStep::Trigger(Effect::Update), are_updates_compared),
@@ -374,7 +381,7 @@ impl<'a> SignFinder<'a> {
                 }
                 _ => (CascadeStep::Part, false),
             };
-            add(SignKind::Follows(other, link));
+            add(IndicatorKind::Follows(other, link));
             if !is_complete {
                 add(unknown());
             }

@@ -68,7 +68,7 @@ impl Stack {
     }
 
     fn planned_output(&self, name: &str) -> Option<&Value> {
-        let VisibleOutputs(outputs) = self.answers.get_or_init(|| {
+        let VisibleOutputs(outputs) = self.query_cache.get_or_init(|| {
             VisibleOutputs(with_evaluations(self, |evaluations| {
                 let objects =
                     StackConfiguration::new(self, self.rows.unpack_all(), evaluations, false);

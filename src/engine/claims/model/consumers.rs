@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smallvec::SmallVec;
 
-use crate::model::conflict::Victim;
+use crate::model::conflict::AffectedConsumer;
 use crate::model::keys::RowOrStack;
 
 /// A smaller selection gets its own list, so that no work is spent on the victims outside of it.
@@ -19,15 +19,15 @@ const MIN_SHARED: usize = 32;
 
 /// A list of victims that is cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Victims {
-    list: Arc<[Victim]>,
+pub struct AffectedConsumers {
+    list: Arc<[AffectedConsumer]>,
     /// The selected positions of `list`, in order.
     ranges: SmallVec<[Range<usize>; 2]>,
 }
 
-impl Victims {
+impl AffectedConsumers {
     /// The victims at some ascending positions of a list.
-    pub(crate) fn select(list: &Arc<[Victim]>, positions: &[usize]) -> Self {
+    pub(crate) fn select(list: &Arc<[AffectedConsumer]>, positions: &[usize]) -> Self {
         if positions.len() < MIN_SHARED {
             return positions.iter().map(|at| list[*at].clone()).collect();
         }
@@ -38,16 +38,16 @@ impl Victims {
         }
     }
 
-    fn slices(&self) -> impl Iterator<Item = &[Victim]> + Clone {
+    fn slices(&self) -> impl Iterator<Item = &[AffectedConsumer]> + Clone {
         self.ranges.iter().map(|range| &self.list[range.clone()])
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Victim> + Clone {
+    pub fn iter(&self) -> impl Iterator<Item = &AffectedConsumer> + Clone {
         self.slices().flatten()
     }
 
     /// Returns the victims for editing, and first copies them if they are shared.
-    pub fn to_mut(&mut self) -> &mut [Victim] {
+    pub fn to_mut(&mut self) -> &mut [AffectedConsumer] {
         if self.len() < self.list.len() {
             *self = self.iter().cloned().collect();
         }
@@ -55,16 +55,19 @@ impl Victims {
     }
 
     /// Changes the victims of several conflicts. A shared list is changed once, and stays shared.
-    pub fn update_all<'a>(all: impl Iterator<Item = &'a mut Self>, update: impl Fn(&mut Victim)) {
+    pub fn update_all<'a>(
+        all: impl Iterator<Item = &'a mut Self>,
+        update: impl Fn(&mut AffectedConsumer),
+    ) {
         // Each entry keeps the old list alive, so that no other list gets its address.
         let mut updated = FxHashMap::default();
-        for victims in all {
-            let (_, list) = updated.entry(victims.list.as_ptr()).or_insert_with(|| {
-                let mut list = victims.list.clone();
+        for consumers in all {
+            let (_, list) = updated.entry(consumers.list.as_ptr()).or_insert_with(|| {
+                let mut list = consumers.list.clone();
                 Arc::make_mut(&mut list).iter_mut().for_each(&update);
-                (victims.list.clone(), list)
+                (consumers.list.clone(), list)
             });
-            victims.list = list.clone();
+            consumers.list = list.clone();
         }
     }
 
@@ -78,7 +81,7 @@ impl Victims {
 
     /// # Panics
     /// If the list is empty. That of a conflict never is.
-    pub fn first(&self) -> &Victim {
+    pub fn first(&self) -> &AffectedConsumer {
         &self.list[self.ranges[0].start]
     }
 
@@ -101,49 +104,49 @@ impl Victims {
     }
 }
 
-impl FromIterator<Victim> for Victims {
-    fn from_iter<T: IntoIterator<Item = Victim>>(victims: T) -> Self {
-        let list: Arc<[_]> = victims.into_iter().collect();
+impl FromIterator<AffectedConsumer> for AffectedConsumers {
+    fn from_iter<T: IntoIterator<Item = AffectedConsumer>>(consumers: T) -> Self {
+        let list: Arc<[_]> = consumers.into_iter().collect();
         let ranges = std::iter::once(0..list.len()).collect();
         Self { list, ranges }
     }
 }
 
-impl From<Vec<Victim>> for Victims {
-    fn from(victims: Vec<Victim>) -> Self {
-        victims.into_iter().collect()
+impl From<Vec<AffectedConsumer>> for AffectedConsumers {
+    fn from(consumers: Vec<AffectedConsumer>) -> Self {
+        consumers.into_iter().collect()
     }
 }
 
-impl From<Victim> for Victims {
-    fn from(victim: Victim) -> Self {
-        Self::from_iter([victim])
+impl From<AffectedConsumer> for AffectedConsumers {
+    fn from(consumer: AffectedConsumer) -> Self {
+        Self::from_iter([consumer])
     }
 }
 
-impl PartialEq for Victims {
+impl PartialEq for AffectedConsumers {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.list, &other.list) && self.ranges == other.ranges
             || self.iter().eq(other.iter())
     }
 }
 
-impl Eq for Victims {}
+impl Eq for AffectedConsumers {}
 
-impl Hash for Victims {
+impl Hash for AffectedConsumers {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.len().hash(hasher);
-        self.iter().for_each(|victim| victim.hash(hasher));
+        self.iter().for_each(|consumer| consumer.hash(hasher));
     }
 }
 
-impl Serialize for Victims {
+impl Serialize for AffectedConsumers {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.iter().collect::<Vec<_>>().serialize(serializer)
     }
 }
 
-impl<'de> Deserialize<'de> for Victims {
+impl<'de> Deserialize<'de> for AffectedConsumers {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Vec::deserialize(deserializer).map(Self::from)
     }

@@ -22,30 +22,31 @@ use super::effects::{Effect, ObjectList, StackEffects, loses_only_by_cascade};
 use super::wide_step::widen_step;
 use crate::evidence::anchors::Anchor;
 use crate::model::causes::{ChangeVerb, Impact, NamedChange};
-use crate::model::steps::{Learn, Step};
+use crate::model::steps::{Investigate, Step};
 use crate::model::{
-    Audience, Finding, FindingNote, Help, MAX_NOTES, RelatedLocation, Remedy, Text, limit_related,
+    Finding, FindingNote, Help, MAX_NOTES, NoteVisibility, RelatedLocation, Remedy, Text,
+    limit_related,
 };
 
 /// A single finding with more victims than this is told as a story too.
-const MAX_LISTED_VICTIMS: usize = 6;
+const MAX_LISTED_CONSUMERS: usize = 6;
 
 /// A single finding whose victims are in more stacks than this is a story too. A title names no
 /// more stacks than this.
 const MAX_LISTED_STACKS: usize = 3;
 
 /// The findings with one cause, the worst first. Each has an impact.
-struct Story<'a> {
+struct ProblemSummary<'a> {
     anchors: &'a [Anchor<'a>],
     parts: Vec<(&'a Finding, &'a Impact)>,
     /// The changes with which the harm starts, and that have the verb of the first.
-    leaders: Vec<(StackId, &'a NamedChange)>,
+    root_causes: Vec<(StackId, &'a NamedChange)>,
     effects: StackEffects<'a>,
 }
 
 /// The kind of text that a problem has.
 #[derive(Clone)]
-pub(super) enum Account {
+pub(super) enum MessageKind {
     /// The words of its first finding.
     Finding,
     /// The words of one finding about a replaced object. `acceptable_codes` is as for a summary.
@@ -60,11 +61,11 @@ pub(super) enum Account {
 pub(super) fn sort_worst_first(anchors: &mut [Anchor]) {
     anchors.sort_by_key(|anchor| {
         let finding = anchor.finding;
-        let is_follower = anchor.impact().is_some_and(|it| it.leader.is_some());
+        let is_cascaded = anchor.impact().is_some_and(|it| it.root_cause.is_some());
         Reverse((
             finding.severity,
             finding.conflict.is_some(),
-            !is_follower,
+            !is_cascaded,
             finding.harm(),
         ))
     });
@@ -72,7 +73,7 @@ pub(super) fn sort_worst_first(anchors: &mut [Anchor]) {
 
 /// Writes one text for the locations of a cause. The first must have an impact. `comment_target`
 /// says what an `allow` comment would stand above.
-pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) {
+pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Text, MessageKind) {
     let parts: Vec<_> = anchors
         .iter()
         .filter_map(|anchor| Some((anchor.finding, anchor.impact()?)))
@@ -81,7 +82,7 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
     let (losses, harms): (Vec<_>, Vec<_>) = parts.iter().partition(|(it, _)| it.is_data_loss());
     let is_single = match harms[..] {
         [] => losses.len() == 1,
-        [&(only, _)] => !has_many_victims(only) && std::ptr::eq(only, main),
+        [&(only, _)] => !has_many_consumers(only) && std::ptr::eq(only, main),
         _ => false,
     };
     let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output);
@@ -104,50 +105,55 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
             && main.harm() > Some(Harm::Overwrites)
             && parts[0].1.first().verb == ChangeVerb::Replace
         {
-            let acceptable_codes = Story::new(anchors, parts).list_acceptable_codes();
-            return (text, Account::Replacement { acceptable_codes });
+            let acceptable_codes = ProblemSummary::new(anchors, parts).list_acceptable_codes();
+            return (text, MessageKind::Replacement { acceptable_codes });
         }
-        return (text, Account::Finding);
+        return (text, MessageKind::Finding);
     }
     let mut conflicts = parts.iter().filter_map(|(it, _)| it.conflict.as_deref());
     let is_cascade = conflicts.all(loses_only_by_cascade);
-    let story = Story::new(anchors, parts);
-    let mut effects = story.effects.describe(&story.changed_objects(), is_cascade);
-    let failures = story.describe_failures();
+    let summary = ProblemSummary::new(anchors, parts);
+    let mut effects = summary
+        .effects
+        .describe(&summary.changed_objects(), is_cascade);
+    let failures = summary.describe_failures();
     let has_result = !failures.is_empty() || loss_note.is_some();
     let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
-    let acceptable_codes = story.list_acceptable_codes();
+    let acceptable_codes = summary.list_acceptable_codes();
     let acceptance = acceptable_codes.as_ref().map(|codes| {
         format!("if this is intended, suppress it with `# {ALLOW} {codes}` above {comment_target}")
     });
     let mut text = Text {
-        title: story.title(),
-        label: Some(story.label()),
+        title: summary.title(),
+        label: Some(summary.label()),
         notes: Vec::new(),
-        help: story.help(),
-        related: story.related(),
+        help: summary.help(),
+        related: summary.related(),
     };
-    text.add_notes(Audience::All, story.describe_followers());
-    text.add_notes(Audience::Essential, worst_effect);
-    text.add_notes(Audience::All, effects);
-    text.add_notes(Audience::Essential, failures.into_iter().chain(loss_note));
-    text.notes.extend(story.caveats());
-    text.add_notes(Audience::Reports, acceptance);
-    (text, Account::Summary { acceptable_codes })
+    text.add_notes(NoteVisibility::All, summary.describe_cascaded_changes());
+    text.add_notes(NoteVisibility::Essential, worst_effect);
+    text.add_notes(NoteVisibility::All, effects);
+    text.add_notes(
+        NoteVisibility::Essential,
+        failures.into_iter().chain(loss_note),
+    );
+    text.notes.extend(summary.caveats());
+    text.add_notes(NoteVisibility::Reports, acceptance);
+    (text, MessageKind::Summary { acceptable_codes })
 }
 
 fn has_only_weak_uses(finding: &Finding) -> bool {
     let conflict = finding.conflict.as_ref();
-    conflict.is_some_and(|it| !it.victims.iter().any(|victim| victim.is_harmed()))
+    conflict.is_some_and(|it| !it.consumers.iter().any(|consumer| consumer.is_harmed()))
 }
 
-fn has_many_victims(finding: &Finding) -> bool {
+fn has_many_consumers(finding: &Finding) -> bool {
     finding.conflict.as_ref().is_some_and(|conflict| {
         let is_removal = conflict.harm == Some(Harm::Breaks)
             || conflict.relation() == Some(OverlapRelation::Parent);
         is_removal
-            && (conflict.victims.len() > MAX_LISTED_VICTIMS
-                || conflict.victim_stacks().len() > MAX_LISTED_STACKS)
+            && (conflict.consumers.len() > MAX_LISTED_CONSUMERS
+                || conflict.consumer_stacks().len() > MAX_LISTED_STACKS)
     })
 }
 
@@ -177,7 +183,7 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
     Some(format!("the contents of {objects} are lost"))
 }
 
-impl<'a> Story<'a> {
+impl<'a> ProblemSummary<'a> {
     fn new(anchors: &'a [Anchor<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
         // The title counts only the objects that other stacks need, if there are any.
         let has_harm = parts.iter().any(|(it, _)| !it.is_data_loss());
@@ -189,13 +195,13 @@ impl<'a> Story<'a> {
             .1
             .first()
             .verb;
-        let mut leaders = Vec::new();
+        let mut root_causes = Vec::new();
         let mut seen = HashSet::new();
         let mut effects = StackEffects::default();
         for (finding, impact) in &parts {
             let first = impact.first();
             if may_lead(finding) && first.verb == verb && seen.insert((impact.stack, &first.name)) {
-                leaders.push((impact.stack, first));
+                root_causes.push((impact.stack, first));
             }
         }
         for anchor in anchors {
@@ -206,13 +212,13 @@ impl<'a> Story<'a> {
         Self {
             anchors,
             parts,
-            leaders,
+            root_causes,
             effects,
         }
     }
 
     fn first(&self) -> &NamedChange {
-        self.leaders[0].1
+        self.root_causes[0].1
     }
 
     /// The objects whose changes reach other stacks.
@@ -225,7 +231,7 @@ impl<'a> Story<'a> {
     }
 
     fn causing_stacks(&self) -> BTreeSet<StackId> {
-        self.leaders.iter().map(|(stack, _)| *stack).collect()
+        self.root_causes.iter().map(|(stack, _)| *stack).collect()
     }
 
     /// The verb of the leaders, after the names of their stacks.
@@ -236,7 +242,7 @@ impl<'a> Story<'a> {
             ""
         };
         let verb = match self.first().verb {
-            ChangeVerb::Change if self.leaders_are_parents() => ChangeVerb::Replace,
+            ChangeVerb::Change if self.root_causes_are_parents() => ChangeVerb::Replace,
             verb => verb,
         };
         format!("{}{ending}", verb.infinitive())
@@ -244,20 +250,20 @@ impl<'a> Story<'a> {
 
     /// Whether a `destroys-parent` finding shows for each leader that its object is deleted, which
     /// the planned action alone doesn't always show.
-    fn leaders_are_parents(&self) -> bool {
-        self.leaders.iter().all(|(stack, leader)| {
+    fn root_causes_are_parents(&self) -> bool {
+        self.root_causes.iter().all(|(stack, root_cause)| {
             self.parts.iter().any(|(finding, impact)| {
                 let relation = finding.conflict.as_ref().and_then(|it| it.relation());
                 relation == Some(OverlapRelation::Parent)
-                    && (impact.stack, &impact.own.name) == (*stack, &leader.name)
+                    && (impact.stack, &impact.own.name) == (*stack, &root_cause.name)
             })
         })
     }
 
     fn title(&self) -> String {
         let mut objects = ObjectList::default();
-        for (stack, leader) in &self.leaders {
-            objects.add_change(*stack, leader);
+        for (stack, root_cause) in &self.root_causes {
+            objects.add_change(*stack, root_cause);
         }
         let things = match objects.noun_count() {
             1 | 2 => objects.describe(),
@@ -268,9 +274,9 @@ impl<'a> Story<'a> {
             count => format!("The next applies in {count} stacks"),
         };
         let verb = self.verb();
-        let victims = self.effects.stacks();
-        let who = match victims.len() {
-            0..=2 => describe_stacks(victims.iter()),
+        let consumers = self.effects.stacks();
+        let who = match consumers.len() {
+            0..=2 => describe_stacks(consumers.iter()),
             count => count_noun(count, "stack"),
         };
         let relation = match self.effects.worst() {
@@ -291,9 +297,9 @@ impl<'a> Story<'a> {
             Some(effect)
                 if self.first().verb == ChangeVerb::Create && effect > Effect::BlocksDeletion =>
             {
-                effect.verb(victims.len())
+                effect.verb(consumers.len())
             }
-            Some(_) if victims.len() == 1 => "needs",
+            Some(_) if consumers.len() == 1 => "needs",
             Some(_) => "need",
         };
         format!("{actor} {verb} {things} that {who} {relation}")
@@ -303,9 +309,9 @@ impl<'a> Story<'a> {
         let stacks = self.causing_stacks();
         let reason = &self.first().reason;
         let names: BTreeSet<_> = self
-            .leaders
+            .root_causes
             .iter()
-            .map(|(_, leader)| &leader.name)
+            .map(|(_, root_cause)| &root_cause.name)
             .collect();
         let change = format!(
             "{} {} {}",
@@ -313,15 +319,15 @@ impl<'a> Story<'a> {
             self.verb(),
             join_briefly(names.len(), &names)
         );
-        let mut leaders = self.leaders.iter().map(|(_, leader)| leader);
-        let is_common = leaders.clone().all(|it| it.reason == *reason);
+        let mut root_causes = self.root_causes.iter().map(|(_, root_cause)| root_cause);
+        let is_common = root_causes.clone().all(|it| it.reason == *reason);
         match reason {
             Some(reason)
                 if is_common && (names.len() == 1 || self.first().verb != ChangeVerb::Destroy) =>
             {
                 format!("{change}, because {reason}")
             }
-            Some(_) if leaders.all(|it| it.deleted.is_some()) => {
+            Some(_) if root_causes.all(|it| it.deleted.is_some()) => {
                 format!("{change}, because their blocks are gone")
             }
             Some(reason) if is_common => format!("{change}, in each case because {reason}"),
@@ -330,10 +336,10 @@ impl<'a> Story<'a> {
     }
 
     /// The changes that the title leaves out, by their verbs.
-    fn describe_followers(&self) -> Vec<String> {
+    fn describe_cascaded_changes(&self) -> Vec<String> {
         let mut by_verb: BTreeMap<ChangeVerb, ObjectList> = BTreeMap::new();
         for (_, impact) in &self.parts {
-            if impact.leader.is_some() || impact.own.verb != self.first().verb {
+            if impact.root_cause.is_some() || impact.own.verb != self.first().verb {
                 by_verb
                     .entry(impact.own.verb)
                     .or_default()
@@ -396,14 +402,14 @@ impl<'a> Story<'a> {
     /// the user's own or is already applied.
     fn help(&self) -> Option<Help> {
         let mut findings = self.parts.iter().map(|(finding, _)| *finding);
-        let doubtful = findings.find(|it| {
+        let uncertain = findings.find(|it| {
             it.remedy == Remedy::Unproven
                 || matches!(
                     it.text.step(),
-                    Some(Step::Learn(Learn::MayBeApplied { .. }))
+                    Some(Step::Investigate(Investigate::MayBeApplied { .. }))
                 )
         });
-        let mut help = doubtful.unwrap_or(self.parts[0].0).text.help.clone()?;
+        let mut help = uncertain.unwrap_or(self.parts[0].0).text.help.clone()?;
         if let Some(step) = help.step_mut() {
             let findings: Vec<_> = self.parts.iter().map(|(finding, _)| *finding).collect();
             widen_step(step, &findings, self.effects.stacks());

@@ -33,7 +33,7 @@ struct AddedStack<'a> {
 }
 
 /// Lists the states that the change leaves behind, each with its heirs.
-pub(super) fn find_inherited_states(
+pub(super) fn find_unmigrated_states(
     revision: &Revision,
     older: &Snapshot,
     current: &Snapshot,
@@ -61,27 +61,36 @@ pub(super) fn find_inherited_states(
             StateContent::Unknown if may_have_remote_resources(old, address) => None,
             StateContent::Unknown | StateContent::Empty => continue,
         };
-        let heirs = find_heirs(older, current, old, revision.successor(former), &added);
-        let is_explained = heirs.iter().map(|id| current.stacks.lazy(*id)).any(|heir| {
-            has_address_without_options(heir, address)
-                || resource_count.is_none() && has_applied_workspace(current, heir)
-        });
+        let relocated_stacks =
+            find_relocated_stacks(older, current, old, revision.successor(former), &added);
+        let is_explained = relocated_stacks
+            .iter()
+            .map(|id| current.stacks.lazy(*id))
+            .any(|relocated_stack| {
+                uses_address_without_backend_config(relocated_stack, address)
+                    || resource_count.is_none() && has_applied_workspace(current, relocated_stack)
+            });
         // After an exchange of two keys, each state has a writer, but the wrong one.
-        let is_swapped = heirs == [former]
+        let is_swapped = relocated_stacks == [former]
             && current
                 .claims
                 .states
                 .owners(address)
                 .iter()
                 .any(|id| revision.edits_address(current.stacks.lazy(*id)));
-        if !heirs.is_empty() && !is_explained && (is_swapped || !is_state_written(current, address))
+        if !relocated_stacks.is_empty()
+            && !is_explained
+            && (is_swapped || !is_state_written(current, address))
         {
             states.push(AbandonedState {
                 former,
                 address: address.describe(&older.root),
                 resource_count,
-                difference: DeploymentDifference::find(old, current.stacks.lazy(heirs[0])),
-                heirs,
+                difference: DeploymentDifference::find(
+                    old,
+                    current.stacks.lazy(relocated_stacks[0]),
+                ),
+                relocated_stacks,
                 is_for_workspaces: false,
             });
         }
@@ -93,15 +102,21 @@ pub(super) fn find_inherited_states(
 /// Drops the states of deleted stacks that one heir absorbs. One stack cannot take several
 /// states. It must import the objects of the stacks that it absorbs.
 fn drop_absorbed_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
-    let heirs: Vec<_> = states
+    let relocated_stacks: Vec<_> = states
         .iter()
-        .flat_map(|state| state.heirs.clone())
+        .flat_map(|state| state.relocated_stacks.clone())
         .collect();
     states.retain(|state| {
-        let heir = state.heirs[0];
+        let relocated_stack = state.relocated_stacks[0];
         revision.successor(state.former).is_some()
-            || !revision.pasted.contains_key(&(state.former, heir))
-            || heirs.iter().filter(|it| **it == heir).count() == 1
+            || !revision
+                .pasted
+                .contains_key(&(state.former, relocated_stack))
+            || relocated_stacks
+                .iter()
+                .filter(|it| **it == relocated_stack)
+                .count()
+                == 1
     });
 }
 
@@ -122,7 +137,7 @@ fn find_abandoned_workspaces(
         former: old.id,
         address: address.describe_pattern(&current.root),
         resource_count: None,
-        heirs: vec![new.id],
+        relocated_stacks: vec![new.id],
         difference: DeploymentDifference::find(old, new),
         is_for_workspaces: true,
     })
@@ -147,7 +162,7 @@ fn find_added_stacks<'a>(
     added.collect()
 }
 
-fn find_heirs(
+fn find_relocated_stacks(
     older: &Snapshot,
     current: &Snapshot,
     old: &LazyStack,
@@ -155,7 +170,7 @@ fn find_heirs(
     added: &[AddedStack],
 ) -> Vec<StackId> {
     let old_ids = managed_ids_of(older, old.id);
-    let mut heirs = Vec::new();
+    let mut relocated_stacks = Vec::new();
     if let Some(id) = successor
         && (id == old.id
             || !is_other_deployment(
@@ -164,15 +179,15 @@ fn find_heirs(
                 share_name(&old_ids, &managed_ids_of(current, id)),
             ))
     {
-        heirs.push(id);
+        relocated_stacks.push(id);
     }
     for new in added {
         let is_split = successor.is_none() && new.stack.directory == old.directory;
         if is_split || !new.ids.is_disjoint(&old_ids) {
-            heirs.push(new.stack.id);
+            relocated_stacks.push(new.stack.id);
         }
     }
-    heirs
+    relocated_stacks
 }
 
 /// Whether a similar stack has other objects than the old one. A change can delete one caller of a
@@ -218,7 +233,7 @@ fn may_have_remote_resources(stack: &StackInput, address: &StateAddress) -> bool
 
 /// Whether the stack of a backend file has this state address without `-backend-config`. A backend
 /// file can add an environment, while the first one is still applied without a file.
-fn has_address_without_options(stack: &StackInput, address: &StateAddress) -> bool {
+fn uses_address_without_backend_config(stack: &StackInput, address: &StateAddress) -> bool {
     let Some(block) = stack.module().and_then(|module| module.backend()) else {
         return false;
     };

@@ -19,14 +19,14 @@ use gantrycd_inputs::project::{ReadableOutputs, StackId, StackInput, StateAddres
 use gantrycd_language::eval::{Location, Value, ValueEntry};
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Doubt, ExceededLimits, StackContext};
+use crate::model::{ExceededLimits, StackContext, Uncertainty};
 
 use super::blame::blame_changes;
 use super::changes::{OutputChange, OutputChanges, PlannedOutputs, ShapeChange};
 use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
 /// The question to one reader.
-pub struct Rehearsal {
+pub struct OutputSimulation {
     pub states: BTreeMap<StateAddress, NextOutputs>,
     /// The states whose owner or reader is known to be edited. Only these are searched for misfits.
     pub edited: BTreeSet<StateAddress>,
@@ -47,7 +47,7 @@ pub struct NextOutputs {
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub enum ReadVerdict {
     /// Holds the first argument that fails, and the reason why Terraform may not evaluate it.
-    Fails(Location, Option<Doubt>),
+    Fails(Location, Option<Uncertainty>),
     Unknown,
 }
 
@@ -156,7 +156,7 @@ impl NextOutputs {
     }
 }
 
-impl Rehearsal {
+impl OutputSimulation {
     /// Evaluates the reader, and judges each changed output. A pipeline may override the defaults
     /// of the reader's variables. They count if the recorded outputs fit them. Without that
     /// evidence, a result that needs them is only a doubt.
@@ -262,14 +262,14 @@ impl Rehearsal {
             let verdict = match blame
                 .failures
                 .iter()
-                .min_by_key(|(_, failure)| failure.doubt.is_some())
+                .min_by_key(|(_, failure)| failure.uncertainty.is_some())
             {
                 Some(_) if change.needs_default => ReadVerdict::Unknown,
-                Some((_, failure)) if is_unrecorded && failure.doubt.is_some() => {
+                Some((_, failure)) if is_unrecorded && failure.uncertainty.is_some() => {
                     ReadVerdict::Unknown
                 }
                 Some(((argument, _), failure)) => {
-                    ReadVerdict::Fails(argument.clone(), failure.doubt.clone())
+                    ReadVerdict::Fails(argument.clone(), failure.uncertainty.clone())
                 }
                 None if blame.is_untested => ReadVerdict::Unknown,
                 None if !is_unrecorded && new.has_lost(state, name) => ReadVerdict::Unknown,
@@ -309,7 +309,7 @@ impl Rehearsal {
                 Some((
                     (argument, _),
                     Failure {
-                        doubt: None,
+                        uncertainty: None,
                         kind: FailureKind::Error,
                     },
                 )) if !needs_default => ReadVerdict::Fails(argument.clone(), None),

@@ -12,12 +12,12 @@ use gantrycd_base::limits::Limit;
 use gantrycd_claims::{is_searched, list_losses};
 use gantrycd_inputs::project::StackId;
 
-use super::outputs::add_cut_reads;
+use super::outputs::add_truncated_reads;
 use crate::harm::overview::{move_search, second_matches, value_harms};
-use crate::model::CutSearches;
+use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
-impl CutSearches {
+impl TruncatedSearches {
     /// Adds the stacks whose arguments may have an id of one of the `owners` beyond a limit.
     pub(crate) fn add_users(&mut self, snapshot: &Snapshot, owners: &BTreeSet<StackId>) {
         for stack in snapshot.stacks.iter_lazy() {
@@ -29,37 +29,39 @@ impl CutSearches {
 }
 
 /// Collects the cuts of all searches. It runs the searches that no check has run yet.
-pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
-    let mut cuts = CutSearches::default();
+pub(crate) fn find_truncated_searches(snapshot: &Snapshot) -> TruncatedSearches {
+    let mut truncated = TruncatedSearches::default();
     let mut owners: BTreeSet<_> = list_losses(&snapshot.claims)
         .map(|(owner, _)| owner.stack)
         .collect();
     for stack in snapshot.stacks.ids() {
-        add_cut_reads(snapshot, stack, &mut cuts);
+        add_truncated_reads(snapshot, stack, &mut truncated);
         if is_searched(&snapshot.claims, stack) {
             let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
-            cuts.add(stack, &leaving.limits);
+            truncated.add(stack, &leaving.limits);
             if !leaving.found.is_empty() {
                 owners.insert(stack);
             }
         }
     }
-    cuts.add_users(snapshot, &owners);
+    truncated.add_users(snapshot, &owners);
     if let Some(revision) = &snapshot.revision {
-        cuts.0.extend(revision.cut_assumptions.0.iter().cloned());
+        truncated
+            .0
+            .extend(revision.truncated_assumptions.0.iter().cloned());
     }
     for others in [
-        &move_search(snapshot).cuts,
-        &value_harms(snapshot).cuts,
-        &second_matches(snapshot).cuts,
+        &move_search(snapshot).truncated,
+        &value_harms(snapshot).truncated,
+        &second_matches(snapshot).truncated,
     ] {
-        cuts.0.extend(others.0.iter().cloned());
+        truncated.0.extend(others.0.iter().cloned());
     }
-    cuts
+    truncated
 }
 
 /// The stacks whose arguments may have further ids and names beyond each limit.
-pub fn find_cut_links(snapshot: &Snapshot) -> BTreeMap<Limit, Vec<StackId>> {
+pub fn find_truncated_links(snapshot: &Snapshot) -> BTreeMap<Limit, Vec<StackId>> {
     let mut stacks = BTreeMap::<_, Vec<_>>::new();
     for stack in snapshot.stacks.iter_lazy() {
         let limits = stack.argument_ids().limits.keys();
@@ -73,15 +75,15 @@ pub fn find_cut_links(snapshot: &Snapshot) -> BTreeMap<Limit, Vec<StackId>> {
 /// The result of a search in all stacks.
 pub struct SearchResult<T> {
     pub found: Vec<T>,
-    pub(crate) cuts: CutSearches,
+    pub(crate) truncated: TruncatedSearches,
 }
 
 impl<T> SearchResult<T> {
-    pub(crate) fn new(search: impl FnOnce(&mut CutSearches) -> Vec<T>) -> Self {
-        let mut cuts = CutSearches::default();
+    pub(crate) fn new(search: impl FnOnce(&mut TruncatedSearches) -> Vec<T>) -> Self {
+        let mut truncated = TruncatedSearches::default();
         Self {
-            found: search(&mut cuts),
-            cuts,
+            found: search(&mut truncated),
+            truncated,
         }
     }
 }

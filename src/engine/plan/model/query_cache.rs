@@ -10,9 +10,9 @@ use elsa::sync::FrozenMap;
 
 /// At most one result of each type. So each query needs a result type of its own.
 #[derive(Default)]
-pub struct Answers(FrozenMap<TypeId, Box<dyn Any + Send + Sync>>);
+pub struct QueryCache(FrozenMap<TypeId, Box<dyn Any + Send + Sync>>);
 
-impl Answers {
+impl QueryCache {
     /// Runs `query` if this is the first call for its type. It may ask for other answers.
     pub fn get_or_init<T: Any + Send + Sync>(&self, query: impl FnOnce() -> T) -> &T {
         let key = TypeId::of::<T>();
@@ -40,7 +40,7 @@ impl Answers {
     }
 }
 
-impl fmt::Debug for Answers {
+impl fmt::Debug for QueryCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Answers").finish_non_exhaustive()
     }

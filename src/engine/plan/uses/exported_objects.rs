@@ -17,7 +17,7 @@ use gantrycd_identity::mention::{
     ID_ATTRIBUTES, OwnName, PlainName, ReferringType, has_generated_id, has_objects,
 };
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::replacement::{ComparedArgument, ReplacementTable, Trait};
+use gantrycd_identity::replacement::{ArgumentTrait, ComparedArgument, ReplacementTable};
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, ResourceType, StateRow, find_ids};
 use gantrycd_inputs::project::{RowId, StateAddress, StateIdentity};
@@ -31,32 +31,32 @@ use super::declared_names::{LinkedBlock, link_block};
 
 /// An output or a parameter, or a part of its value.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Carrier {
+pub struct Export {
     pub state: StateAddress,
     /// The name of an output, then the keys in the value.
     pub path: Vec<KeyHash>,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct CarriedObject {
-    pub carrier: Carrier,
+pub struct ExportedObject {
+    pub export: Export,
     pub block: Arc<LinkedBlock>,
     /// Empty for a whole resource, and if only the state shows the object.
     attribute: ArcStr,
     /// `None` if no state has the object, or no id of it is known.
-    pub recorded: Option<(RowId, CarriedId)>,
+    pub recorded: Option<(RowId, ExportedId)>,
     /// Whether both the state and the code have it there.
     pub is_unchanged: bool,
 }
 
 /// The id or the name that the readers get. A new object can have the name of the old one.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
-pub struct CarriedId {
+pub struct ExportedId {
     pub id: IdHash,
     pub is_name: bool,
 }
 
-impl From<&OwnName> for CarriedId {
+impl From<&OwnName> for ExportedId {
     fn from(name: &OwnName) -> Self {
         Self {
             id: name.id,
@@ -65,7 +65,7 @@ impl From<&OwnName> for CarriedId {
     }
 }
 
-impl Carrier {
+impl Export {
     pub(super) fn new(state: StateAddress, keys: &[InstanceKey]) -> Self {
         Self {
             state,
@@ -93,7 +93,7 @@ impl Carrier {
     }
 }
 
-impl CarriedObject {
+impl ExportedObject {
     /// Finds this object of an older revision in the current version of its stack, if that version
     /// destroys it.
     pub fn find_destroyed(&self, stack: &Stack) -> Option<Self> {
@@ -114,7 +114,10 @@ impl CarriedObject {
     }
 }
 
-pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<CarriedObject> {
+pub(super) fn find_exported_objects(
+    evaluations: &Evaluations,
+    stack: &Stack,
+) -> Vec<ExportedObject> {
     let evaluation = evaluations.with_defaults.without_resources();
     let state = stack.state.as_ref().map(|state| &state.file);
     let mut found = Vec::new();
@@ -132,9 +135,9 @@ pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> 
         };
         let shape = state.and_then(|state| state.output_shapes.get(name));
         for address in own_state.addresses() {
-            let carrier = Carrier::new(address.clone(), &[InstanceKey::Name(name.into())]);
+            let export = Export::new(address.clone(), &[InstanceKey::Name(name.into())]);
             let sources = evaluation.find_sources(&output, "value").attributes;
-            found.extend(list_objects(evaluations, stack, &carrier, sources, shape));
+            found.extend(list_objects(evaluations, stack, &export, sources, shape));
         }
     }
     for (address, parameter) in evaluations.with_defaults.list_parameters(Mode::Managed) {
@@ -151,11 +154,11 @@ pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> 
             .filter(|name| !parameter.block.may_ignore_path(name));
         let sources = written.flat_map(|name| evaluation.find_sources(&parameter, name).attributes);
         let shape = state.and_then(|state| state.passed_values.get(&id));
-        let carrier = Carrier::new(StateAddress::Parameter(id), &[]);
+        let export = Export::new(StateAddress::Parameter(id), &[]);
         found.extend(list_objects(
             evaluations,
             stack,
-            &carrier,
+            &export,
             sources.collect(),
             shape,
         ));
@@ -168,10 +171,10 @@ pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> 
 fn list_objects(
     evaluations: &Evaluations,
     stack: &Stack,
-    carrier: &Carrier,
+    export: &Export,
     mut sources: Vec<SourceAttribute>,
     shape: Option<&OutputShape>,
-) -> Vec<CarriedObject> {
+) -> Vec<ExportedObject> {
     sources.retain(|it| it.address.mode == Mode::Managed && is_object(it));
     let mut found = Vec::new();
     for (path, reference) in shape.into_iter().flat_map(OutputShape::list_references) {
@@ -187,10 +190,10 @@ fn list_objects(
                 .iter()
                 .any(|it| it.address.resource_type == address.resource_type)
         {
-            found.push(CarriedObject {
-                carrier: Carrier {
-                    state: carrier.state.clone(),
-                    path: [&carrier.path[..], &path].concat(),
+            found.push(ExportedObject {
+                export: Export {
+                    state: export.state.clone(),
+                    path: [&export.path[..], &path].concat(),
                 },
                 block: link_block(evaluations, address),
                 attribute: ArcStr::new(),
@@ -201,18 +204,18 @@ fn list_objects(
     }
     for source in sources.iter().filter(|it| !it.flow.is_uncertain) {
         let block = link_block(evaluations, &source.address);
-        let carrier = carrier.join(source.flow.position());
+        let export = export.join(source.flow.position());
         let is_one_of_several = source.flow.selection.is_some() && sources.len() > 1;
         // The state knows the keys that a loop gives.
         if !is_one_of_several
             && !found
                 .iter()
-                .any(|it| it.block == block && it.carrier.path.starts_with(&carrier.path))
+                .any(|it| it.block == block && it.export.path.starts_with(&export.path))
         {
             let row = find_row(evaluations, stack, &source.address);
             let id = row.and_then(|row| choose_id(stack, row, source.attribute(), None));
-            let object = CarriedObject {
-                carrier,
+            let object = ExportedObject {
+                export,
                 block,
                 attribute: source.attribute().into(),
                 recorded: row.zip(id),
@@ -257,7 +260,7 @@ pub(super) fn choose_id(
     at: RowId,
     attribute: &str,
     text: Option<&str>,
-) -> Option<CarriedId> {
+) -> Option<ExportedId> {
     let row = &stack.record(at)?.row;
     let names = row.own_names();
     let written = text.and_then(PlainName::find).map(|name| name.id);
@@ -274,18 +277,18 @@ pub(super) fn choose_id(
     if let Some(id) = row.own_ids().min_by_key(|id| Some(*id) != full_id)
         && (!is_opaque || is_generated(row, attribute))
     {
-        return Some(CarriedId { id, is_name: false });
+        return Some(ExportedId { id, is_name: false });
     }
     let is_source = |name: &&OwnName| changes_with(resource_type, attribute, &name.path);
-    let stand_in = names
+    let placeholder = names
         .iter()
         .find(is_source)
         .or(names.iter().find(|name| name.path == "id"));
     // A state lacks the name `id` if that repeats another name. And a removal ends all names.
     if stack.assumed.is_none() || stack.rows.change(at).action.removes_object() {
-        return stand_in.or(names.first()).map(CarriedId::from);
+        return placeholder.or(names.first()).map(ExportedId::from);
     }
-    stand_in.map(CarriedId::from)
+    placeholder.map(ExportedId::from)
 }
 
 /// Whether each new object gets another value of an attribute. A new object can have the old name.
@@ -316,12 +319,13 @@ fn changes_with(resource_type: &str, attribute: &str, argument: &str) -> bool {
         return true;
     }
     let mut compared = ComparedArgument::list(Mode::Managed, resource_type).iter();
-    compared.any(|it| it.path == argument && !it.has(Trait::May) && !it.has(Trait::Updates))
-        || repeats(resource_type, attribute, argument)
+    compared.any(|it| {
+        it.path == argument && !it.has(ArgumentTrait::May) && !it.has(ArgumentTrait::Updates)
+    }) || repeats(resource_type, attribute, argument)
 }
 
 /// The names of a whole resource, each at the key by which a reader selects it.
-fn list_named_parts(stack: &Stack, row: RowId, whole: &CarriedObject) -> Vec<CarriedObject> {
+fn list_named_parts(stack: &Stack, row: RowId, whole: &ExportedObject) -> Vec<ExportedObject> {
     let rules = ReferringType::new(Mode::Managed, &stack.address(row).resource_type);
     let names = stack
         .record(row)
@@ -331,8 +335,8 @@ fn list_named_parts(stack: &Stack, row: RowId, whole: &CarriedObject) -> Vec<Car
         .filter(|name| rules.is_own_name(&name.path))
         .map(|name| {
             let (key, _) = split_path(&name.path);
-            CarriedObject {
-                carrier: whole.carrier.join(&[InstanceKey::Name(key.into())]),
+            ExportedObject {
+                export: whole.export.join(&[InstanceKey::Name(key.into())]),
                 recorded: Some((row, name.into())),
                 ..whole.clone()
             }

@@ -18,7 +18,7 @@ const LOOKUP_START: &str = "‹?";
 pub const UNKNOWN_PART: &str = "‹›";
 
 /// The stand-in with this name. It has none of the characters that separate the parts of an id.
-pub fn stand_in(name: &str) -> String {
+pub fn placeholder(name: &str) -> String {
     let mut text = String::from(START);
     for byte in name.bytes() {
         match byte {
@@ -31,20 +31,20 @@ pub fn stand_in(name: &str) -> String {
 }
 
 /// Stands for the id of the object that a data source finds with this question.
-pub fn lookup_stand_in(question: impl Hash) -> String {
+pub fn lookup_placeholder(question: impl Hash) -> String {
     format!("{LOOKUP_START}{}{END}", Digest::new(question).to_hex())
 }
 
-/// Whether a text has a [`lookup_stand_in`]. It may then equal a text that looks different.
-pub fn has_lookup_stand_in(text: &str) -> bool {
+/// Whether a text has a [`lookup_placeholder`]. It may then equal a text that looks different.
+pub fn has_lookup_placeholder(text: &str) -> bool {
     !text.is_ascii() && text.contains(LOOKUP_START)
 }
 
-pub fn is_stand_in(text: &str) -> bool {
+pub fn is_placeholder(text: &str) -> bool {
     text.starts_with(START) && text.ends_with(END)
 }
 
-pub fn has_stand_in(text: &str) -> bool {
+pub fn has_placeholder(text: &str) -> bool {
     text.contains(START)
 }
 
@@ -57,7 +57,11 @@ pub fn find_unknown_part<'a>(unknown: &str, other: &'a str) -> Option<&'a str> {
 
 /// An id for a message. A stand-in means nothing to the user, so only the name of the object is left.
 pub fn readable_id(id: &str) -> &str {
-    if has_stand_in(id) { last_name(id) } else { id }
+    if has_placeholder(id) {
+        last_name(id)
+    } else {
+        id
+    }
 }
 
 /// The end of an id, which is the same in all scopes.

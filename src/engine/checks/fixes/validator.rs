@@ -35,12 +35,12 @@ use super::{Edit, Fix, FixKind};
 use contained_edits::are_contained;
 
 /// Decides which fixes of one snapshot are offered. It judges equal edits only once.
-pub struct Trial<'a> {
+pub struct FixValidator<'a> {
     snapshot: &'a Snapshot,
     verdicts: HashMap<Vec<Edit>, bool>,
 }
 
-impl<'a> Trial<'a> {
+impl<'a> FixValidator<'a> {
     pub fn new(snapshot: &'a Snapshot) -> Self {
         Self {
             snapshot,
@@ -78,7 +78,7 @@ pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
 
 /// The reason why some edits are not safe.
 #[derive(Debug, thiserror::Error)]
-pub enum TrialFailure {
+pub enum ValidationFailure {
     #[error("the edits can't be applied to `{0}`")]
     Misfit(Box<str>),
     #[error("{0} would have a syntax error")]
@@ -93,11 +93,11 @@ pub enum TrialFailure {
         verb: &'static str,
         address: String,
     },
-    #[error("{cause} would {verb} {victim}")]
+    #[error("{cause} would {verb} {consumer}")]
     Harm {
         cause: String,
         verb: &'static str,
-        victim: String,
+        consumer: String,
     },
 }
 
@@ -106,12 +106,12 @@ pub enum TrialFailure {
 ///
 /// # Errors
 /// The edits cause a problem. One that exists without them does not count.
-pub fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, TrialFailure> {
+pub fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, ValidationFailure> {
     Work::Trials.add(1);
     let files = edit_files(snapshot, edits)?;
     let (after, diff) = snapshot
         .with_files(&files)
-        .map_err(TrialFailure::Unpredictable)?;
+        .map_err(ValidationFailure::Unpredictable)?;
     let result = compare(snapshot, &files, &after, &diff);
     for &id in &diff.stacks {
         snapshot.stacks.lazy(id).drop_inactive_bodies();
@@ -124,7 +124,7 @@ fn compare(
     files: &EditedFiles,
     after: &Snapshot,
     diff: &SnapshotDiff,
-) -> Result<(), TrialFailure> {
+) -> Result<(), ValidationFailure> {
     let mut before = snapshot.clone();
     if diff
         .stacks
@@ -137,7 +137,7 @@ fn compare(
             .filter_map(|path| Some((path.clone(), read_file(snapshot, path)?)));
         (before, _) = snapshot
             .with_files(&old.collect())
-            .map_err(TrialFailure::Unpredictable)?;
+            .map_err(ValidationFailure::Unpredictable)?;
     }
     for &id in &diff.stacks {
         check_refusals(before.stacks.plan(id), after.stacks.plan(id))?;
@@ -161,7 +161,7 @@ fn read_file(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Arc<ConfigFile>> {
 }
 
 /// The new version of each edited file, under each of its names.
-fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialFailure> {
+fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, ValidationFailure> {
     let mut by_file: BTreeMap<&Path, Vec<&Edit>> = BTreeMap::new();
     for edit in edits {
         by_file
@@ -176,7 +176,7 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
             .cloned()
             .chain([target.into()])
             .collect();
-        let misfit = || TrialFailure::Misfit(snapshot.relative(target));
+        let misfit = || ValidationFailure::Misfit(snapshot.relative(target));
         // The target of a link can be outside of the workspace.
         let old = [&edits[0].location.path]
             .into_iter()
@@ -196,7 +196,7 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
         }
         let errors = files[&old.path].syntax_errors();
         if !errors.is_empty() && errors.len() > old.syntax_errors().len() {
-            return Err(TrialFailure::SyntaxError(
+            return Err(ValidationFailure::SyntaxError(
                 quote(snapshot.relative(target)).into(),
             ));
         }
@@ -205,13 +205,13 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
 }
 
 /// Fails if the edits add code that Terraform refuses to plan.
-fn check_refusals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
+fn check_refusals(before: &Stack, after: &Stack) -> Result<(), ValidationFailure> {
     let count_generated_errors = |stack: &Stack| -> usize {
         let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
         generated.map(|it| it.file.syntax_errors().len()).sum()
     };
     if count_generated_errors(after) > count_generated_errors(before) {
-        return Err(TrialFailure::SyntaxError(
+        return Err(ValidationFailure::SyntaxError(
             format!("the code generated for {}", after.id).into(),
         ));
     }
@@ -219,13 +219,13 @@ fn check_refusals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
         return Ok(());
     };
     match new.find_refusals().difference(&old.find_refusals()).next() {
-        Some(refusal) => Err(TrialFailure::Refused(after.id, refusal.clone())),
+        Some(refusal) => Err(ValidationFailure::Refused(after.id, refusal.clone())),
         None => Ok(()),
     }
 }
 
 /// Fails if the edits make the next apply destroy, replace or rename a further object.
-fn check_removals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
+fn check_removals(before: &Stack, after: &Stack) -> Result<(), ValidationFailure> {
     // A deposed object has the address of the current one. Only recorded rows keep their position.
     let key =
         |stack: &Stack, row: RowId| (stack.record(row).map(|_| row), stack.address(row).clone());
@@ -233,7 +233,7 @@ fn check_removals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
     let Some(row) = removed_rows(after).find(|row| !known.contains(&key(after, *row))) else {
         return Ok(());
     };
-    Err(TrialFailure::Removal {
+    Err(ValidationFailure::Removal {
         stack: after.id,
         verb: match after.rows[row].change.action {
             Action::Destroy => "destroy",

@@ -6,16 +6,16 @@ use serde::{Deserialize, Serialize};
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
-pub enum Grade {
+pub enum Confidence {
     /// It has the id of the object, or a rule shows the use.
     #[default]
     Proven,
     /// It has the name of the object, in an attribute that points to its type.
     Named,
-    Possible(Uncertainty),
+    Possible(Ambiguity),
 }
 
-impl Grade {
+impl Confidence {
     /// The stable name in JSON output.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -33,7 +33,7 @@ impl Grade {
     pub(crate) fn is_only_equal(self) -> bool {
         matches!(
             self,
-            Self::Possible(Uncertainty::OnlyText | Uncertainty::OtherParent)
+            Self::Possible(Ambiguity::OnlyText | Ambiguity::OtherParent)
         )
     }
 
@@ -57,7 +57,7 @@ impl Grade {
 
 /// The reason why an equal name may mean another object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Uncertainty {
+pub enum Ambiguity {
     UnknownScope,
     /// The name is unique only within a parent, which the user does not name.
     OtherParent,

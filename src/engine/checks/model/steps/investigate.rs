@@ -7,7 +7,7 @@ use super::{Recipe, Target, name_stacks};
 use crate::model::{Command, Phrase, codes};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Learn {
+pub enum Investigate {
     /// Fetch state to see whether the resources exist.
     WhetherDeployed,
     /// Fetch state to see which one contains a shared object.
@@ -57,7 +57,7 @@ impl Refusal {
     }
 }
 
-impl Learn {
+impl Investigate {
     pub(super) fn describe(&self) -> Phrase {
         match self {
             Self::WhetherDeployed => Phrase::from(Command::fetch(["--all"]))

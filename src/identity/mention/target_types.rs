@@ -44,7 +44,7 @@ impl WordHash {
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
-pub struct Pointer {
+pub struct TargetTypes {
     targets: [WordHash; 3],
     /// Whether the attribute takes no object of another type.
     is_complete: bool,
@@ -83,18 +83,18 @@ impl fmt::Display for WordHash {
     }
 }
 
-impl Pointer {
+impl TargetTypes {
     /// The types of a list in `references.json`.
     pub fn to_types(types: &[&str]) -> Self {
-        let mut pointer = Self {
+        let mut target_types = Self {
             is_complete: types.last() != Some(&ANY_TYPE),
             ..Self::default()
         };
         let named = types.iter().filter(|name| **name != ANY_TYPE);
-        for (target, name) in pointer.targets.iter_mut().zip(named) {
+        for (target, name) in target_types.targets.iter_mut().zip(named) {
             *target = WordHash::for_type(name);
         }
-        pointer
+        target_types
     }
 
     /// All types that end with the nouns of a key.
@@ -153,20 +153,20 @@ impl Pointer {
 
     /// Reads the text that [`fmt::Display`] writes.
     pub fn parse(text: &str) -> Option<Self> {
-        let mut pointer = Self {
+        let mut target_types = Self {
             is_complete: !text.ends_with(ANY_TYPE),
             ..Self::default()
         };
-        let mut targets = pointer.targets.iter_mut();
+        let mut targets = target_types.targets.iter_mut();
         for word in text.trim_end_matches(ANY_TYPE).split_terminator(',') {
             *targets.next()? = WordHash(u16::from_str_radix(word, 16).ok()?);
         }
-        Some(pointer)
+        Some(target_types)
     }
 }
 
 /// `1a2b,` or, if it is not complete, `1a2b,3c4d,*`.
-impl fmt::Display for Pointer {
+impl fmt::Display for TargetTypes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let last = self.targets.iter().rposition(|target| !target.is_none());
         for target in &self.targets[..last.map_or(0, |last| last + 1)] {

@@ -8,7 +8,7 @@
 //!
 //! If another stack needs the subnet, the edit that harms it is in the block of the VPC.
 
-use gantrycd_identity::replacement::Trait;
+use gantrycd_identity::replacement::ArgumentTrait;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::RowId;
@@ -24,7 +24,7 @@ struct RemovedIds(FxHashMap<IdHash, RowId>);
 
 /// Finds the first row in the chain of removals that leads to a row. That is the row itself if its
 /// change follows no other.
-pub fn find_leader(stack: &Stack, row: RowId) -> RowId {
+pub fn find_root_cause(stack: &Stack, row: RowId) -> RowId {
     let mut chain = vec![row];
     while chain.len() < MAX_CHAIN
         && let Some(next) = find_followed_row(stack, chain[chain.len() - 1])
@@ -51,11 +51,11 @@ fn find_followed_row(stack: &Stack, row: RowId) -> Option<RowId> {
     }
     // The state also serves for a real plan, and for a row that has an edit of its own.
     let record = &stack.record(row)?.row;
-    let removed = &stack.answers.get_or_init(|| list_removed_ids(stack)).0;
+    let removed = &stack.query_cache.get_or_init(|| list_removed_ids(stack)).0;
     let is_replacing = |attribute: &str| {
         let mut replacing = stack
             .list_compared_arguments(&record.address)
-            .filter(|it| !it.has(Trait::Updates));
+            .filter(|it| !it.has(ArgumentTrait::Updates));
         replacing.any(|argument| split_path(argument.path).0 == attribute)
     };
     let mut mentions = record

@@ -15,7 +15,7 @@ use crate::session::Session;
 use crate::session::document::Document;
 
 #[derive(Default)]
-pub(crate) struct Spellings {
+pub(crate) struct ClientPaths {
     /// The real path and the client's path of the root of each folder. The first match counts.
     roots: Vec<(PathBuf, PathBuf)>,
     /// The path of each open document, by the client's path. It stays if a link changes.
@@ -24,7 +24,7 @@ pub(crate) struct Spellings {
     inactive: Vec<(PathBuf, Document)>,
 }
 
-impl Spellings {
+impl ClientPaths {
     /// Returns the path of the folder.
     pub(crate) fn add_folder(&mut self, uri: &Uri) -> Option<PathBuf> {
         let folder = path_of(uri)?;
@@ -72,23 +72,23 @@ pub(crate) fn is_same_spelling(a: &Uri, b: &Uri) -> bool {
 impl Session {
     /// The path by which the analysis knows a file.
     pub(crate) fn path_of(&self, uri: &Uri) -> Option<PathBuf> {
-        Some(self.spellings.lock().resolve(path_of(uri)?))
+        Some(self.client_paths.lock().resolve(path_of(uri)?))
     }
 
     /// Converts a real path to the path by which the analysis knows the file.
     pub(crate) fn respell(&self, real: &Path) -> PathBuf {
-        self.spellings.lock().respell(real.to_owned())
+        self.client_paths.lock().respell(real.to_owned())
     }
 
     /// Records a document that the client opens. Returns its path, and the document that counts there.
     pub(crate) fn add_spelling(&self, new: Document) -> Option<(PathBuf, Document)> {
         let path = self.activate(&new.uri)?;
         let active = self.documents.get(&*path).map(|it| it.clone());
-        let mut spellings = self.spellings.lock();
-        spellings.open.insert(path_of(&new.uri)?, path.clone());
+        let mut client_paths = self.client_paths.lock();
+        client_paths.open.insert(path_of(&new.uri)?, path.clone());
         match active.filter(|it| !is_same_spelling(&it.uri, &new.uri)) {
             Some(active) => {
-                spellings.inactive.push((path.clone(), new));
+                client_paths.inactive.push((path.clone(), new));
                 Some((path, active))
             }
             None => Some((path, new)),
@@ -98,11 +98,11 @@ impl Session {
     /// Makes the text of a URI count. Returns its path.
     pub(crate) fn activate(&self, uri: &Uri) -> Option<PathBuf> {
         let path = self.path_of(uri)?;
-        let mut spellings = self.spellings.lock();
-        if let Some(position) = spellings.find_inactive(uri) {
-            let (_, document) = spellings.inactive.remove(position);
+        let mut client_paths = self.client_paths.lock();
+        if let Some(position) = client_paths.find_inactive(uri) {
+            let (_, document) = client_paths.inactive.remove(position);
             let previous = self.documents.insert(path.as_path().into(), document);
-            spellings
+            client_paths
                 .inactive
                 .extend(previous.map(|it| (path.clone(), it)));
         }
@@ -112,27 +112,30 @@ impl Session {
     /// Forgets a document that the client closes. Returns its path, and the document that counts next.
     pub(crate) fn remove_spelling(&self, uri: &Uri) -> Option<(PathBuf, Option<Document>)> {
         let path = self.activate(uri)?;
-        let mut spellings = self.spellings.lock();
-        spellings.open.remove(&path_of(uri)?);
-        let next = spellings.inactive.iter().rposition(|(it, _)| *it == path);
+        let mut client_paths = self.client_paths.lock();
+        client_paths.open.remove(&path_of(uri)?);
+        let next = client_paths
+            .inactive
+            .iter()
+            .rposition(|(it, _)| *it == path);
         Some((
             path,
-            next.map(|position| spellings.inactive.remove(position).1),
+            next.map(|position| client_paths.inactive.remove(position).1),
         ))
     }
 
     /// The URIs by which a file is open, besides that of the text that counts.
     pub(crate) fn further_uris(&self, path: &Path) -> Vec<Uri> {
-        let spellings = self.spellings.lock();
-        let documents = spellings.inactive.iter().filter(|(it, _)| it == path);
+        let client_paths = self.client_paths.lock();
+        let documents = client_paths.inactive.iter().filter(|(it, _)| it == path);
         documents.map(|(_, it)| it.uri.clone()).collect()
     }
 
     /// Whether the text of a URI differs from the one that counts.
     pub(crate) fn has_other_text(&self, path: &Path, uri: &Uri) -> bool {
-        let spellings = self.spellings.lock();
-        spellings.find_inactive(uri).is_some_and(|position| {
-            let (_, own) = &spellings.inactive[position];
+        let client_paths = self.client_paths.lock();
+        client_paths.find_inactive(uri).is_some_and(|position| {
+            let (_, own) = &client_paths.inactive[position];
             self.documents
                 .get(path)
                 .is_some_and(|it| !it.source.is_same(&own.source))

@@ -1,9 +1,9 @@
-use gantrycd_identity::stand_in::{UNKNOWN_PART, find_unknown_part, last_name, stand_in};
+use gantrycd_identity::placeholder::{UNKNOWN_PART, find_unknown_part, last_name, placeholder};
 
 #[test]
 fn a_stand_in_is_one_part_of_an_id() {
-    assert_eq!(stand_in("live/a:b ›"), "‹live%2Fa%3Ab%20%E2%80%BA›");
-    assert_eq!(stand_in(""), UNKNOWN_PART);
+    assert_eq!(placeholder("live/a:b ›"), "‹live%2Fa%3Ab%20%E2%80%BA›");
+    assert_eq!(placeholder(""), UNKNOWN_PART);
 }
 
 #[test]

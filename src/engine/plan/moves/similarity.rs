@@ -24,7 +24,7 @@ use crate::predict::{NameProof, compare_id};
 
 /// The evidence that a new resource or module instance is an old one. A greater value fits better.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Likeness {
+pub(super) struct Similarity {
     /// Whether an argument has the recorded name of the object.
     pub(super) is_named: bool,
     /// Whether it has the prefix of the recorded name, the range of addresses, or the tag `Name`.
@@ -36,7 +36,7 @@ pub(super) struct Likeness {
     pub(super) has_unknown_name: bool,
 }
 
-impl Likeness {
+impl Similarity {
     pub(super) fn from_addresses(has_same_label: bool, has_same_key: bool) -> Self {
         Self {
             has_same_label,
@@ -72,13 +72,13 @@ pub(super) fn compare_arguments(
     evaluations: &Evaluations,
     row: &StateRow,
     new: &Address,
-) -> Option<Likeness> {
+) -> Option<Similarity> {
     let likely = evaluations.with_defaults;
     let certain = evaluations.without_defaults;
     let Some((block, certain_block)) = likely.resource_at(new).zip(certain.resource_at(new)) else {
-        return Some(Likeness {
+        return Some(Similarity {
             has_unknown_name: true,
-            ..Likeness::default()
+            ..Similarity::default()
         });
     };
     let resource = || Some(certain_block.clone());
@@ -87,10 +87,10 @@ pub(super) fn compare_arguments(
     if id_change.is_some() || replacing.any(|it| it.change == ArgumentChange::Replaces) {
         return None;
     }
-    let mut likeness = Likeness::default();
+    let mut similarity = Similarity::default();
     for compared in likely.compare_arguments(&block, row) {
-        likeness.equal_arguments += usize::from(compared.is_confirmed);
-        likeness.has_rare_value |=
+        similarity.equal_arguments += usize::from(compared.is_confirmed);
+        similarity.has_rare_value |=
             compared.is_confirmed && is_ip_range(&likely.argument_at(&block, compared.path));
     }
     let known = ResourceType::find(&new.resource_type);
@@ -123,19 +123,19 @@ pub(super) fn compare_arguments(
             .filter(|text| !text.is_empty())
             .and_then(|text| fits(&text))
         {
-            Some(true) if is_name && !has_prefix => likeness.is_named = true,
+            Some(true) if is_name && !has_prefix => similarity.is_named = true,
             Some(true) => {
-                likeness.equal_arguments += 1;
-                likeness.has_rare_value |= is_ip_range(&value)
+                similarity.equal_arguments += 1;
+                similarity.has_rare_value |= is_ip_range(&value)
                     || has_prefix && recorded.is_some_and(|name| is_generated_from(name, &value));
             }
             Some(false) if is_certain => return None,
-            Some(false) => likeness.has_unknown_name = true,
-            None => likeness.has_unknown_name |= is_name && (!is_certain || value.is_sensitive()),
+            Some(false) => similarity.has_unknown_name = true,
+            None => similarity.has_unknown_name |= is_name && (!is_certain || value.is_sensitive()),
         }
     }
     if !known.loses_nothing() {
-        likeness.has_rare_value |= has_name_tag(row, &likely.argument(&block, "tags"));
+        similarity.has_rare_value |= has_name_tag(row, &likely.argument(&block, "tags"));
     }
     if names.is_empty() && !known.loses_nothing() {
         // No rule shows the name of such an object, but its row has a hash of it.
@@ -143,9 +143,9 @@ pub(super) fn compare_arguments(
         let mut paths: Vec<_> = old.iter().map(|name| &*name.path).collect();
         paths.retain(|path| !block.block.may_ignore_path(path));
         let (new, _) = certain.read_names(&certain_block, &paths);
-        likeness.has_rare_value |= compare_names(&old, &new)?;
+        similarity.has_rare_value |= compare_names(&old, &new)?;
     }
-    Some(likeness)
+    Some(similarity)
 }
 
 /// Whether two objects share a name that is not common. `None` if one of their names differs.
@@ -194,7 +194,7 @@ fn is_generated_from(name: &str, prefix: &Value) -> bool {
 /// The new item that an old one became.
 pub(super) enum Pairing<'n, New> {
     None,
-    One(&'n New, Likeness),
+    One(&'n New, Similarity),
     Unknown,
 }
 
@@ -203,7 +203,7 @@ pub(super) fn pair<'n, Old, New>(
     evaluations: &Evaluations,
     old: &[Old],
     new: &'n [New],
-    compare: impl Fn(&Old, &New) -> Option<Likeness>,
+    compare: impl Fn(&Old, &New) -> Option<Similarity>,
 ) -> Vec<Pairing<'n, New>> {
     if !Limit::ResourcePairs.allows(old.len().saturating_mul(new.len())) {
         evaluations
@@ -213,11 +213,11 @@ pub(super) fn pair<'n, Old, New>(
     }
     let compare_all = |old| new.iter().map(|new| compare(old, new)).collect::<Vec<_>>();
     let table: Vec<_> = old.iter().map(compare_all).collect();
-    let choose = |row: &Vec<Option<Likeness>>| {
+    let choose = |row: &Vec<Option<Similarity>>| {
         let best = row
             .iter()
             .enumerate()
-            .max_by_key(|(_, likeness)| **likeness);
+            .max_by_key(|(_, similarity)| **similarity);
         let Some((column, &Some(best))) = best else {
             return Pairing::None;
         };

@@ -9,7 +9,7 @@ use gantrycd_plan::ExceededLimits;
 
 /// A limit has ended a search in a stack, so findings may be missing.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct CutSearch {
+pub struct TruncatedSearch {
     pub stack: StackId,
     pub limit: Limit,
     /// `None` if no current expression is to blame.
@@ -20,12 +20,12 @@ pub struct CutSearch {
 
 /// The searches that a limit has ended, sorted by stack.
 #[derive(Clone, Default)]
-pub struct CutSearches(pub BTreeSet<CutSearch>);
+pub struct TruncatedSearches(pub BTreeSet<TruncatedSearch>);
 
-impl CutSearches {
+impl TruncatedSearches {
     pub(crate) fn add(&mut self, stack: StackId, limits: &ExceededLimits) {
         for (&limit, location) in limits {
-            self.0.insert(CutSearch {
+            self.0.insert(TruncatedSearch {
                 stack,
                 limit,
                 location: Some(location.clone()),
@@ -35,7 +35,7 @@ impl CutSearches {
     }
 
     pub(crate) fn add_without_location(&mut self, stack: StackId, limit: Limit) {
-        self.0.insert(CutSearch {
+        self.0.insert(TruncatedSearch {
             stack,
             limit,
             location: None,
@@ -44,7 +44,7 @@ impl CutSearches {
     }
 
     pub(crate) fn add_move(&mut self, stack: StackId, limit: Limit) {
-        self.0.insert(CutSearch {
+        self.0.insert(TruncatedSearch {
             stack,
             limit,
             location: None,

@@ -17,7 +17,7 @@ use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::naming::id_segments;
 use gantrycd_identity::overlap::OverlapRole;
-use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{Address, Identity, Mode};
 use gantrycd_inputs::project::{ModuleTree, NodeId, RowId};
 use rustc_hash::FxBuildHasher;
@@ -27,7 +27,7 @@ use crate::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row
 
 /// The hash of a property that a moved object keeps. The strongest kind comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum MoveSign {
+pub enum MoveFingerprint {
     /// An identity, a short id, or a slot: a name or a setting that only one resource can have.
     Id(u64),
     /// The `id` of an `import` block, which mostly lacks the account.
@@ -42,9 +42,9 @@ pub enum MoveSign {
 
 /// The signs of one stack, each list sorted.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct MoveSigns {
-    pub leaving: Box<[MoveSign]>,
-    pub arriving: Box<[MoveSign]>,
+pub struct MoveFingerprints {
+    pub leaving: Box<[MoveFingerprint]>,
+    pub arriving: Box<[MoveFingerprint]>,
 }
 
 fn hash(value: impl Hash) -> u64 {
@@ -60,7 +60,7 @@ fn unversioned_type(address: &Address) -> &str {
     }
 }
 
-impl MoveSign {
+impl MoveFingerprint {
     fn for_identity(address: &Address, identity: &Identity) -> Self {
         let realm = identity.realm.as_ref();
         Self::Id(hash((&address.resource_type, &identity.id, realm)))
@@ -98,28 +98,34 @@ impl MoveSign {
     }
 }
 
-impl MoveSigns {
+impl MoveFingerprints {
     pub(crate) fn new(stack: &Stack) -> Self {
         let mut leaving = Vec::new();
         for row in stack.leaving_rows() {
-            leaving.extend(stack.leaving_signs(row));
+            leaving.extend(stack.leaving_fingerprints(row));
             let address = stack.rows[row].planned_address();
-            leaving.push(MoveSign::for_block(address));
-            leaving.push(MoveSign::for_type(&address.resource_type));
+            leaving.push(MoveFingerprint::for_block(address));
+            leaving.push(MoveFingerprint::for_type(&address.resource_type));
             let calls = address.module.steps().iter().map(|(name, _)| &**name);
             let depths = 1..=calls.len();
-            leaving.extend(depths.map(|depth| MoveSign::for_labels(calls.clone().take(depth))));
+            leaving
+                .extend(depths.map(|depth| MoveFingerprint::for_labels(calls.clone().take(depth))));
         }
-        let mut arriving = stack.new_block_signs();
-        arriving.extend(stack.arriving_signs().into_iter().map(|(sign, _)| sign));
+        let mut arriving = stack.new_block_fingerprints();
+        arriving.extend(
+            stack
+                .arriving_fingerprints()
+                .into_iter()
+                .map(|(fingerprint, _)| fingerprint),
+        );
         // Without a state each resource looks new, and most stacks have some of the common types.
         if stack.knows_all_rows() {
-            arriving.extend(stack.new_type_signs());
+            arriving.extend(stack.new_type_fingerprints());
         }
-        let [leaving, arriving] = [leaving, arriving].map(|mut signs| {
-            signs.sort_unstable();
-            signs.dedup();
-            signs.into()
+        let [leaving, arriving] = [leaving, arriving].map(|mut fingerprints| {
+            fingerprints.sort_unstable();
+            fingerprints.dedup();
+            fingerprints.into()
         });
         Self { leaving, arriving }
     }
@@ -138,10 +144,10 @@ impl Stack {
             ) && change.identity_after != IdentityAfter::Unchanged;
             // A default VPC has no import and probably stays, so it must not stop the fix.
             let row = &self.rows[*id];
-            let is_in_doubt = row.has_open_removal()
+            let is_uncertain = row.has_open_removal()
                 && (row.extras.refactoring_block.is_some()
                     || record.row.compared_import_id().is_some());
-            (is_given_up || has_only_state || is_in_doubt)
+            (is_given_up || has_only_state || is_uncertain)
                 && record.row.address.mode == Mode::Managed
                 && record.row.deposed.is_none()
         });
@@ -149,93 +155,102 @@ impl Stack {
     }
 
     /// The signs of the object of a leaving row, the strongest first.
-    pub(crate) fn leaving_signs(&self, row: RowId) -> Vec<MoveSign> {
+    pub(crate) fn leaving_fingerprints(&self, row: RowId) -> Vec<MoveFingerprint> {
         let address = self.address(row);
         let claim = self.rows[row].recorded_claim();
-        let mut signs: Vec<_> = claim
-            .map(|it| MoveSign::for_identity(address, it))
+        let mut fingerprints: Vec<_> = claim
+            .map(|it| MoveFingerprint::for_identity(address, it))
             .into_iter()
             .collect();
         if let Some(record) = self.record(row) {
-            signs.extend(
+            fingerprints.extend(
                 record
                     .row
                     .own_ids()
-                    .map(|id| MoveSign::Id(hash((&address.resource_type, id)))),
+                    .map(|id| MoveFingerprint::Id(hash((&address.resource_type, id)))),
             );
             let actions: &[_] = if self.has_only_state() {
                 &[Action::Keep, Action::Unknown]
             } else {
                 &[Action::Destroy, Action::Forget]
             };
-            signs.extend(self.slot_signs(row, actions));
-            signs.extend(
+            fingerprints.extend(self.slot_fingerprints(row, actions));
+            fingerprints.extend(
                 record
                     .row
                     .compared_import_id()
-                    .map(|id| MoveSign::for_import(address, &id)),
+                    .map(|id| MoveFingerprint::for_import(address, &id)),
             );
         }
-        signs.extend(claim.map(|claim| MoveSign::for_name(address, &claim.id)));
-        signs
+        fingerprints.extend(claim.map(|claim| MoveFingerprint::for_name(address, &claim.id)));
+        fingerprints
     }
 
     /// The signs of the objects that the next apply creates or imports.
-    pub fn arriving_signs(&self) -> Vec<(MoveSign, &Address)> {
-        let mut signs = Vec::new();
+    pub fn arriving_fingerprints(&self) -> Vec<(MoveFingerprint, &Address)> {
+        let mut fingerprints = Vec::new();
         for id in self.arriving_rows() {
             let row = &self.rows[id];
-            let mut add = |sign| signs.push((sign, &row.address));
+            let mut add = |fingerprint| fingerprints.push((fingerprint, &row.address));
             // A real plan has a replaced import in its prior state.
             if let Some(claim) = row.recorded_claim().or(row.planned_claim()) {
-                add(MoveSign::for_identity(&row.address, claim));
-                if has_stand_in(&claim.id) {
-                    add(MoveSign::for_name(&row.address, &claim.id));
+                add(MoveFingerprint::for_identity(&row.address, claim));
+                if has_placeholder(&claim.id) {
+                    add(MoveFingerprint::for_name(&row.address, &claim.id));
                 }
             }
             if let Some(short_id) = row.extras.short_id {
-                add(MoveSign::Id(hash((&row.address.resource_type, short_id))));
+                add(MoveFingerprint::Id(hash((
+                    &row.address.resource_type,
+                    short_id,
+                ))));
             }
-            self.slot_signs(id, &[Action::Create, Action::Import])
+            self.slot_fingerprints(id, &[Action::Create, Action::Import])
                 .for_each(add);
         }
         for (address, import) in &self.imports.by_address {
             let ids = import.id.iter();
-            signs.extend(ids.map(|id| (MoveSign::for_import(address, id), address)));
+            fingerprints.extend(ids.map(|id| (MoveFingerprint::for_import(address, id), address)));
         }
         for new in &self.new_names {
             if let UniqueName::Id { id, .. } = &new.name {
-                signs.push((MoveSign::for_name(&new.address, id), &new.address));
+                fingerprints.push((MoveFingerprint::for_name(&new.address, id), &new.address));
             }
         }
-        signs
+        fingerprints
     }
 
-    fn slot_signs(&self, row: RowId, actions: &[Action]) -> impl Iterator<Item = MoveSign> {
+    fn slot_fingerprints(
+        &self,
+        row: RowId,
+        actions: &[Action],
+    ) -> impl Iterator<Item = MoveFingerprint> {
         let resource_type = unversioned_type(self.address(row));
         overlap_uses_of_row(&self.overlap_uses, row)
             .iter()
             .filter(|used| used.role() == OverlapRole::Slot && !used.rule().is_for_larger_ranges())
             .filter(|used| actions.contains(&used.action))
-            .map(move |used| MoveSign::Id(hash((resource_type, used.key))))
+            .map(move |used| MoveFingerprint::Id(hash((resource_type, used.key))))
     }
 
     /// The blocks with new instances, and the calls of unread modules, which may have some.
-    fn new_block_signs(&self) -> Vec<MoveSign> {
+    fn new_block_fingerprints(&self) -> Vec<MoveFingerprint> {
         let with_rows = self
             .arriving_rows()
-            .map(|row| MoveSign::for_block(self.address(row)));
-        let mut signs: Vec<_> = with_rows.into_iter().collect();
+            .map(|row| MoveFingerprint::for_block(self.address(row)));
+        let mut fingerprints: Vec<_> = with_rows.into_iter().collect();
         if self.plan.is_some() {
-            return signs;
+            return fingerprints;
         }
         let Some(tree) = self.tree.as_ref() else {
-            return signs;
+            return fingerprints;
         };
         let mut add = |node: NodeId, labels: &[&str]| {
             let calls = tree.call_path(node);
             let calls = calls.iter().map(|name| &**name);
-            signs.push(MoveSign::for_labels(calls.chain(labels.iter().copied())));
+            fingerprints.push(MoveFingerprint::for_labels(
+                calls.chain(labels.iter().copied()),
+            ));
         };
         for block in self.unidentified_blocks() {
             if let Some((_, resource_type, name)) = self.resource(block).base().resource() {
@@ -245,14 +260,14 @@ impl Stack {
         for (caller, call) in self.new_unread_calls() {
             add(caller, &[call]);
         }
-        signs
+        fingerprints
     }
 
-    fn new_type_signs(&self) -> impl Iterator<Item = MoveSign> {
+    fn new_type_fingerprints(&self) -> impl Iterator<Item = MoveFingerprint> {
         let with_rows = (self.arriving_rows()).map(|row| &*self.address(row).resource_type);
         let blocks = self.unidentified_blocks();
         let others = blocks.filter_map(|block| Some(self.resource(block).base().resource()?.1));
-        with_rows.chain(others).map(MoveSign::for_type)
+        with_rows.chain(others).map(MoveFingerprint::for_type)
     }
 
     /// The calls whose module was not read, and that have no recorded rows. Each has its caller.

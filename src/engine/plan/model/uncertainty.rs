@@ -23,7 +23,7 @@ use super::gap::GapReason;
 #[derive(
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
-pub enum Doubt {
+pub enum Uncertainty {
     #[error("`{0}` is not installed")]
     ModuleNotInstalled(ArcStr),
     #[error("the installed copy of `{0}` is outdated")]
@@ -77,7 +77,7 @@ pub enum Doubt {
     UnknownRemoval,
 }
 
-impl Doubt {
+impl Uncertainty {
     /// The doubt about a call in `caller` whose module was not read.
     pub fn for_unread_call(stack: &StackInput, caller: NodeId, call: &str) -> Self {
         let path = module_address(stack, caller, Some(call));

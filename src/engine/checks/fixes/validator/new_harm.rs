@@ -23,7 +23,7 @@ use gantrycd_identity::{Address, IdOrigin, Identity};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{Action, ResolvedRow};
 
-use super::TrialFailure;
+use super::ValidationFailure;
 
 /// A party by its address, because an edit changes the positions of new rows. The last part is the
 /// name of an output.
@@ -34,7 +34,7 @@ pub(super) fn check(
     before: &Snapshot,
     after: &Snapshot,
     diff: &SnapshotDiff,
-) -> Result<(), TrialFailure> {
+) -> Result<(), ValidationFailure> {
     let mut keys = diff.shared.clone();
     keys.extend(find_configured_losses(after, &diff.stacks));
     let conflicts = find_harm(after, &keys);
@@ -134,14 +134,17 @@ fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
     action(old) == action(new) && declarations(old) != declarations(new)
 }
 
-fn describe_harm(snapshot: &Snapshot, harm: Harm, conflict: &Conflict) -> TrialFailure {
+fn describe_harm(snapshot: &Snapshot, harm: Harm, conflict: &Conflict) -> ValidationFailure {
     let describe = |party: RowOrStack| match party.row().and_then(|it| snapshot.address_text(it)) {
         Some(address) => describe_resource(address, party.stack.name()),
         None => party.stack.to_string(),
     };
     let cause = conflict.causes[0];
-    let victim = conflict.victims.iter().find(|victim| victim.party != cause);
-    TrialFailure::Harm {
+    let consumer = conflict
+        .consumers
+        .iter()
+        .find(|consumer| consumer.party != cause);
+    ValidationFailure::Harm {
         cause: describe(cause),
         verb: match harm {
             Harm::Overwrites => "overwrite",
@@ -151,6 +154,6 @@ fn describe_harm(snapshot: &Snapshot, harm: Harm, conflict: &Conflict) -> TrialF
             Harm::Renames => "rename",
             Harm::Destroys => "destroy",
         },
-        victim: describe(victim.map_or(cause, |it| it.party)),
+        consumer: describe(consumer.map_or(cause, |it| it.party)),
     }
 }

@@ -1,0 +1,11 @@
+use gantrycd_plan::Answers;
+
+#[test]
+fn each_type_is_computed_once_and_may_need_another() {
+    let query_cache = Answers::default();
+    assert_eq!(query_cache.get::<u32>(), None);
+    let outer = query_cache.get_or_init(|| query_cache.get_or_init(|| 7_u32).to_string());
+    assert_eq!(outer, "7");
+    assert_eq!(query_cache.get_or_init(|| 8_u32), &7);
+    assert_eq!(query_cache.get::<u32>(), Some(&7));
+}

@@ -1,0 +1,28 @@
+use gantrycd_identity::mention::{Fit, KeyMeaning, TargetTypes, TypeWords};
+
+#[test]
+fn a_pointer_fits_by_its_types_or_by_its_nouns() {
+    let by_key = |key| TargetTypes::to_nouns(&KeyMeaning::find(key));
+    let key = TargetTypes::to_types(&["aws_kms_key"]);
+    for (target_types, resource_type, fit) in [
+        (key, "aws_kms_key", Fit::Type),
+        (key, "aws_kms_alias", Fit::Type),
+        (key, "aws_key_pair", Fit::Excluded),
+        (
+            TargetTypes::to_types(&["aws_lb", "*"]),
+            "aws_elb",
+            Fit::None,
+        ),
+        (by_key("ORDERS_TABLE"), "aws_dynamodb_table", Fit::LastWord),
+        (by_key("LogGroup"), "x_log_group_v2", Fit::LastTwoWords),
+        (by_key("LogGroup"), "aws_security_group", Fit::None),
+        (by_key("DB_USER"), "aws_iam_user", Fit::None),
+    ] {
+        assert_eq!(target_types.fit(TypeWords::new(resource_type)), fit);
+        assert_eq!(
+            TargetTypes::parse(&target_types.to_string()),
+            Some(target_types)
+        );
+    }
+    assert_eq!(key.to_string(), "2211,");
+}
