@@ -1,4 +1,5 @@
-//! Which state would the apply of an older revision write, and what does the next apply do to that?
+//! Builds an *assumed state*: the state that a stack would have if the base revision had been
+//! applied. This lets a change be reviewed even if the real state isn't available.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
@@ -6,8 +7,9 @@
 //! }
 //! ```
 //!
-//! The assumed state has the queue `jobs`, so the next apply replaces it. The planner gets this
-//! state in place of a missing one. So no rule exists a second time.
+//! The assumed state contains the queue `jobs`, so the next apply replaces it. The planner receives
+//! this state instead of the missing one, which means that the same prediction rules apply with or
+//! without real state.
 
 mod outputs;
 mod rows;
@@ -27,25 +29,29 @@ use crate::model::{Action, Stack};
 use crate::predict::with_evaluations;
 use crate::stacks::{LazyStack, plan_stack};
 
-/// The effect of a change on the assumed state of its stack.
+/// What the edits since the base revision do to a stack, judged against its assumed state.
 #[derive(Clone, Default)]
 pub struct ChangeEffect {
-    /// The resources whose object, name or key ends.
+    /// The resource instances whose object is removed, or that give up a name or an overlap key
+    /// (such as a bucket's only policy).
     pub lost: BTreeSet<Address>,
     pub forgets_objects: bool,
-    /// Whether an output or a parameter gets another value.
+    /// Whether the outputs, or the values of parameters such as `aws_ssm_parameter`, change.
     pub changes_outputs: bool,
     pub has_parameters: bool,
-    /// The plan with these losses. Only a stack with a real state keeps it: if that state has the
-    /// change already, no other plan shows its causes.
+    /// The plan against the assumed state, kept only if `lost` isn't empty and the stack also has
+    /// real state. If the change has already been applied to the real state, no other plan shows
+    /// what caused the losses.
     pub plan: Option<Arc<Stack>>,
 }
 
-/// The assumptions about today's version of a stack, if its older version was applied.
+/// Returns what can be assumed about the new version of a stack, given that its old version was
+/// applied.
 pub fn assume_applied(stacks: Versions<&LazyStack>, registry: &IdentityRegistry) -> Assumptions {
     let Versions { old, new } = stacks;
     let mut used_defaults = BTreeSet::new();
-    // The assumed rows agree with the defaults, unless the stack gets other values.
+    // Unless the stack may receive inputs that we can't see, the assumed state is consistent with
+    // the variables' defaults.
     if let Some(root) = new.module()
         && [old, new]
             .iter()
@@ -65,8 +71,8 @@ pub fn assume_applied(stacks: Versions<&LazyStack>, registry: &IdentityRegistry)
     }
 }
 
-/// Returns the rows and outputs that the apply of a stack writes. They depend only on this version
-/// of the stack, so they are built once.
+/// Returns the resource instances and outputs that applying a stack would write to its state. They
+/// depend only on this version of the stack, so the result is cached.
 pub fn applied_configuration<'a>(
     stack: &'a LazyStack,
     registry: &IdentityRegistry,
@@ -86,8 +92,11 @@ fn apply(stack: &Stack, registry: &IdentityRegistry) -> AppliedConfiguration {
 }
 
 impl ChangeEffect {
-    /// Plans today's version of a stack with the assumed state of the older one, once for each such
-    /// pair. `keep_plan` receives that plan if the review is going to need it.
+    /// Plans the new version of a stack against the assumed state of the old one, and summarizes
+    /// the result. The result for the most recent pair of versions is cached.
+    ///
+    /// If the stack has no real state and loses something, the review will need the same plan, so a
+    /// newly computed one is passed to `keep_plan`.
     pub fn find(
         stacks: Versions<&LazyStack>,
         registry: &IdentityRegistry,
@@ -104,7 +113,8 @@ impl ChangeEffect {
         }
         let mut input = new.pinned_input();
         if new.state.is_some() {
-            // A saved plan refers to the rows of the real state, which is replaced here.
+            // A saved plan refers to resource instances in the real state, which the assumed state
+            // is about to replace.
             Arc::make_mut(&mut input.definition).plan = None;
         }
         input.assume(&assumptions);

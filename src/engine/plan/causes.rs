@@ -1,4 +1,5 @@
-//! Which text causes the change of a resource, and which edit would undo it?
+//! Traces a planned change back to the place in the configuration that causes it, so that a finding
+//! can be shown where the user has to act.
 //!
 //! ```hcl
 //! # prod.tfvars: it was "prod".
@@ -8,12 +9,13 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "${var.env}-logs" }
 //! ```
 //!
-//! The next apply replaces the bucket, although its block is as before. The finding belongs at
-//! `env` in `prod.tfvars`, and the text `prod` there would keep the bucket.
+//! The next apply replaces the bucket even though its block hasn't changed. The finding belongs on
+//! `env` in `prod.tfvars`, because restoring `prod` there would keep the bucket.
 //!
-//! The state locates the cause, and not the order of key presses, so a new server and a pull
-//! request agree. An older revision only chooses among the texts that fit. The deciding value is
-//! found by evaluating the stack with other ones, so no condition or function needs a rule.
+//! Causes are located by comparing the configuration with the state, not by tracking keystrokes, so
+//! a freshly started language server and a pull request check agree. The base revision only helps
+//! to choose among the candidates. The deciding value is found by reevaluating the stack with other
+//! values, so conditions and functions need no special handling.
 
 mod argument_digests;
 mod block_sources;

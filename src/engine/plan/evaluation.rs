@@ -1,4 +1,5 @@
-//! What is the value of an expression, and which instances has a block?
+//! Evaluates a stack's configuration without running Terraform: the value of each expression, and
+//! the instances of each block. Predictions of the next apply are built on these results.
 //!
 //! ```hcl
 //! variable "env" { default = "test" }
@@ -9,12 +10,12 @@
 //! }
 //! ```
 //!
-//! The block certainly has two instances. Their names are `test-mail` and `test-print` only if the
-//! pipeline passes no other `env`.
+//! The block certainly has two instances, but they are only named `test-mail` and `test-print` if
+//! the pipeline doesn't pass a different `env`.
 //!
-//! An [`Evaluation`] has the variables, locals, module inputs and outputs of one stack. Each value
-//! is evaluated once, when it is needed. A value that depends on itself is unknown. [`Evaluations`]
-//! decides whether the default of a variable counts.
+//! An [`Evaluation`] computes the variables, locals, module inputs and outputs of one stack on
+//! demand, and caches them. A value that depends on itself is unknown. [`Evaluations`] decides
+//! whether a variable's default can be trusted.
 
 mod addresses;
 mod blocks;
@@ -124,7 +125,8 @@ pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_flow::Flow;
 pub(super) use value_sources::{SourceAttribute, SourceValue, ValueSources};
 
-/// A block in a module instance: the instance, the address of the file, and the block.
+/// Identifies a block in a module instance by the instance, the file's memory address and the
+/// block's ID.
 type BlockKey = (InstanceId, usize, BlockId);
 
 fn block_key(instance: InstanceId, block: &MergedBlock) -> BlockKey {
@@ -133,76 +135,91 @@ fn block_key(instance: InstanceId, block: &MergedBlock) -> BlockKey {
     (instance, file, declared.id())
 }
 
-/// The evaluator of one stack.
+/// Evaluates the expressions of one stack with one set of inputs, caching the results.
+///
+/// Methods such as `with_objects` and `for_inspection` derive a fresh evaluation in a different
+/// mode, which resolves or hides particular kinds of values.
 pub struct Evaluation<'a> {
     pub(super) tree: &'a ModuleTree,
     /// The values of the root module's variables.
     pub(super) inputs: &'a InputVariables,
-    /// Has the Terraform workspace, the tool and the state.
+    /// Provides the Terraform workspace, the state, and whether Terraform or OpenTofu is used.
     pub(super) stack: &'a StackContext,
     placements: PlacementCache,
-    /// Shared by the evaluations of a stack, because no value decides them.
+    /// Cached provider lookups. They don't depend on any values, so derived evaluations share them.
     provider_blocks: Rc<ProviderBlocks>,
-    /// `None` unless references to objects are resolved.
+    /// `Some` if references to objects, such as a resource's ID, are resolved instead of left
+    /// unknown.
     lasting_objects: Option<LastingObjects<'a>>,
-    /// Whether an expression has asked for such a reference.
+    /// Whether an expression has tried to use `lasting_objects`, in which case resolving object
+    /// references could change the results.
     needs_objects: Cell<bool>,
-    /// `None` unless the arguments that replace objects are compared.
+    /// `Some` while comparing the arguments that force replacement, which needs references to be
+    /// resolved against the state.
     recorded_references: Option<Rc<RecordedReferences<'a>>>,
-    /// If set, the addresses of clusters and servers are [opaque](Value::opaque), and not unknown.
+    /// If set, the network addresses of clusters and servers evaluate to [opaque](Value::opaque)
+    /// strings instead of being unknown.
     followed_addresses: Option<AddressTime>,
-    /// Whether a stand-in takes the place of a result, although the stack has a state.
+    /// Whether a data source lookup evaluates to a placeholder even if the stack has state, so that
+    /// identical lookups in two stacks produce equal strings.
     shows_questions: bool,
-    /// Whether the outputs and parameters of other stacks are unknown.
+    /// Whether to treat other stacks' outputs and parameters as unknown.
     hides_outputs: bool,
-    /// Whether all attributes of its own resources are unknown.
+    /// Whether to treat all attributes of the stack's managed resources as unknown.
     hides_resources: bool,
-    /// If set, some unknown inputs get a stand-in.
+    /// If set, some unknown inputs are replaced with placeholders.
     guess: Option<Guess>,
-    /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
+    /// How many times an expression has read `each` or `count`. Derived evaluations share the
+    /// counter.
     key_reads: Rc<Cell<usize>>,
     symbol_patterns: patterns::SymbolPatterns,
     source_values: value_sources::SourceValues,
     instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
-    /// By parent instance, node and key.
+    /// The interned module instances, keyed by parent instance, module node and instance key.
     instance_ids: RefCell<FxHashMap<(InstanceId, NodeId, RepetitionKey), InstanceId>>,
-    /// The last path that was looked up. The next lookup is usually for the same one.
+    /// The most recently resolved module path. The next lookup is usually for the same one.
     last_instance: RefCell<Option<(ModulePath, InstanceId)>>,
-    /// By module node. `None` if its instances are unknown.
+    /// The instances of each module node, or `None` if they are unknown.
     instance_paths: RefCell<FxHashMap<NodeId, Option<InstancePaths>>>,
-    /// Shared by all blocks with neither `count` nor `for_each`.
+    /// The instance list shared by all blocks that use neither `count` nor `for_each`.
     single_instance: BlockInstances,
     block_instances: RefCell<FxHashMap<BlockKey, BlockInstances>>,
-    /// The instances that count for [`Limit::Instances`](gantrycd_base::limits::Limit::Instances).
+    /// The number of instances that count toward
+    /// [`Limit::Instances`](gantrycd_base::limits::Limit::Instances).
     instance_count: Cell<usize>,
-    /// The values of resources and module calls with `count` or `for_each`.
+    /// The cached values of resources and module calls that use `count` or `for_each`.
     repeated_values: RefCell<FxHashMap<BlockKey, Value>>,
-    /// The attributes of the other resources.
+    /// The cached attributes of resources that use neither `count` nor `for_each`.
     attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
-    /// `None` while the symbol is evaluated.
+    /// The cached variables, locals and outputs. An entry is `None` while it's being evaluated.
     pub(super) symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
-    /// By parent instance, module node and variable.
+    /// The inputs that all instances of a module call share, keyed by parent instance, module node
+    /// and variable name.
     common_inputs: RefCell<FxHashMap<(InstanceId, NodeId, CompactString), Value>>,
     data_files: RefCell<DataFiles>,
     manifests: Manifests,
-    /// The unknown references so far. `None` if they are not collected.
+    /// The unknown references encountered so far, or `None` if they aren't being collected.
     unknown_references: RefCell<Option<Vec<UnknownReference>>>,
-    /// The expressions whose evaluation has not ended, by module instance and file.
+    /// The expressions that are currently being evaluated, identified by module instance, file and
+    /// span. Used to detect cycles.
     active_expressions: RefCell<Vec<(InstanceId, usize, Span)>>,
-    /// The number of evaluations that stopped at a cycle or because they were too deep.
+    /// How many times evaluation was truncated by a cycle or by the depth limit.
     truncation_count: Cell<usize>,
     limits: Rc<StackLimits>,
-    /// Whether a user will read the values.
+    /// Whether this is an inspection: the values will be shown to a user, as in a hover, so secrets
+    /// must be marked.
     is_inspection: bool,
-    /// For the inspection of a unit: its `inputs`, with a mark on each secret.
+    /// When inspecting a Terragrunt unit, its `inputs` with each secret marked.
     marked_inputs: Option<Value>,
-    /// For an inspection: whether an argument of a resource stood in for its attribute.
+    /// For an inspection, whether a resource's configured argument was used as the value of its
+    /// attribute.
     has_read_argument: Cell<bool>,
-    /// For an inspection: the ids from the stack's own state.
+    /// For an inspection, the IDs taken from the stack's own state.
     recorded_ids: RecordedIds,
-    /// For an inspection, by module node.
+    /// For an inspection, the cached sources of secrets in each module node.
     secret_sources: RefCell<FxHashMap<NodeId, Rc<SecretSources>>>,
-    /// `Some` in a rehearsal: the inputs that a unit takes from whole outputs.
+    /// `Some` when simulating the next outputs of upstream stacks. Contains the inputs that a
+    /// Terragrunt unit takes from whole outputs.
     simulated_inputs: Option<Value>,
 }
 
@@ -256,7 +273,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// An evaluation of the same stack with other inputs. Both share one budget.
+    /// Creates a fresh evaluation of the same stack with the given inputs and the default mode.
+    /// Both evaluations share one budget.
     pub(super) fn with_inputs(&self, inputs: &'a InputVariables) -> Self {
         Self {
             limits: self.limits.clone(),
@@ -267,8 +285,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Runs some evaluations for one instance of a block. Also returns whether all its instances
-    /// certainly give this result.
+    /// Runs `evaluate` for one instance of a block. The second result is true if it read neither
+    /// `each` nor `count`, so that the first result holds for every instance.
     pub(super) fn for_any_key<T>(&self, evaluate: impl FnOnce() -> T) -> (T, bool) {
         let reads = self.key_reads.get();
         (evaluate(), self.key_reads.get() == reads)
@@ -284,7 +302,7 @@ impl<'a> Evaluation<'a> {
         self.evaluate_expression(instance, repetition, argument.file, &argument.value)
     }
 
-    /// Evaluates an expression inside of an argument.
+    /// Evaluates an expression within an argument.
     pub(super) fn evaluate_expression(
         &self,
         instance: InstanceId,
@@ -295,7 +313,7 @@ impl<'a> Evaluation<'a> {
         self.evaluate_in_loop((instance, repetition), file, &[], expression)
     }
 
-    /// Evaluates an expression for one element of the loops around it.
+    /// Evaluates an expression for one iteration of the loops that enclose it.
     pub(super) fn evaluate_in_loop(
         &self,
         (instance, repetition): (InstanceId, &Repetition),
@@ -330,8 +348,10 @@ impl<'a> Evaluation<'a> {
         self.truncation_count.set(self.truncation_count.get() + 1);
     }
 
-    /// Computes a result once. A result is not stored if a cycle or the depth of the enclosing
-    /// expressions stopped its evaluation. It may be known elsewhere.
+    /// Computes a result and caches it under `key`.
+    ///
+    /// A nested result isn't cached if a cycle or the depth limit truncated it, because it may be
+    /// known when it's reached from somewhere else.
     fn compute_once<K: Eq + Hash, T: Clone>(
         &self,
         cache: &RefCell<FxHashMap<K, T>>,
@@ -350,7 +370,8 @@ impl<'a> Evaluation<'a> {
         result
     }
 
-    /// The value of a symbol. `None` if it is undeclared or depends on itself.
+    /// Evaluates a variable, local or output. Returns `None` if the symbol is undeclared or depends
+    /// on itself.
     pub(crate) fn symbol_value(&self, instance: InstanceId, symbol: ModuleSymbol) -> Option<Value> {
         let key = (instance, symbol);
         if let Some(known) = self.symbol_values.borrow().get(&key) {
@@ -359,7 +380,7 @@ impl<'a> Evaluation<'a> {
             }
             return known.clone();
         }
-        // Marks the symbol while it is evaluated, so that a cycle ends here.
+        // Mark the symbol as in progress, so that a cycle stops here.
         self.symbol_values.borrow_mut().insert(key.clone(), None);
         let mut value = match &key.1 {
             ModuleSymbol::Variable(name) => self.keep_variable(instance, name),
@@ -389,14 +410,14 @@ impl<'a> Evaluation<'a> {
         let value = match output.type_constraint() {
             Some(constraint) => constraint.apply(&value, self.budget()),
             None if output.is_complete() => value,
-            // The text with the syntax error may have a type.
+            // The part of the block with the syntax error may declare a type.
             None => Value::unknown(),
         };
         Some(value.with_marks(output.sensitive_mark()))
     }
 
-    /// Evaluates a variable within the limits of the stack. The instances of a module call share
-    /// each input that reads neither `each` nor `count`.
+    /// Evaluates a variable, subject to the stack's limits. An input that reads neither `each` nor
+    /// `count` is shared by all instances of the module call.
     fn keep_variable(&self, instance: InstanceId, name: &str) -> Option<Value> {
         let evaluate = || Some(self.keep(self.variable_value(instance, name)?));
         let called = self.instance_data(instance);
@@ -439,8 +460,8 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// The root variables that this or the `other` evaluation has read, and whose value is unknown
-    /// here.
+    /// Returns the root variables that have no known value here and that either this evaluation or
+    /// `other` has read.
     fn find_unset_variables(&self, other: &Self) -> BTreeSet<Box<str>> {
         let unset = self
             .tree
@@ -449,7 +470,8 @@ impl<'a> Evaluation<'a> {
             .iter()
             .filter(|(name, variable)| {
                 let is_unset = match self.inputs.values.get(*name) {
-                    // An unknown input of a unit is usually an output of a dependency.
+                    // An unknown input to a Terragrunt unit is usually a dependency's output, not
+                    // an unset variable.
                     Some(value) => !value.is_known() && self.stack.unit.is_none(),
                     None => !self.inputs.is_complete || variable.attribute("default").is_none(),
                 };
@@ -458,7 +480,7 @@ impl<'a> Evaluation<'a> {
         unset.map(|(name, _)| name.into()).collect()
     }
 
-    /// Whether a result so far has needed this root variable.
+    /// Whether anything evaluated so far has read the root variable `name`.
     pub(super) fn has_read_variable(&self, name: &str) -> bool {
         let key = (InstanceId::ROOT, ModuleSymbol::Variable(name.into()));
         self.symbol_values.borrow().contains_key(&key)

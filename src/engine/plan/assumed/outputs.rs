@@ -1,4 +1,5 @@
-//! The outputs after the apply of a configuration.
+//! Predicts the outputs that applying a configuration would write. They are part of the assumed
+//! state, which substitutes for real state by supposing that the base revision was applied.
 //!
 //! ```hcl
 //! output "subnets" {
@@ -6,8 +7,9 @@
 //! }
 //! ```
 //!
-//! The ids are unknown, but the shape is known: an object with the keys `a` and `b`. The assumed
-//! state keeps that shape, so it shows that a later edit takes `b` from its readers.
+//! The IDs are unknown, but the shape of the value is known: an object with the keys `a` and `b`.
+//! The assumed state records that shape, so a later edit that removes `b` can be recognized as a
+//! breaking change for downstream stacks.
 
 use arcstr::ArcStr;
 use gantrycd_base::cache::{Digest, DigestBuilder};
@@ -36,7 +38,7 @@ pub(super) fn add_outputs(
     }
 }
 
-/// Hashes the values that a stack offers to others: its outputs, and parameters such as
+/// Hashes the values that a stack exports to other stacks: its outputs, and parameters such as
 /// `aws_ssm_parameter`.
 pub(super) fn digest_outputs(evaluations: &Evaluations) -> Digest {
     let mut digest = DigestBuilder::default();
@@ -60,6 +62,8 @@ pub(super) fn digest_outputs(evaluations: &Evaluations) -> Digest {
     digest.build()
 }
 
+/// Evaluates the outputs of the root module. An output that can't be evaluated is listed as
+/// unknown.
 pub(super) fn list_values(evaluations: &Evaluations) -> Vec<(ArcStr, Value)> {
     let mut values = Vec::new();
     for name in evaluations.tree.root_module().outputs.names() {

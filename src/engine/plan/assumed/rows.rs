@@ -1,4 +1,6 @@
-//! The rows after the apply of a configuration. A value that only the provider knows stays unknown.
+//! Predicts the rows (resource instances in the state) that applying a configuration would write.
+//! They make up the assumed state, which substitutes for real state by supposing that the base
+//! revision was applied. Values that only the provider can compute stay unknown.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" {
@@ -7,9 +9,9 @@
 //! }
 //! ```
 //!
-//! A row is one resource instance in a state. This one gets a digest of its range, so that another
-//! range shows a replacement, and its tag, so that a data source can find it. A hash of the stack
-//! and the address takes the role of the generated id.
+//! The row for this VPC stores a digest of its CIDR block, so that editing the block is detected as
+//! a replacement, and its tag, so that a data source lookup can find it. A hash of the stack name
+//! and the address serves as a placeholder for the generated ID.
 
 use std::collections::BTreeMap;
 
@@ -35,6 +37,8 @@ use crate::overlaps::StackConfiguration;
 use crate::predict::{find_destroy_flag, predict_attributes, predict_in_scope};
 use crate::uses::{assume_properties, predict_ids};
 
+/// Adds a row for each managed resource instance that can be predicted. For the other instances,
+/// the resource type is recorded as uncertain.
 pub(super) fn add_rows(
     applied: &mut AppliedConfiguration,
     evaluations: &Evaluations,
@@ -48,10 +52,10 @@ pub(super) fn add_rows(
     let configuration =
         StackConfiguration::new(evaluations.stack, &no_rows, evaluations, mentions_gantrycd);
     let planned = stack.rows.unpack_all().iter();
-    let claims = planned
+    let claims: BTreeMap<_, _> = planned
         .clone()
-        .filter_map(|row| Some((row.planned_address(), row.planned_claim()?)));
-    let claims: BTreeMap<_, _> = claims.into_iter().collect();
+        .filter_map(|row| Some((row.planned_address(), row.planned_claim()?)))
+        .collect();
     let guesses = Guesses::new(evaluations);
     for instance in list_instances(evaluations) {
         let (Instance::Known(address) | Instance::Any(address, _)) = &instance;
@@ -108,7 +112,7 @@ fn add_ids_and_names(
         row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
     }
     let mut names = evaluations.configured_names(guesses, address, resource.block);
-    // The row has its certain ids anyway.
+    // IDs that are certain are already among the row's attributes, so only add the other forms.
     let ids = predict_ids(evaluations, guesses, address, resource.block);
     names.extend(ids.into_iter().filter(|id| id.form != NameForm::Id));
     row.attributes.names = names.into();
@@ -121,7 +125,7 @@ fn add_ids_and_names(
     row.attributes.further_ids = ids.into();
 }
 
-/// Digests the arguments whose later edit may replace the object.
+/// Digests the arguments that may force replacement if they are edited later.
 fn assume_arguments(
     evaluation: &Evaluation,
     address: &Address,
@@ -130,11 +134,13 @@ fn assume_arguments(
     let arguments = ComparedArgument::list(Mode::Managed, &address.resource_type);
     RecordedArguments::predict_from_config(arguments, |argument| {
         let outer = evaluation.argument_or_blocks(resource, split_path(argument.path).0);
-        // The state keeps an older value of the first, and we keep no digest of the second.
+        // With `ignore_changes`, the state may hold an older value. Sensitive values are never
+        // digested.
         if resource.block.may_ignore_path(argument.path) || outer.all_marks().is_sensitive() {
             return None;
         }
-        // The provider fills in a prefix only for a name that it has generated.
+        // The provider only fills in an argument such as `name_prefix` if the name looks generated.
+        // This one doesn't end in a digit, so the prefix is empty.
         if let Some(name) = argument.path.strip_suffix("_prefix")
             && outer.is_null()
             && evaluation
@@ -151,7 +157,7 @@ fn assume_arguments(
     })
 }
 
-/// The host names and addresses that follow from the arguments of a new resource.
+/// Predicts the host names and addresses that can be derived from a new resource's arguments.
 fn predict_unique_names(evaluations: &Evaluations, address: &Address) -> Vec<IdHash> {
     evaluations.prove(
         |names: &Vec<IdHash>| !names.is_empty(),
@@ -171,8 +177,9 @@ fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Optio
         .key_in_state()
 }
 
-/// Builds the row that the creation of a resource writes. Returns `None` if the creation is
-/// uncertain, or if the row would not have `planned`, the identity of the new resource.
+/// Builds the row that creating a resource instance would write to the state. Returns `None` if the
+/// creation or a required fact is uncertain, or if the row's identity would differ from `planned`,
+/// the identity predicted for the resource.
 fn assume_row(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
@@ -184,7 +191,8 @@ fn assume_row(
     if !evaluations.is_certainly_created(address) {
         return None;
     }
-    // An id with this scope equals no id of another stack.
+    // A placeholder for an unknown account. It's unique to this stack, so an ID that contains it
+    // can't match an ID from another stack.
     let own_scope = placeholder(&format!("scope-of-{}", evaluations.stack.name));
     let with_id = predict_attributes(evaluations, address).or_else(|| {
         let (attributes, _) = predict_in_scope(evaluations, address, &own_scope)?;
@@ -212,7 +220,8 @@ fn assume_row(
     (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
 }
 
-/// Whether an argument may make the provider keep the object.
+/// Whether an argument may tell the provider to keep the object when the resource is destroyed.
+/// Returns `None` if the resource isn't found.
 fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
     let resource = evaluations.with_defaults.resource_at(address)?;
     let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
@@ -225,8 +234,9 @@ fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<b
     }))
 }
 
-/// Adds the arguments in the keys of slots, lists and parents. An unknown one is hidden, like a
-/// secret.
+/// Adds the arguments that are needed to detect overlaps, in which different resources conflict
+/// through a slot (a bucket's only policy), a list or a parent. An unknown value is stored as if it
+/// were sensitive.
 fn add_key_attributes(
     configuration: &StackConfiguration,
     address: &Address,

@@ -1,4 +1,6 @@
-//! The values that a stack has passed to its readers at an older revision.
+//! Reconstructs the outputs and parameters (such as `aws_ssm_parameter`) that a stack exported at
+//! the base revision. A downstream stack without state can then be evaluated against the old values
+//! to work out what it has deployed.
 //!
 //! ```hcl
 //! output "prefix" { value = "store" }  # In a. It was "shop".
@@ -8,7 +10,8 @@
 //! }
 //! ```
 //!
-//! Only the older output shows that `b` has the table `shop-orders`, which its next apply replaces.
+//! Only the old output reveals that stack `b` manages the table `shop-orders`, which its next apply
+//! replaces.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,17 +28,18 @@ use crate::evaluation::Evaluations;
 use crate::predict::with_evaluations;
 use crate::stacks::{GivenValues, LazyStack, replan};
 
-/// The older values of an edited stack. They can have secrets, so they are never stored or shown.
+/// The values that an edited stack exported before the edit. They may contain secrets, so they are
+/// never stored or displayed.
 pub struct ChangedValues {
-    /// The object with all older outputs.
+    /// An object that contains all the old outputs, except for null ones.
     pub outputs: Value,
-    /// The outputs that have one known value before the change, and another one after it.
+    /// The outputs in which a known value changes to a different known value.
     pub output_names: Vec<ArcStr>,
-    /// The older value of each parameter that gets another one. It can be unknown.
+    /// The old value of each parameter whose value changes. The old value may be unknown.
     pub parameters: BTreeMap<Address, Value>,
 }
 
-/// The values of one version of a stack.
+/// The outputs and parameter values that one version of a stack exports.
 #[derive(Default)]
 struct OfferedValues {
     outputs: BTreeMap<ArcStr, Value>,
@@ -52,7 +56,7 @@ impl ChangedValues {
         let after = OfferedValues::find(new);
         let mut entries = Vec::new();
         let mut output_names = Vec::new();
-        // A state has no null output.
+        // Terraform doesn't write null outputs to the state.
         for (name, value) in before.outputs.iter().filter(|(_, it)| !it.is_null()) {
             entries.push(ValueEntry::new(name, value.clone()));
             if after
@@ -87,7 +91,7 @@ impl ChangedValues {
     }
 }
 
-/// The value that a stack's configuration gives to a parameter, if it is known.
+/// Returns the value that a stack's configuration assigns to a parameter, if it's known.
 pub fn find_parameter_value(owner: &LazyStack, address: &Address) -> Option<Value> {
     OfferedValues::find(owner)
         .parameters
@@ -96,7 +100,8 @@ pub fn find_parameter_value(owner: &LazyStack, address: &Address) -> Option<Valu
         .map(Value::text)
 }
 
-/// Whether a known part has another known value. Unknown ids often stand beside it.
+/// Whether some part of a value is known in both versions and differs. Objects are compared entry
+/// by entry, because known values often sit next to unknown IDs.
 fn differs(old: &Value, new: &Value) -> bool {
     if old.is_wholly_known() && new.is_wholly_known() {
         return old != new;
@@ -131,11 +136,12 @@ impl OfferedValues {
     }
 }
 
-/// The last assumed state of a reader, with the values it read. Most edits of an owner leave its older
-/// values as they are.
+/// Caches a consumer's most recent assumed state along with the upstream values it was built from.
+/// Those are the upstream stack's old values, which most edits don't affect.
 type LastApply = Mutex<Option<(GivenValues, Arc<AppliedConfiguration>)>>;
 
-/// The state that the apply of a reader writes if it reads these values.
+/// Predicts the state that applying a consumer would write if it read `values` from its upstream
+/// stacks.
 pub fn apply_with_values(
     reader: &LazyStack,
     values: GivenValues,

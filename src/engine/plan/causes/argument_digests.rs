@@ -1,4 +1,5 @@
-//! Digests the arguments of a block, so that two revisions of a stack can be compared.
+//! Digests (hashes) the arguments of a block, so that comparing two revisions of a stack reveals
+//! which arguments were edited, even indirectly.
 //!
 //! ```hcl
 //! locals { retention = 30 }
@@ -10,8 +11,8 @@
 //! ```
 //!
 //! A known value is digested by its content, so moving a literal into a local isn't an edit. An
-//! unknown value is digested by all the code that computes it, so the edit of `count` shows up even
-//! though `var.env` has no value.
+//! unknown value is digested by all the code that computes it, so the edit to `count` is detected
+//! even though `var.env` has no value.
 
 mod expressions;
 mod references;
@@ -31,40 +32,45 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue};
 use references::Referent;
 
-/// The digests of a block, by the name of the argument or of the nested blocks. A null argument has
-/// none.
+/// The digests of a block's arguments, keyed by argument name or nested block type. Null arguments
+/// are omitted.
 pub(super) type ArgumentDigests = BTreeMap<Box<str>, u64>;
 
-/// A key that an enclosing expression selects, such as `id` in `local.network.id`. `None` stands
-/// for an unknown key, which may select any element.
+/// A key that an enclosing expression selects, such as `id` in `local.network.id`. `None`
+/// represents an unknown key, which may select any element.
 type Selector = Option<InstanceKey>;
 
-/// The edits outside of a stack's modules that may have changed a value which is unknown anyway.
+/// Edits outside a stack's modules that may have changed an unknown value. Comparing the values
+/// wouldn't reveal them.
 #[derive(Default)]
 pub struct InputEdits {
-    /// The names with an edited definition in a variable file or a Terragrunt file.
+    /// The variables whose definition was edited in a variable file or a Terragrunt file.
     pub variables: BTreeSet<Box<str>>,
     /// Whether an edited file may be read by a function such as `templatefile`.
     pub has_data_files: bool,
 }
 
+/// Computes the digests for one revision of a stack, and caches those of the definitions it
+/// follows.
 pub(super) struct Digester<'a> {
     pub(super) evaluation: Evaluation<'a>,
-    /// The previous address of each moved resource, so that a `moved` block changes no digest.
+    /// The previous address of each moved resource, so that a `moved` block doesn't change any
+    /// digest.
     pub(super) old_addresses: BTreeMap<Address, Address>,
-    /// `None` for the older revision.
+    /// The edits to the stack's inputs, or `None` when digesting the old revision.
     input_edits: Option<&'a InputEdits>,
     followed: RefCell<FxHashMap<(Referent, Vec<Selector>), u64>>,
-    /// The digests of whole expressions. Keeping each value alive keeps its address unique.
+    /// Cached digests of whole expressions, keyed by a pointer to the evaluated value. Each entry
+    /// keeps its value alive so that the pointer can't be reused.
     shared: RefCell<FxHashMap<*const SourceValue, (Rc<SourceValue>, u64)>>,
     depth: Cell<usize>,
 }
 
-/// Where an expression is evaluated.
+/// The context in which an expression is evaluated.
 #[derive(Clone, Copy)]
 struct Context<'a> {
     scope: EvaluationScope<'a>,
-    /// The block that provides `each`.
+    /// The block whose `for_each` defines `each`.
     block: Option<&'a MergedBlock>,
 }
 
@@ -89,8 +95,9 @@ impl<'a> Digester<'a> {
             .collect()
     }
 
-    /// Digests an argument, or the nested blocks with that keyword. `path` can continue into them,
-    /// as in `metadata.name`. Returns `None` for null, which Terraform treats like a missing argument.
+    /// Digests an argument, or the nested blocks of that type. `path` may lead into nested blocks,
+    /// as in `metadata.name`. Returns `None` for null, which Terraform treats like an omitted
+    /// argument.
     pub(super) fn digest_argument(&self, block: &BlockInstance, path: &str) -> Option<u64> {
         let (name, rest) = split_path(path);
         let value = self.evaluation.argument_or_blocks(block, name);
@@ -110,7 +117,7 @@ impl<'a> Digester<'a> {
         }))
     }
 
-    /// Digests the arguments that decide which instances a block has.
+    /// Digests `count`, `for_each` and `enabled`, which determine a block's instances.
     pub(super) fn digest_repetition(&self, block: &BlockInstance) -> Option<u64> {
         let arguments = [
             block.block.attribute("count"),
@@ -181,12 +188,13 @@ pub(super) fn hash(content: impl Hash) -> u64 {
     FxBuildHasher.hash_one(content)
 }
 
-/// Joins digests into one. A single digest stays as it is, however deeply its block is nested.
+/// Combines several digests into one. A single digest is returned unchanged, so it doesn't depend
+/// on how deeply its block is nested.
 pub(super) fn combine(digests: impl Iterator<Item = u64>) -> Option<u64> {
     digests.reduce(|first, second| hash((1, first, second)))
 }
 
-/// Digests the values at a dotted path in known nested blocks.
+/// Digests the values at a dotted path within nested blocks that are wholly known.
 fn digest_nested(value: &Value, path: &str) -> Option<u64> {
     if path.is_empty() {
         return (!value.is_null()).then(|| digest_value(value, &[]));

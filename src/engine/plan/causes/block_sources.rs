@@ -1,8 +1,10 @@
-//! Searches the sources of a change once for each block. A search evaluates the stack many times,
-//! and a block can have thousands of instances.
+//! Caches the search for a change's sources: the places outside a resource's block, such as a
+//! module argument or a variable file, that cause the change. A search evaluates the stack many
+//! times and a block can have thousands of instances, so the instances of a large block share one
+//! result.
 //!
-//! With `name = "${var.prefix}-${each.key}"`, a new prefix replaces all instances. A search for the
-//! first and the last of them is enough to find that source.
+//! With `name = "${var.prefix}-${each.key}"`, a new prefix replaces every instance. Searching for
+//! the first and the last instance is enough to find that source.
 
 use std::sync::OnceLock;
 
@@ -15,11 +17,11 @@ use super::change_sources::{changes_object, search_sources};
 use super::source_locator::ChangeSource;
 use super::suspects::FileLookup;
 
-/// Up to this number, each changing instance gets a search of its own, because each may have its
-/// own entry in a map.
+/// If at most this many instances of a block change in the same way, each is searched separately,
+/// because each may come from its own map entry.
 const MAX_SEPARATE_INSTANCES: usize = 8;
 
-/// The searches of one stack. Each runs when it is first needed.
+/// The source searches for one stack. Each one runs on first use.
 #[derive(Default)]
 struct SourceSearches {
     searches: Vec<SourceSearch>,
@@ -27,12 +29,13 @@ struct SourceSearches {
 }
 
 struct SourceSearch {
-    /// The first and the last of the rows that it stands for.
+    /// The first and last of the resource instances that share this search.
     samples: [RowId; 2],
     sources: OnceLock<Vec<ChangeSource>>,
 }
 
-/// The texts outside of a row's block that may decide its change, the likeliest first.
+/// Returns the places outside a resource instance's block that may cause its change, most likely
+/// first.
 pub fn find_change_sources<'a>(
     stack: &'a Stack,
     row: RowId,
@@ -40,7 +43,7 @@ pub fn find_change_sources<'a>(
 ) -> &'a [ChangeSource] {
     let all = stack.query_cache.get_or_init(|| SourceSearches::new(stack));
     let Some(position) = all.position_of_row.get(&row) else {
-        // The row keeps its object.
+        // The next apply doesn't add, remove or rename this object.
         return &[];
     };
     let search = &all.searches[*position];
@@ -48,7 +51,7 @@ pub fn find_change_sources<'a>(
         let [first, last] = search.samples;
         let mut sources = search_sources(stack, first, files);
         if last != first {
-            // A text that only explains one instance is not the cause of all.
+            // A source that explains only one of the samples can't be the cause for all instances.
             let others = search_sources(stack, last, files);
             sources.retain(|source| others.contains(source));
         }

@@ -1,5 +1,6 @@
-//! Finds the text outside of a resource's block that decides its change: a module call, a variable
-//! file, an input of a unit, a local or a default.
+//! Finds the *source* of a resource's planned change: the place outside its block that causes the
+//! change, such as a module call, a variable file, a Terragrunt input, a local or a variable's
+//! default. A finding can then point at what the user edited.
 //!
 //! ```hcl
 //! # live/app
@@ -12,8 +13,9 @@
 //! resource "aws_sqs_queue" "this" { count = var.has_queue ? 1 : 0 }
 //! ```
 //!
-//! The next apply destroys the queue. The source of that change is `has_queue` in the call, and not
-//! the module that many stacks share.
+//! The next apply destroys the queue. The source is `has_queue` in the module call, not the module
+//! itself, which many stacks share. Sources are found by looking for *suspects*: values that could
+//! be edited to make the configuration match the state again.
 
 use gantrycd_identity::replacement::ArgumentChange;
 use gantrycd_identity::{Address, InstanceKey, ModulePath, ResourceType, StateRow};
@@ -29,7 +31,8 @@ use super::literals::{LiteralEdit, find_literal_edits};
 use super::source_locator::{ChangeSource, Likelihood, SourceLocator};
 use super::suspects::{FileLookup, RecordedFact, SuspectSearch, SuspectText, keep_strongest};
 
-/// The arguments whose new value may remove the object of a row that stays declared.
+/// The arguments whose new value may remove or rename the object of a resource instance that is
+/// still declared.
 fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
     let change = stack.rows.change(row);
     match (change.action, change.reason()) {
@@ -48,14 +51,14 @@ fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
     }
 }
 
-/// Whether the next apply adds, removes or renames the object of a row.
+/// Whether the next apply adds, removes or renames a resource instance's object.
 pub fn changes_object(stack: &Stack, row: RowId) -> bool {
     let action = stack.rows.change(row).action;
     matches!(action, Action::Create | Action::Destroy | Action::Replace)
         || !edited_arguments(stack, row).is_empty()
 }
 
-/// The arguments for which a real plan replaces the object of a row.
+/// The arguments that force replacement of a resource instance according to the saved plan.
 fn replacing_arguments(stack: &Stack, row: RowId) -> impl Iterator<Item = &str> {
     let changes = stack
         .saved_plan()
@@ -66,12 +69,13 @@ fn replacing_arguments(stack: &Stack, row: RowId) -> impl Iterator<Item = &str> 
         .map(|name| name.as_str())
 }
 
-/// The first argument in the block of a row whose new value removes its object.
+/// Locates the first argument in a resource instance's block whose new value removes or renames its
+/// object.
 pub fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> {
     let block = stack.resource(stack.rows.resource_id(row)?);
     let mut arguments: Vec<&str> = edited_arguments(stack, row);
     if arguments.len() > 1 {
-        // They make one key, and only one of them may be new.
+        // These arguments together form one key, and we can't tell which of them was edited.
         return None;
     }
     arguments.extend(replacing_arguments(stack, row));
@@ -80,8 +84,8 @@ pub fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> 
         .find_map(|name| block.locate_argument(name))
 }
 
-/// Lists the texts that may decide the change of a row, the likeliest first. The row must [change
-/// its object](changes_object).
+/// Lists the places that may cause a resource instance's change, most likely first. The change must
+/// [add, remove or rename its object](changes_object).
 pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Vec<ChangeSource> {
     let address = stack.rows[row].planned_address();
     let change = &stack.rows[row].change;
@@ -105,9 +109,9 @@ pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Ve
             };
             search.explain(row)
         }
-        // The `removed` block has the finding.
+        // The finding belongs on the `removed` block.
         None if change.reason() == Some(PlanReason::Removed) => Vec::new(),
-        // The call has a new `source`, or its module has lost the block.
+        // Either the module call has a new `source`, or the block was deleted from the module.
         None => headers
             .last()
             .cloned()
@@ -126,7 +130,8 @@ pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Ve
     sources
 }
 
-/// Lists the `source` of the unit and the headers of the module calls that lead to an address.
+/// Locates the Terragrunt unit's `source` and the headers of the module calls that lead to
+/// `address`, outermost first.
 fn list_headers(stack: &Stack, address: &Address) -> Vec<Location> {
     let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
     let mut headers: Vec<_> = unit.map(|unit| unit.location.clone()).collect();
@@ -134,6 +139,7 @@ fn list_headers(stack: &Stack, address: &Address) -> Vec<Location> {
     headers
 }
 
+/// The search for the sources of one resource instance's change.
 struct ChangeSearch<'a> {
     stack: &'a Stack,
     evaluation: &'a Evaluation<'a>,
@@ -161,6 +167,8 @@ impl<'a> ChangeSearch<'a> {
         source.into_iter().collect()
     }
 
+    /// Finds what adds a new resource instance: a new Terragrunt unit, the outermost module
+    /// instance that isn't in the state yet, or a value that the block depends on.
     fn explain_creation(&self) -> Vec<ChangeSource> {
         let recorded = || self.stack.records().map(|record| &record.row.address);
         let is_new_stack = recorded().next().is_none();
@@ -183,7 +191,7 @@ impl<'a> ChangeSearch<'a> {
             let input = self.explain_new_instance(call, depth, has_siblings);
             return match input {
                 Some(input) if has_siblings => vec![ChangeSource::confirmed(input)],
-                // The call may be new, or a value in another file may have turned it on.
+                // Either the call is new, or a value in another file enabled it.
                 Some(input) if input.path != header.path => {
                     vec![
                         ChangeSource::confirmed(header),
@@ -206,14 +214,15 @@ impl<'a> ChangeSearch<'a> {
                 Some(origin.location).filter(|it| self.locator.is_outside(it))
             })
         } else {
-            // In an applied module, only a new block adds a single resource.
+            // The module has already been applied and the block isn't repeated, so the block itself
+            // must be new.
             None
         };
         input.map(ChangeSource::possible).into_iter().collect()
     }
 
-    /// Locates the text that adds an instance to a block. `has_siblings` says that the state has
-    /// other instances of the block, so that only the key is new.
+    /// Locates the value that adds an instance to a block. `has_siblings` is true if the state
+    /// contains other instances of the block, which means that only the key is new.
     fn explain_new_instance(
         &self,
         block: &BlockInstance,
@@ -229,8 +238,8 @@ impl<'a> ChangeSearch<'a> {
         self.explain_presence(block, depth, false)
     }
 
-    /// Finds the text that takes a recorded instance from its block, or from a module call above
-    /// it.
+    /// Finds what removes an instance from the `count`, `for_each` or `enabled` of the resource, or
+    /// of a module call above it.
     fn explain_exclusion(&self) -> Option<ChangeSource> {
         let steps = self.address.module.steps();
         for (depth, call) in self.calls().iter().enumerate() {
@@ -246,7 +255,8 @@ impl<'a> ChangeSearch<'a> {
         Some(ChangeSource::confirmed_if(is_confirmed, location))
     }
 
-    /// Whether a block has the instance of the address. `depth` is the number of calls above it.
+    /// Whether `block` has an instance with the key that `self.address` requires, or `None` if that
+    /// is unknown. `depth` is the number of module calls above the block.
     fn evaluate_presence(
         &self,
         evaluation: &Evaluation,
@@ -262,7 +272,8 @@ impl<'a> ChangeSearch<'a> {
         }
     }
 
-    /// The text that makes `count`, `for_each` or `enabled` of a block differ from the state.
+    /// Locates the value that makes a block's `count`, `for_each` or `enabled` disagree with the
+    /// state. `is_recorded` is true if the instance exists in the state.
     fn explain_presence(
         &self,
         block: &BlockInstance,
@@ -297,8 +308,8 @@ impl<'a> ChangeSearch<'a> {
             })
     }
 
-    /// Finds the source of a new value for an argument whose recorded text is stored only as a
-    /// digest.
+    /// Finds the source of an argument's new value when the cached state only contains a digest of
+    /// the old value.
     fn compare_digests(&self, path: &str, record: &StateRow) -> Option<ChangeSource> {
         let (argument, recorded) = record
             .compared_arguments()
@@ -321,8 +332,8 @@ impl<'a> ChangeSearch<'a> {
             &evaluate,
         );
         let mut suspects = search.find_suspects(self.resource.block.attribute(path).as_slice());
-        // A switch that leaves the argument unset also fits the digests, so the literal that the
-        // argument gets is the better guess.
+        // A switch that unsets the argument could also match the digests, so the literal that ends
+        // up in the argument is the better guess.
         let origin = self.evaluation.argument_at(self.resource, path).origin;
         let literal = origin
             .filter(|it| !it.is_computed)
@@ -348,7 +359,7 @@ impl<'a> ChangeSearch<'a> {
         ))
     }
 
-    /// Finds the text that gives an argument another name than the recorded one.
+    /// Finds the source of an argument's new value when the state contains the old one, `old_name`.
     fn compare_name(&self, argument: &str, old_name: &str) -> Option<ChangeSource> {
         let evaluate = |evaluation: &Evaluation| match evaluation.resource_at(self.address) {
             Some(resource) => evaluation.argument_at(&resource, argument),
@@ -366,7 +377,8 @@ impl<'a> ChangeSearch<'a> {
             .into_iter()
             .collect();
         let mut suspects = search.find_suspects(&expression);
-        // These are also the parts of templates, and the values of `each`.
+        // Unlike the search above, this also covers the literal parts of templates and the values
+        // of `each`.
         let literals = find_literal_edits(self.evaluation, self.resource, argument, old_name);
         suspects.extend(
             literals
@@ -374,7 +386,7 @@ impl<'a> ChangeSearch<'a> {
                 .map(|it| search.judge_literal(it.location.clone(), &it.new_text)),
         );
         if suspects.is_empty() {
-            // A hash or the like hides the cause.
+            // Something like a hash function hides the cause.
             if !search.has_new_input(old_name) {
                 return None;
             }
@@ -385,7 +397,7 @@ impl<'a> ChangeSearch<'a> {
         let location = self.locator.locate(&suspects)?;
         let has_rival = suspects.iter().any(|it| match &it.text {
             SuspectText::Written(text) => *text != location && !self.locator.is_outside(text),
-            // The default may be new.
+            // The default itself may have been edited.
             SuspectText::Omitted(_) => true,
             SuspectText::Computed(_) => false,
         });
@@ -397,8 +409,8 @@ impl<'a> ChangeSearch<'a> {
         Some(ChangeSource::confirmed_if(is_confirmed, location))
     }
 
-    /// Whether a variable or a local still has the recorded value. The block may then have switched
-    /// to another one.
+    /// Whether a variable or local in the resource's module still has the value that is in the
+    /// state. If so, the block may have been edited to refer to a different one.
     fn has_symbol_with(&self, is_recorded: impl Fn(&Value) -> bool) -> bool {
         let evaluation = self.evaluation;
         let instance = self.resource.module_instance;
@@ -416,7 +428,7 @@ impl<'a> ChangeSearch<'a> {
         variables.chain(locals).any(|value| is_recorded(&value))
     }
 
-    /// The `module` blocks on the way to the resource, starting in the root module.
+    /// The `module` blocks that lead to the resource, starting from the root module.
     fn calls(&self) -> Vec<BlockInstance<'a>> {
         let caller = |instance: InstanceId| self.evaluation.calling_block(instance);
         let innermost = caller(self.resource.module_instance);

@@ -1,4 +1,5 @@
-//! Decides whether an edit of a resource can concern another stack at all.
+//! Decides whether an edit to a resource could affect another stack at all: whether a new resource
+//! could collide with another stack's object, and whether an update might really be a replacement.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" {}
@@ -24,18 +25,21 @@ use super::stack_version::StackVersion;
 use crate::evaluation::{BlockInstance, Evaluation};
 use crate::predict::is_plain_name;
 
-/// How a new resource could collide with an object of another stack.
+/// How a new resource could collide with another stack's object.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum CollisionRisk {
-    /// Its ID is generated, or it belongs to an object that the same change creates.
+    /// The resource can't collide, because its ID or name is generated, or because it belongs to an
+    /// object that the same change creates.
     None,
-    /// It has a name or a setting that can exist only once.
+    /// The resource uses a name or a setting that can exist only once.
     UniqueKey,
-    /// No rule describes its type.
+    /// The risk is unknown, because no rule describes the resource type.
     NoRule,
 }
 
 impl CollisionRisk {
+    /// Assesses a new resource. `created` contains all the resource instances that the same change
+    /// creates.
     pub(super) fn find(
         evaluation: &Evaluation,
         resource_type: &str,
@@ -90,7 +94,7 @@ impl CollisionRisk {
     }
 }
 
-/// Whether an edit may force replacement, although the plan doesn't predict one.
+/// Whether an edit may force replacement even though the plan doesn't predict one.
 pub(super) fn may_replace(
     edit: &ResourceEdit,
     versions: Versions<(&StackVersion, &BlockInstance)>,
@@ -116,7 +120,7 @@ pub(super) fn may_replace(
         .any(|argument| {
             let Versions { old, new } = versions
                 .map(|(version, block)| version.digester.digest_argument(block, argument.path));
-            // The comparison with state tolerates other spellings, such as another letter case,
+            // Our comparison with the state tolerates differences in spelling, such as letter case,
             // but the provider may not.
             let is_respelled = old.is_some()
                 && new.is_some()

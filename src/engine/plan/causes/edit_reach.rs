@@ -1,4 +1,5 @@
-//! Finds the modules of a stack whose values an edit of its code can change.
+//! Finds the modules in a stack whose values can be affected by a code edit, so that comparing two
+//! revisions can skip the rest.
 //!
 //! ```hcl
 //! # modules/queue
@@ -6,8 +7,8 @@
 //! output "arn" { value = aws_sqs_queue.this.arn }
 //! ```
 //!
-//! A shared module has hundreds of callers. Only its outputs lead to their other resources. Here
-//! the output stays the same, so those resources need no comparison.
+//! A shared module may have hundreds of callers, but it can only affect their other resources
+//! through its outputs. Here the output is unchanged, so those resources don't need to be compared.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,8 +19,10 @@ use crate::evaluation::{BlockInstance, Repetition};
 
 use super::argument_digests::Digester;
 
-/// The edited nodes of the new tree, with those below them. `None` if the edit can reach all nodes.
-/// Both versions must have the same variables and data files.
+/// Returns the edited nodes of the new module tree, along with their descendants, or `None` if the
+/// edit may reach any node.
+///
+/// Both revisions must have the same input variables and data files.
 pub(super) fn find_reached_nodes(old: &Digester, new: &Digester) -> Option<BTreeSet<NodeId>> {
     let trees = [old, new].map(|it| it.evaluation.tree);
     let old_nodes = list_edited_nodes(trees[0], trees[1]);
@@ -29,7 +32,7 @@ pub(super) fn find_reached_nodes(old: &Digester, new: &Digester) -> Option<BTree
     }
     let before = digest_outputs(old, &old_nodes)?;
     let after = digest_outputs(new, &nodes)?;
-    // No unedited block names a new output.
+    // New outputs don't matter, because an unedited block can't refer to them.
     before
         .iter()
         .all(|(output, digest)| after.get(output) == Some(digest))
@@ -51,8 +54,8 @@ fn list_edited_nodes(tree: &ModuleTree, other: &ModuleTree) -> BTreeSet<NodeId> 
         .collect()
 }
 
-/// Digests the outputs of some module nodes, by module instance and name. Returns `None` if the
-/// instances of a node are unknown.
+/// Digests the outputs of `nodes`, keyed by module instance and output name. Returns `None` if the
+/// instances of a node with outputs are unknown.
 fn digest_outputs<'a>(
     digester: &Digester<'a>,
     nodes: &BTreeSet<NodeId>,

@@ -1,4 +1,5 @@
-//! Finds the literals to edit so that an argument evaluates to a given text.
+//! Finds the literals that could be edited to make an argument evaluate to a given string. When a
+//! resource's name no longer matches the state, those literals are the likely cause.
 //!
 //! ```hcl
 //! locals { prefix = "store" }
@@ -7,19 +8,20 @@
 //! resource "aws_dynamodb_table" "orders" { name = "${local.prefix}-orders" }
 //! ```
 //!
-//! To get the recorded name back, `store` must become `shop`. No edit of `-orders` gives that name.
+//! To restore the name in the state, `store` must become `shop`. No edit to `-orders` can produce
+//! that name.
 
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
 
 use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope};
 
-/// The search visits at most this many expressions.
+/// The maximum number of expressions that a search follows.
 const MAX_VISITS: usize = 256;
 
-/// A new text for a literal, or for a part of a template between its interpolations.
+/// Replacement text for a literal, or for a template's literal part between interpolations.
 pub(super) struct LiteralEdit {
-    /// The location of the text, without the quotes.
+    /// The location of the text to replace, excluding the quotes.
     pub location: Location,
     pub new_text: String,
 }
@@ -30,8 +32,8 @@ struct LiteralSearch {
     visits: usize,
 }
 
-/// Lists the edits of literals of which each alone gives an argument the wanted text. An edit may
-/// change other values too.
+/// Lists the edits to literals that would each, on its own, make the argument `name` evaluate to
+/// `wanted`. An edit may change other values too.
 pub(super) fn find_literal_edits(
     evaluation: &Evaluation,
     resource: &BlockInstance,
@@ -90,8 +92,8 @@ impl EvaluationScope<'_> {
         }
     }
 
-    /// Edits a part if the parts before and after it match the start and the end of the wanted
-    /// text.
+    /// Tries each part of a template in turn. A part is a candidate if the parts before and after
+    /// it match the start and end of `wanted`.
     fn find_edits_in_template(
         &self,
         template: &Template,

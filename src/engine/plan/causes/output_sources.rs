@@ -1,4 +1,5 @@
-//! Finds the text that gives an output another shape or value.
+//! Finds the place in the configuration that changes an output's shape or value, so that a breaking
+//! change can be reported where the edit was made.
 //!
 //! ```hcl
 //! locals { teams = ["shop"] }  # It also had "billing".
@@ -8,8 +9,8 @@
 //! }
 //! ```
 //!
-//! A stack that reads `prefixes["billing"]` fails after the next apply. The cause is `teams`, and
-//! not the `output` block.
+//! A downstream stack that reads `prefixes["billing"]` fails after the next apply. The cause is
+//! `teams`, not the `output` block.
 
 use gantrycd_base::text::KeyHash;
 use gantrycd_identity::InstanceKey;
@@ -23,7 +24,8 @@ use crate::outputs::{ShapeDifference, compare_with_recorded_shape};
 use super::source_locator::{ChangeSource, SourceLocator};
 use super::suspects::{FileLookup, RecordedFact, SuspectSearch, keep_strongest};
 
-/// The keys that an output loses, at any depth. A state keeps only their hashes.
+/// Returns the keys that the next apply removes from an output, at any depth. The cached state only
+/// stores their hashes.
 pub fn find_lost_keys(stack: &Stack, name: &str) -> Vec<KeyHash> {
     find_difference(stack, name).map_or_else(Vec::new, |it| it.lost_keys)
 }
@@ -33,7 +35,8 @@ fn find_difference(stack: &Stack, name: &str) -> Option<ShapeDifference> {
     compare_with_recorded_shape(stack, &evaluation, name)
 }
 
-/// The destroyed instance that an output has listed under its key.
+/// Finds a resource instance that the next apply destroys and whose instance key, or that of an
+/// enclosing module, is one of the keys that the output loses.
 pub fn find_root_cause_of_output(stack: &Stack, name: &str) -> Option<RowId> {
     let lost = find_lost_keys(stack, name);
     let is_lost = |key: &Option<InstanceKey>| matches!(key, Some(InstanceKey::Name(key)) if lost.contains(&KeyHash::new(key)));
@@ -45,7 +48,7 @@ pub fn find_root_cause_of_output(stack: &Stack, name: &str) -> Option<RowId> {
     })
 }
 
-/// The text outside of an `output` block that decides its change.
+/// Finds the place outside an `output` block that causes the output to change.
 pub fn find_output_sources(stack: &Stack, name: &str, files: FileLookup) -> Option<ChangeSource> {
     let tree = stack.tree.as_ref()?;
     let block = stack.module()?.outputs.get(name)?;
@@ -72,7 +75,8 @@ pub fn find_output_sources(stack: &Stack, name: &str, files: FileLookup) -> Opti
         keep_strongest(&mut suspects);
         locator.locate(&suspects)?
     } else {
-        // No state has the old value, so only a literal that the output passes on can be named.
+        // The cached state doesn't contain the old value, so we can only point at a literal that
+        // the output passes through unchanged.
         let origin = evaluation.root_output(name)?.origin?;
         if origin.is_computed || locator.is_in_block(&origin.location) {
             return None;

@@ -1,12 +1,13 @@
-//! Finds the row with which a chain of removals starts. A subnet **follows** its VPC, because a new
-//! VPC needs new subnets. The VPC is their **leader**.
+//! Finds the root cause of a cascade of removals. Replacing a VPC also replaces its subnets, for
+//! example, because they refer to its ID.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }  # It was "10.0.0.0/16".
 //! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
 //! ```
 //!
-//! If another stack needs the subnet, the edit that harms it is in the block of the VPC.
+//! If another stack depends on the subnet, the edit that breaks it is in the VPC's block, so that
+//! is the row (resource instance) to point the user to.
 
 use gantrycd_identity::replacement::ArgumentTrait;
 use gantrycd_identity::template::split_path;
@@ -16,20 +17,21 @@ use rustc_hash::FxHashMap;
 
 use crate::model::{Action, OriginEvent, Stack};
 
-/// Objects can have each other's ids, so a chain needs an end.
+/// The maximum length of a cascade to follow. Objects can refer to each other's IDs, so the search
+/// needs a bound.
 const MAX_CHAIN: usize = 16;
 
-/// The ids of the objects that the next apply destroys or replaces.
+/// Maps the IDs of the objects that the next apply destroys or replaces to their rows.
 struct RemovedIds(FxHashMap<IdHash, RowId>);
 
-/// Finds the first row in the chain of removals that leads to a row. That is the row itself if its
-/// change follows no other.
+/// Follows a cascade of removals back from `row` to the resource instance that starts it. Returns
+/// `row` itself if its change isn't caused by another one.
 pub fn find_root_cause(stack: &Stack, row: RowId) -> RowId {
     let mut chain = vec![row];
     while chain.len() < MAX_CHAIN
         && let Some(next) = find_followed_row(stack, chain[chain.len() - 1])
     {
-        // All rows of a circle must get the same leader.
+        // All the members of a cycle must agree on the same root cause.
         if let Some(start) = chain.iter().position(|row| *row == next) {
             return chain[start..].iter().copied().min().unwrap_or(next);
         }
@@ -38,6 +40,7 @@ pub fn find_root_cause(stack: &Stack, row: RowId) -> RowId {
     chain[chain.len() - 1]
 }
 
+/// Finds the resource instance whose change causes the removal of `row`, if there is one.
 fn find_followed_row(stack: &Stack, row: RowId) -> Option<RowId> {
     let change = stack.rows.change(row);
     let origin = change.replacement().and_then(|it| it.origin.as_ref());
@@ -49,7 +52,8 @@ fn find_followed_row(stack: &Stack, row: RowId) -> Option<RowId> {
     if !matches!(change.action, Action::Destroy | Action::Replace) {
         return None;
     }
-    // The state also serves for a real plan, and for a row that has an edit of its own.
+    // Fall back to the IDs that the instance refers to in the state. This also works with a saved
+    // plan, and for an instance that was itself edited.
     let record = &stack.record(row)?.row;
     let removed = &stack.query_cache.get_or_init(|| list_removed_ids(stack)).0;
     let is_replacing = |attribute: &str| {

@@ -1,6 +1,5 @@
-//! Chooses the text that stands for the suspects of a change.
-//!
-//! A suspect is a value whose edit would undo the change.
+//! Picks the one location to report as the source of a planned change, given its *suspects*: the
+//! values that could be edited to undo the change.
 //!
 //! ```hcl
 //! # The module has `count = var.is_live || var.has_backup ? 1 : 0`, and loses that instance.
@@ -11,8 +10,8 @@
 //! }
 //! ```
 //!
-//! Both arguments are suspects, so the header of the call stands for them. A single suspect stands
-//! for itself.
+//! Both arguments are suspects, so the header of the module call represents them. If there is only
+//! one suspect, its own location is used.
 
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{is_editable, is_module_file};
@@ -24,19 +23,20 @@ use crate::evaluation::named_symbol;
 
 use super::suspects::{Suspect, SuspectText};
 
-/// A text that may decide a change.
+/// A place in the configuration that may cause a planned change.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ChangeSource {
     pub location: Location,
     pub likelihood: Likelihood,
 }
 
-/// How strongly the state points at a text.
+/// How strongly the state suggests that a [`ChangeSource`] is the cause.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Likelihood {
-    /// It points elsewhere. But no state shows that a call has a new `source`.
+    /// The evidence points elsewhere. The source is still listed because the state can't reveal
+    /// that a module call has a new `source`.
     Unlikely,
-    /// An edit of the changing block is just as likely.
+    /// An edit to the changing block itself is just as likely.
     Possible,
     Confirmed,
 }
@@ -64,16 +64,21 @@ impl ChangeSource {
 }
 
 pub(super) struct SourceLocator<'a> {
-    /// The resource or the output that changes.
+    /// The resource or output that changes.
     pub(super) block: &'a MergedBlock,
-    /// The texts that name the modules on the way to it: the `source` of the unit, then the headers
-    /// of the calls.
+    /// The locations that select the modules leading to `block`: the Terragrunt unit's `source`,
+    /// followed by the headers of the module calls.
     pub(super) headers: &'a [Location],
 }
 
 impl SourceLocator<'_> {
-    /// The text of the only suspect outside of the module, or else the header of a call. Without
-    /// such suspects, it is the only local or default that is one.
+    /// Picks the location that best represents `suspects`. In order of preference, that is:
+    ///
+    /// - the header of a call or unit that omits a suspect argument
+    /// - the only suspect outside the block's module, or the outermost header if there are several
+    /// - the only suspect inside the module, such as a local or a default, unless it's in the block
+    ///   itself
+    /// - a header, if there are only computed suspects
     pub(super) fn locate(&self, suspects: &[Suspect]) -> Option<Location> {
         let mut outside = Vec::new();
         let mut in_module = Vec::new();
@@ -106,7 +111,7 @@ impl SourceLocator<'_> {
         }
     }
 
-    /// Whether a text is outside of the block's module.
+    /// Whether `location` is outside the module that contains the block.
     pub(super) fn is_outside(&self, location: &Location) -> bool {
         !is_module_file(&location.path)
             || location.path.parent() != self.block.base().file.path.parent()
@@ -117,15 +122,15 @@ impl SourceLocator<'_> {
         location.path == block.file.path && block.block().span.contains(location.span)
     }
 
-    /// Whether an argument only passes on a variable or a local, and the location is not just a
-    /// header.
+    /// Whether `argument` just passes on a variable or local, and `location` is more specific than
+    /// one of the headers.
     pub(super) fn is_passed_on(&self, argument: &str, location: &Location) -> bool {
         let argument = self.block.attribute(argument);
         argument.is_some_and(|it| is_plain_reference(&it.value)) && !self.headers.contains(location)
     }
 }
 
-/// Whether an expression is `var.a` or `local.a`, also inside of a conversion such as `toset`.
+/// Whether an expression is `var.a` or `local.a`, possibly wrapped in a conversion such as `toset`.
 fn is_plain_reference(expression: &Expression) -> bool {
     match &expression.kind {
         ExpressionKind::Call(call) => {

@@ -1,4 +1,5 @@
-//! Lists the resources and outputs that a change edits: by a real plan, or else by an older
+//! Lists the resources and outputs of a stack that a change edits, even indirectly. The list comes
+//! from a saved Terraform or OpenTofu plan, or otherwise from comparing the stack with its base
 //! revision.
 //!
 //! ```hcl
@@ -7,8 +8,8 @@
 //! resource "aws_sqs_queue" "jobs" { visibility_timeout_seconds = local.timeout }
 //! ```
 //!
-//! A diff of the text shows only the local. The values of both revisions show an update of
-//! `visibility_timeout_seconds` in `aws_sqs_queue.jobs`.
+//! A text diff only shows the local. Comparing the values in both revisions shows that
+//! `visibility_timeout_seconds` in `aws_sqs_queue.jobs` is updated.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,16 +28,18 @@ use super::stack_version::{Declared, StackVersion, index_rows};
 use crate::evaluation::Moves;
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext};
 
+/// Everything that a change edits in one stack.
 #[derive(Default)]
 pub struct StackEdits {
     pub resources: Vec<ResourceEdit>,
-    /// The outputs that get another value, or that are removed.
+    /// The outputs that change or are removed.
     pub outputs: Vec<OutputEdit>,
-    /// The added, edited and deleted calls whose module was not read, by their address.
+    /// The added, edited and deleted module calls whose module wasn't read, keyed by address.
     pub unread_calls: BTreeMap<String, GapReason>,
-    /// The provider configurations that may now deploy to another account, region or server.
+    /// The provider configurations that may deploy to a different account, region or server after
+    /// the edit.
     pub providers: BTreeSet<ScopeKey>,
-    /// The targets of the added and edited `import` blocks, as they are written.
+    /// The targets of added and edited `import` blocks, as written in the source.
     pub imports: Vec<String>,
 }
 
@@ -44,22 +47,23 @@ pub struct ResourceEdit {
     pub address: Address,
     pub row: Option<RowId>,
     pub block: Option<ResourceId>,
-    /// The block in the older revision.
+    /// The resource's block in the base revision.
     pub old_block: Option<ResourceId>,
-    /// `Unknown` for an update that may be a replacement, and for a deletion that may keep the object.
+    /// What the edit does to the resource. It's `Unknown` for an update that may be a replacement,
+    /// and for a deletion that may keep the object.
     pub action: Action,
-    /// The arguments that get another value.
+    /// The arguments whose value changes.
     pub arguments: Vec<Box<str>>,
     /// The edited arguments whose new value is at least partly unknown.
     pub unknown_arguments: Vec<Box<str>>,
-    /// Only a new resource has one.
+    /// How a new resource could collide with another stack's object. It's `None` for other edits.
     pub collision_risk: CollisionRisk,
 }
 
 pub struct OutputEdit {
     pub name: ArcStr,
     pub action: Action,
-    /// Whether the output stays, and its new value is at least partly unknown.
+    /// Whether the output still exists and its new value is at least partly unknown.
     pub is_unknown: bool,
 }
 
@@ -83,17 +87,19 @@ impl ResourceEdit {
     }
 }
 
-/// The version of a stack in an older revision.
+/// A stack as it was in the base revision.
 pub struct OlderStack<'a> {
     pub context: &'a StackContext,
-    /// A plan with its removals and moves. That of the new version often has the same.
+    /// A plan that contains the old version's pending removals and moves. The new version's plan
+    /// often has the same ones, and can then be used here.
     pub plan: &'a Stack,
-    /// Whether only the code of its modules differs.
+    /// Whether the two versions differ only in the code of their modules.
     pub has_same_inputs: bool,
     pub input_edits: &'a InputEdits,
 }
 
 impl StackEdits {
+    /// Lists the edits in a saved Terraform or OpenTofu plan.
     pub fn from_plan(stack: &Stack, plan: &SavedPlan) -> Self {
         let rows = index_rows(stack);
         let current = plan.changes.iter().filter(|entry| entry.deposed.is_none());
@@ -140,7 +146,7 @@ impl StackEdits {
         edits
     }
 
-    /// Lists everything in a stack that the older revision lacks.
+    /// Lists everything in a stack as added, for a stack that doesn't exist in the base revision.
     pub fn for_new_stack(stack: &Stack) -> Self {
         let mut edits = Self::default();
         let Some(version) = StackVersion::new(stack, &stack.input_variables, stack, None) else {
@@ -162,8 +168,10 @@ impl StackEdits {
         edits
     }
 
-    /// Lists the edits between two versions of a stack. Comparing arguments is slow, so after the
-    /// first edit, a resource that keeps its object is only compared if it `is_wanted`.
+    /// Lists the edits between two versions of a stack.
+    ///
+    /// Comparing arguments is slow. Once an edit other than a creation has been found, a resource
+    /// that keeps its object is only compared if `is_wanted` returns true for it.
     pub fn between(
         old: &OlderStack,
         new: &Stack,
@@ -239,7 +247,7 @@ fn find_moves(after: &StackVersion, resources: &Resources) -> BTreeMap<Address, 
 struct Comparison<'a> {
     before: &'a StackVersion<'a>,
     after: &'a StackVersion<'a>,
-    /// The modules whose values can differ, or `None` for all of them.
+    /// The modules whose values may differ between the versions, or `None` if any of them may.
     reached: Option<BTreeSet<NodeId>>,
 }
 
@@ -262,11 +270,12 @@ impl Comparison<'_> {
                 .old
                 .remove_entry(&address)
                 .or_else(|| resources.old.remove_entry(moved_from?));
-            // The older revision can have a pending removal too.
+            // Ignore a removal that was already pending in the base revision.
             let removal = after
                 .find_removal(&address)
                 .filter(|it| before.find_removal(&address) != Some(*it));
-            // A provider block also reaches the modules that get no edited value.
+            // An edit to a provider block can affect a module even if none of the module's values
+            // change.
             let is_displaced = after.is_displaced(&address) && !before.is_displaced(&address);
             let action = match removal {
                 Some(action) => action,
@@ -366,7 +375,7 @@ impl Comparison<'_> {
         let new = self
             .after
             .list_unread_calls(|node, _| self.is_reached(node));
-        // The older tree can number its nodes in another way.
+        // Match the calls by address, because the old tree may number its nodes differently.
         let old = self.before.list_unread_calls(|_, address| {
             new.get(address).is_some_and(|(_, digest)| digest.is_some())
         });
@@ -377,8 +386,8 @@ impl Comparison<'_> {
             .collect()
     }
 
-    /// Only compares the configurations that both versions have. A resource that switches to
-    /// another one has an edit of its own.
+    /// Compares the provider configurations that exist in both versions. A resource that switches
+    /// to a different configuration is listed as a resource edit instead.
     fn compare_providers(&self) -> BTreeSet<ScopeKey> {
         let old = self.before.digest_providers();
         let new = self.after.digest_providers().into_iter();
@@ -394,17 +403,20 @@ impl Comparison<'_> {
     }
 }
 
-/// The variables of both versions. One that only becomes unknown, as after a new workflow, is
-/// unknown in both, because that is no edit. The coverage reports it.
+/// Returns the input variables with which to evaluate the old and new versions.
+///
+/// A variable that merely becomes unknown, for example because a workflow was added, hasn't been
+/// edited, so it's treated as unknown in both. The coverage report accounts for it instead.
 fn select_inputs<'a>(old: &'a StackContext, new: &'a StackContext) -> [Cow<'a, InputVariables>; 2] {
     let hides_defaults = old.has_open_defaults() && new.has_open_defaults();
     let mut both = [old, new].map(|stack| match stack.module() {
-        // A block that a default turns off may still be deployed.
+        // Ignore the defaults, because a block that a default disables may still be deployed.
         Some(root) if hides_defaults => Cow::Owned(stack.input_variables.without_defaults(root)),
         _ => Cow::Borrowed(&*stack.input_variables),
     });
     if old.unit != new.unit {
-        // An edit may have replaced a value by the output of a dependency.
+        // The edit may have replaced a known value with a Terragrunt dependency's output, which is
+        // a real change.
         return both;
     }
     for name in new

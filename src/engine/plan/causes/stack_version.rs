@@ -1,4 +1,9 @@
-//! One revision of a stack, reduced to the digests that reveal its edits.
+//! Reduces one revision of a stack to digests (hashes) of its resources, outputs, provider
+//! configurations, imports and unread module calls.
+//!
+//! `StackEdits` builds a [`StackVersion`] for the base revision and another for the current one.
+//! Wherever their digests differ, something was edited, even if only indirectly through a variable
+//! or a local.
 
 use std::collections::BTreeMap;
 use std::iter::successors;
@@ -15,10 +20,11 @@ use crate::evaluation::{
 use crate::model::uncertainty::module_address;
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext, Uncertainty};
 
-/// The provider arguments that choose an account, a region or a server in any provider. Each
-/// provider's rules add the arguments that choose its credentials.
+/// The arguments that select an account, region or server in any provider. Each provider's rules
+/// add its own, such as those that select credentials.
 const TARGET_ARGUMENTS: [&str; 4] = ["allowed_account_ids", "endpoints", "for_each", "region"];
 
+/// One revision of a stack, prepared for comparison with another.
 pub(super) struct StackVersion<'a> {
     pub(super) plan: &'a Stack,
     pub(super) rows: BTreeMap<&'a Address, RowId>,
@@ -29,12 +35,12 @@ pub(super) struct StackVersion<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct Declared {
     pub(super) block: ResourceId,
-    /// Whether it stands for all instances of its block, because they are unknown.
+    /// Whether this represents all the instances of the block, because their keys are unknown.
     pub(super) is_placeholder: bool,
 }
 
 impl<'a> StackVersion<'a> {
-    /// Returns `None` for a stack without configuration.
+    /// Returns `None` if the stack has no configuration.
     pub(super) fn new(
         stack: &'a StackContext,
         inputs: &'a InputVariables,
@@ -58,7 +64,8 @@ impl<'a> StackVersion<'a> {
         (action.removes_object() || action == Action::Forget).then_some(action)
     }
 
-    /// Whether the provider of a resource has another region or account than its object.
+    /// Whether a resource's provider is configured for a different region or account than the one
+    /// its existing object is in.
     pub(super) fn is_displaced(&self, address: &Address) -> bool {
         let row = self.rows.get(address);
         row.is_some_and(|row| {
@@ -125,7 +132,7 @@ impl<'a> StackVersion<'a> {
         combine(blocks.filter_map(|it| self.digester.digest_repetition(&it)))
     }
 
-    /// Stands for all instances of a block in a module.
+    /// Returns a placeholder that represents every instance of a block in the module `node`.
     fn any_instance(&self, node: NodeId, block: &'a MergedBlock) -> BlockInstance<'a> {
         BlockInstance {
             block,
@@ -134,7 +141,8 @@ impl<'a> StackVersion<'a> {
         }
     }
 
-    /// Lists the calls whose module was not read. Only those that the edit reaches get a digest.
+    /// Lists the module calls whose module wasn't read, along with the reason. A call is only
+    /// digested if `is_reached` reports that the edit may affect it.
     pub(super) fn list_unread_calls(
         &self,
         is_reached: impl Fn(NodeId, &str) -> bool,
@@ -159,7 +167,7 @@ impl<'a> StackVersion<'a> {
         calls
     }
 
-    /// Digests the arguments that decide where each provider configuration deploys.
+    /// Digests the arguments that determine where each provider configuration deploys.
     pub(super) fn digest_providers(&self) -> BTreeMap<(Vec<Box<str>>, ScopeKey), u64> {
         let mut digests = BTreeMap::new();
         let evaluation = self.evaluation();
@@ -180,7 +188,8 @@ impl<'a> StackVersion<'a> {
     fn digest_target(&self, provider: &BlockInstance) -> u64 {
         let behavior = ProviderRules::for_type(provider_name(provider.block)).behavior;
         if behavior.login_arguments().is_empty() {
-            // Any argument may choose the server, such as the context of a kubeconfig file.
+            // Without rules for this provider, any argument may select the server, such as a
+            // kubeconfig context.
             let mut digests = self.digester.digest_block(provider);
             digests.remove("version");
             return hash(digests);
@@ -210,7 +219,7 @@ impl<'a> StackVersion<'a> {
         names.map(|name| (name.into(), digest(name))).collect()
     }
 
-    /// Digests each `import` block, by the text of its target.
+    /// Digests each `import` block, keyed by the source text of its `to` argument.
     pub(super) fn digest_imports(&self) -> BTreeMap<String, u64> {
         let blocks = self.evaluation().tree.root_module().refactorings.iter();
         let imports = blocks.filter(|it| it.block().keyword == "import");
@@ -234,7 +243,8 @@ impl<'a> StackVersion<'a> {
 
 pub(super) fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
     let rows = stack.rows.unpack_all().iter_enumerated();
-    // A current object comes before its deposed ones, and must win.
+    // Iterate in reverse so that the current object, which is listed before its deposed ones, takes
+    // precedence.
     rows.rev()
         .map(|(id, row)| (row.planned_address(), id))
         .collect()

@@ -1,4 +1,5 @@
-//! Finds the values whose edit would undo a change, by evaluating the stack with other values.
+//! Finds the *suspects* for a planned change: the variables and locals that could be edited to undo
+//! it. They are found by reevaluating the stack with other values until it matches the state again.
 //!
 //! ```hcl
 //! variable "env" { default = "test" }
@@ -8,8 +9,8 @@
 //! resource "aws_s3_bucket" "logs" { bucket = local.names[var.env] }
 //! ```
 //!
-//! `env = "prod"` gives the recorded name, so `env` is a **suspect**. The evaluator does the work,
-//! so this holds for any condition, lookup or function.
+//! Setting `env = "prod"` restores the name in the state, so `env` is a suspect. Because the
+//! evaluator does the work, this handles any condition, lookup or function.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -23,59 +24,65 @@ use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 
 use crate::evaluation::{Evaluation, InstanceId, ModuleSymbol};
 
-/// One search runs at most this many evaluations.
+/// The maximum number of reevaluations in one search.
 const MAX_TRIALS: usize = 256;
 
-/// The search does not try the elements of a larger collection.
+/// The elements of a collection that is larger than this aren't tried individually.
 const MAX_ELEMENTS: usize = 32;
 
-/// Shows where a value lands in a name. It has only lower-case letters, which most functions keep.
+/// A probe value that reveals where a variable or local ends up in a name. It consists of lowercase
+/// letters, which most functions preserve.
 const MARKER: &str = "qzjxq";
 
-/// Finds a configuration file of the workspace.
+/// Looks up a configuration file in the workspace by its path.
 pub type FileLookup<'a> = &'a dyn Fn(&Path) -> Option<Arc<ConfigFile>>;
 
+/// A value that could be edited to undo a planned change.
 pub(super) struct Suspect {
     pub(super) text: SuspectText,
     fit: Fit,
 }
 
+/// Where a suspect's value comes from in the source.
 pub(super) enum SuspectText {
-    /// A literal, or the name of a collection.
+    /// The location of a literal, or of the name that a collection is assigned to.
     Written(Location),
-    /// A default counts, because the call or the unit with this header sets no value.
+    /// A default applies, because the module call or Terragrunt unit with this header doesn't set
+    /// the value.
     Omitted(Location),
-    /// An expression computes or selects the value. It has the header of its call, if that is
-    /// known.
+    /// An expression computes or selects the value. Contains the header of the enclosing module
+    /// call or unit, if it's known.
     Computed(Option<Location>),
 }
 
-/// The way in which a suspect undoes the change. The strongest evidence is first.
+/// How a suspect undoes the change, ordered from the strongest evidence to the weakest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
-    /// It selects a name or an instance that the configuration still has.
+    /// Another value selects a name or an instance that still exists in the configuration.
     Choice,
-    /// The rest of the recorded name is still there.
+    /// The value is one part of the name, and the other parts still match the state.
     NamePart,
-    /// Any argument that overrides the name fits this way.
+    /// The value would have to be the entire old name. Any argument that overrides the name fits
+    /// this way.
     WholeName,
-    /// The fact depends on it, but its old value is unknown. A collection may have lost an element.
+    /// The result depends on the value, but the old value is unknown. For example, a collection may
+    /// have lost an element.
     Dependence,
 }
 
-/// Drops the suspects with weaker evidence than others.
+/// Keeps only the suspects with the strongest evidence.
 pub(super) fn keep_strongest(suspects: &mut Vec<Suspect>) {
     let best = suspects.iter().map(|suspect| suspect.fit).min();
     suspects.retain(|suspect| Some(suspect.fit) == best);
 }
 
-/// The fact from the state that a suspect must restore.
+/// A fact from the state that editing a suspect must restore.
 #[derive(Clone, Copy)]
 pub(super) enum RecordedFact<'a> {
     Name(&'a str),
-    /// Whether a block has an instance.
+    /// Whether a particular instance of a block exists.
     Presence(bool),
-    /// An argument has its recorded digests. These do not show the old value.
+    /// An argument matches its digests in the cached state. They don't reveal the old value.
     Digests,
 }
 
@@ -91,8 +98,11 @@ impl RecordedFact<'_> {
     }
 }
 
+/// A search for the values that could be edited to restore one [`RecordedFact`]. `evaluate_fact`
+/// computes the corresponding result from the configuration.
 pub(super) struct SuspectSearch<'a> {
-    /// It has evaluated nothing but the fact, so its cache lists the values that decide the fact.
+    /// An evaluation that has computed nothing but the fact, so its cache contains just the values
+    /// that the fact depends on.
     evaluation: Evaluation<'a>,
     files: FileLookup<'a>,
     recorded: RecordedFact<'a>,
@@ -100,7 +110,7 @@ pub(super) struct SuspectSearch<'a> {
     trials: Cell<usize>,
 }
 
-/// A variable or a local that the fact needs.
+/// A variable or local that was read while evaluating the fact.
 struct ReadSymbol {
     instance: InstanceId,
     symbol: ModuleSymbol,
@@ -125,8 +135,8 @@ impl<'a> SuspectSearch<'a> {
         }
     }
 
-    /// Tries other values for each variable and local that the recorded fact needs. `arguments` are
-    /// the expressions that decide the fact.
+    /// Tries other values for each variable and local that the fact depends on. `arguments` are the
+    /// expressions that determine the fact.
     pub(super) fn find_suspects(&self, arguments: &[Argument]) -> Vec<Suspect> {
         let symbols = self.list_symbols();
         let texts = self.collect_choices(arguments, &symbols);
@@ -145,7 +155,7 @@ impl<'a> SuspectSearch<'a> {
         suspects
     }
 
-    /// A literal that would undo the change if it were `old_text`.
+    /// Creates a suspect for a literal that would undo the change if it were `old_text`.
     pub(super) fn judge_literal(&self, location: Location, old_text: &str) -> Suspect {
         Suspect {
             text: self.judge_text(location, Some(old_text)),
@@ -153,7 +163,8 @@ impl<'a> SuspectSearch<'a> {
         }
     }
 
-    /// Whether a call or a unit passes a text that the recorded name lacks.
+    /// Whether a module call or Terragrunt unit passes in a string that doesn't occur in `name`,
+    /// the name in the state.
     pub(super) fn has_new_input(&self, name: &str) -> bool {
         let name = name.to_lowercase();
         self.evaluation.list_read_inputs().iter().any(|input| {
@@ -165,8 +176,8 @@ impl<'a> SuspectSearch<'a> {
         })
     }
 
-    /// Lists the variables and locals that the fact needs. They are sorted, so that the limit of
-    /// trials always has the same effect.
+    /// Lists the variables and locals that the fact depends on. They are sorted so that
+    /// [`MAX_TRIALS`] truncates the search deterministically.
     fn list_symbols(&self) -> Vec<ReadSymbol> {
         let cache = self.evaluation.symbol_values.borrow();
         let mut symbols: Vec<_> = cache
@@ -184,7 +195,8 @@ impl<'a> SuspectSearch<'a> {
         symbols
     }
 
-    /// The texts that a condition may compare with, and the keys that a lookup may find.
+    /// Collects the strings to try as alternative values: those that a condition may compare
+    /// against, and the keys that a lookup may find.
     fn collect_choices(&self, arguments: &[Argument], symbols: &[ReadSymbol]) -> BTreeSet<String> {
         let mut texts = BTreeSet::new();
         let definitions: Vec<_> = symbols
@@ -204,7 +216,8 @@ impl<'a> SuspectSearch<'a> {
         texts
     }
 
-    /// The expression of a local, or the argument of a call.
+    /// Returns the expression that defines a local, or the module call's argument that sets a
+    /// variable.
     fn definition(&self, read: &ReadSymbol) -> Option<Argument<'a>> {
         let tree = self.evaluation.tree;
         let node = &tree.nodes()[self.evaluation.module_node(read.instance)];
@@ -215,7 +228,8 @@ impl<'a> SuspectSearch<'a> {
         }
     }
 
-    /// The fact, if a symbol had another value. `None` after the last allowed trial.
+    /// Evaluates the fact with the symbol `read` set to `value`. Returns `None` once [`MAX_TRIALS`]
+    /// is exceeded.
     fn evaluate_with(&self, read: &ReadSymbol, value: Value) -> Option<Value> {
         self.trials.update(|count| count + 1);
         if self.trials.get() > MAX_TRIALS {
@@ -230,7 +244,8 @@ impl<'a> SuspectSearch<'a> {
         Some((self.evaluate_fact)(&trial))
     }
 
-    /// Tries other values for one element of a variable or a local, to see whether it is a suspect.
+    /// Tries other values for one element of a variable or local, to see whether that element is a
+    /// suspect.
     fn try_element(
         &self,
         read: &ReadSymbol,
@@ -241,9 +256,10 @@ impl<'a> SuspectSearch<'a> {
         let literal = origin.filter(|it| !it.is_computed);
         let is_variable = matches!(read.symbol, ModuleSymbol::Variable(_));
         let is_root_variable = is_variable && read.instance == InstanceId::ROOT;
-        // Such a value has its own trial, at the symbol that it comes from.
+        // A value that is merely passed on is tried separately, at the symbol that it comes from.
         let is_passed_on = origin.is_some_and(|it| it.last_reference.is_some());
-        // Any key of a list can be edited into the missing one.
+        // Any string in a collection could be edited into the missing instance key, so trying one
+        // proves nothing.
         let is_key = matches!(self.recorded, RecordedFact::Presence(_))
             && read.value.is_collection()
             && element.as_text().is_some();
@@ -275,8 +291,8 @@ impl<'a> SuspectSearch<'a> {
         Some(Suspect { text, fit })
     }
 
-    /// Tests a whole collection. A deleted element has no text. So a collection is a suspect if the
-    /// instances depend on it.
+    /// Tests a collection as a whole. A deleted element has no location in the source, so the
+    /// collection itself is a suspect if the instances depend on it.
     fn try_collection(&self, read: &ReadSymbol) -> Option<Suspect> {
         let may_have_elements = read.value.is_collection() || read.value.is_null();
         if !may_have_elements
@@ -293,15 +309,15 @@ impl<'a> SuspectSearch<'a> {
             },
         };
         let fit = match self.recorded {
-            // An empty collection certainly avoids a new instance.
+            // Emptying the collection is a sure way to avoid the new instance.
             RecordedFact::Presence(false) => Fit::Choice,
             _ => Fit::Dependence,
         };
         Some(Suspect { text, fit })
     }
 
-    /// Locates the name of the argument, input or local that lists the elements of a collection.
-    /// Returns `None` if the collection is computed from others.
+    /// Locates the name of the argument, input or local that lists a collection's elements. Returns
+    /// `None` if the collection is computed from other values.
     fn find_collection_name(&self, read: &ReadSymbol) -> Option<Location> {
         let inside = match (self.definition(read), &read.symbol) {
             (Some(argument), _) if lists_elements(&argument.value) => {
@@ -313,8 +329,8 @@ impl<'a> SuspectSearch<'a> {
                 if let Some(input) = inputs.find(|input| *input.key == **name) {
                     return input.key_location.clone();
                 }
-                // The conversion to the type of the variable drops the origin of an empty
-                // collection.
+                // Prefer the raw input, because converting an empty collection to the variable's
+                // type discards its origin.
                 let given = self.evaluation.inputs.input(name);
                 given
                     .as_ref()
@@ -328,7 +344,8 @@ impl<'a> SuspectSearch<'a> {
         Some(Location::new(&inside.path, attribute.name.span))
     }
 
-    /// The header of the call or the unit, if a part of a variable has its default.
+    /// If `part` of a variable comes from a default, returns the header of the module call or
+    /// Terragrunt unit that doesn't set it.
     fn find_omission(&self, read: &ReadSymbol, part: &Value) -> Option<Location> {
         let ModuleSymbol::Variable(name) = &read.symbol else {
             return None;
@@ -338,7 +355,7 @@ impl<'a> SuspectSearch<'a> {
             InstanceId::ROOT => evaluation.inputs.input(name).is_some(),
             _ => self.definition(read).is_some(),
         };
-        // An optional attribute has its default in the type of the variable.
+        // The default of an optional attribute is declared in the variable's type.
         let module = &evaluation.tree.nodes()[evaluation.module_node(read.instance)].module;
         let variable = module.variables.get(name)?.base();
         let is_from_type = part.origin.as_ref().is_some_and(|origin| {
@@ -358,19 +375,21 @@ impl<'a> SuspectSearch<'a> {
         }
     }
 
-    /// Decides whether the user may have edited a literal. A literal is not the edit if its
-    /// argument still has the old text, as in `local.is_live ? "shop" : "test"`. The edit has then
-    /// selected another literal.
+    /// Decides whether the user may have edited the literal at `location`.
+    ///
+    /// If the enclosing argument still contains the old string, as in
+    /// `local.is_live ? "shop" : "test"`, then the edit selected a different literal instead of
+    /// changing this one.
     fn judge_text(&self, location: Location, old_text: Option<&str>) -> SuspectText {
         let Some(file) = (self.files)(&location.path) else {
             return SuspectText::Computed(None);
         };
-        // A variable file has no expressions.
+        // A variable file can't contain expressions that select between literals.
         let may_select = is_module_file(&location.path) || self.evaluation.stack.unit.is_some();
         let mut texts = BTreeSet::new();
         if may_select && let Some(attribute) = file.attribute_at(location.span.start) {
             let mut entries = attribute.value.entries().iter().map(|entry| &entry.value);
-            // Each of the `inputs` of a unit is an argument of its own.
+            // Treat each entry in a Terragrunt unit's `inputs` as a separate argument.
             let input = entries.find(|value| value.span.contains(location.span));
             let input = if attribute.name.text == "inputs" {
                 input
@@ -385,7 +404,8 @@ impl<'a> SuspectSearch<'a> {
         SuspectText::Written(location)
     }
 
-    /// The part of the recorded name that stands in the place of the marker.
+    /// Given a name that was evaluated with [`MARKER`], returns the part of the old name that
+    /// corresponds to the marker.
     fn cut_name_part(&self, marked: &Value) -> Option<&'a str> {
         let RecordedFact::Name(name) = self.recorded else {
             return None;
@@ -408,7 +428,7 @@ fn is_element(value: &Value) -> bool {
     value.is_known() && !value.is_collection()
 }
 
-/// The texts, numbers, booleans and nulls of a value, at any depth.
+/// Lists the known strings, numbers, booleans and nulls in a value, at any depth.
 fn list_elements(value: &Value) -> Vec<Value> {
     let mut elements = Vec::new();
     value.map_all(&mut |part| {
@@ -420,7 +440,7 @@ fn list_elements(value: &Value) -> Vec<Value> {
     elements
 }
 
-/// Replaces one of the [elements](list_elements) of a value.
+/// Replaces the [element](list_elements) at `position` in a value.
 fn replace(value: &Value, position: usize, new: &Value) -> Value {
     let mut positions = 0..;
     value.map_all(&mut |part| {
@@ -432,11 +452,11 @@ fn replace(value: &Value, position: usize, new: &Value) -> Value {
     })
 }
 
-/// The values that an element may have had before the edit.
+/// Lists plausible values that an element may have had before the edit.
 fn list_choices(element: &Value, texts: &BTreeSet<String>) -> impl Iterator<Item = Value> {
     let (own, takes_texts) = match element.data {
         ValueData::Bool(value) => (vec![Value::bool(!value)], false),
-        // The last one is larger than a usual `count`.
+        // 100 is larger than a typical `count`.
         ValueData::Number(_) => (Vec::from([0, 1, 100].map(Value::integer)), false),
         _ => {
             let usual = ["", MARKER, "true", "false"].map(Value::text);
@@ -448,7 +468,7 @@ fn list_choices(element: &Value, texts: &BTreeSet<String>) -> impl Iterator<Item
         .chain(texts.iter().take(count).map(|text| Value::text(text)))
 }
 
-/// Collects the literal texts and the keys of an expression.
+/// Collects the string literals and object keys in an expression.
 fn collect_texts(expression: &Expression, texts: &mut BTreeSet<String>) {
     let mut pending = vec![expression];
     while let Some(part) = pending.pop() {
@@ -465,7 +485,7 @@ fn collect_texts(expression: &Expression, texts: &mut BTreeSet<String>) {
     }
 }
 
-/// Whether an expression is `[…]` or `{…}`, also inside of a conversion such as `toset`.
+/// Whether an expression is `[…]` or `{…}`, possibly wrapped in a conversion such as `toset`.
 fn lists_elements(expression: &Expression) -> bool {
     match &expression.kind {
         ExpressionKind::Tuple(_) | ExpressionKind::Object(_) => true,

@@ -1,16 +1,17 @@
-//! Finds the endpoint of a provider block: from the settings, or from the address in the block.
+//! Determines a provider block's *endpoint*: the cluster or server that it talks to. It comes from
+//! the `scopes` setting or from the address in the block.
 //!
 //! ```hcl
 //! data "aws_eks_cluster" "main" { name = "prod" }
 //! provider "kubernetes" { host = data.aws_eks_cluster.main.endpoint }
 //! ```
 //!
-//! The endpoint is the cluster or server that the provider talks to, here the EKS cluster `prod`.
-//! Equal namespaces of two stacks are one object only if their endpoints are equal.
+//! Here the endpoint is the EKS cluster `prod`. Two stacks that declare the same namespace only
+//! manage the same object if their endpoints are equal.
 //!
-//! The address of a cloud object is never read. It can be secret, and two clusters can have one
-//! private address. An opaque text takes its place, and carries the identity of the object to the
-//! block.
+//! We never read a cloud object's actual network address, because it may be secret and two clusters
+//! can share a private address. Instead, the attribute evaluates to an opaque string that encodes
+//! the object's identity, and which flows through expressions to the provider block.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -30,7 +31,7 @@ use crate::model::{Endpoint, EndpointProof};
 use super::endpoint_objects::recorded_identity;
 use super::{BlockInstance, Evaluation, Evaluations, Repetition, ServingBlock};
 
-/// The name of an opaque text, as JSON.
+/// The object that an opaque address refers to. It's encoded as JSON inside the opaque string.
 #[derive(Serialize, Deserialize)]
 struct ObjectAddress {
     resource_type: String,
@@ -38,18 +39,19 @@ struct ObjectAddress {
     scope: String,
 }
 
-/// The objects whose addresses an evaluation follows.
+/// Selects whether an evaluation resolves cluster and server addresses as of the current state or
+/// the next apply.
 #[derive(Clone, Copy)]
 pub(crate) enum AddressTime {
-    /// Those that the states have, also if the next apply removes them.
+    /// Use the objects in the state, even if the next apply removes them.
     Recorded,
-    /// Those that exist during the next apply.
+    /// Use the objects that exist during the next apply.
     Lasting,
 }
 
 impl<'a> Evaluations<'a> {
-    /// Copies both evaluations for [`Self::prove_in`]. The copies track cluster and server
-    /// addresses.
+    /// Derives copies of both evaluations that track cluster and server addresses, for use with
+    /// [`Self::prove_in`].
     pub(crate) fn with_addresses(&self, time: AddressTime) -> [Evaluation<'a>; 2] {
         [self.with_defaults, self.without_defaults].map(|it| Evaluation {
             followed_addresses: Some(time),
@@ -59,6 +61,9 @@ impl<'a> Evaluations<'a> {
 }
 
 impl Evaluation<'_> {
+    /// Determines the endpoint of a provider configuration from its block and its entry in the
+    /// `scopes` setting, which usually takes precedence. For some providers, the endpoint also
+    /// includes an owner, such as a GitHub organization.
     pub(super) fn find_endpoint(
         &self,
         source: &EndpointSource,
@@ -75,7 +80,7 @@ impl Evaluation<'_> {
             value => value.and_then(Option::as_ref),
         };
         let owner = source.find_owner(&|input| self.provider_input(block, input));
-        // One scope cannot stand for all instances of `for_each`.
+        // A single scope setting can't describe every instance of a provider that uses `for_each`.
         let is_single = block.is_none_or(|it| matches!(it.repetition, Repetition::Single));
         let address = || self.read_address(source, block);
         let proven = || match (address(), owner.as_deref()) {
@@ -96,9 +101,9 @@ impl Evaluation<'_> {
             Some([Some(owner)]) if !owner.eq_ignore_ascii_case(value) => {
                 Some(with_owner(&source.declared_scope(value), owner))
             }
-            // The label only repeats the block.
+            // The label just repeats the owner that the block already names.
             Some([Some(_)]) if address().scope().is_some() => return proven(),
-            // The label is the name of the owner.
+            // The label doesn't identify a server, so treat it as the owner's name.
             Some(_) if !source.is_scope_id(value) => address()
                 .scope()
                 .map(|it| with_owner(it, &value.to_lowercase())),
@@ -138,14 +143,14 @@ impl Evaluation<'_> {
         }
     }
 
-    /// The paths of a type's attributes that are opaque here.
+    /// The attribute paths of a resource type that this evaluation treats as opaque addresses.
     pub(super) fn address_paths(&self, resource_type: &str) -> impl Iterator<Item = &'static str> {
         let object = (self.followed_addresses).and_then(|_| EndpointObject::find(resource_type));
         object.into_iter().flat_map(EndpointObject::addresses)
     }
 
-    /// Evaluates an attribute such as the `endpoint` of a cluster to an opaque text. Returns `None`
-    /// unless the attribute is an address, or has one in its nested blocks.
+    /// Evaluates an attribute such as a cluster's `endpoint` to an opaque string. Returns `None`
+    /// unless the attribute is an address, or contains one in its nested blocks.
     pub(super) fn address_attribute(&self, resource: &BlockInstance, name: &str) -> Option<Value> {
         let (_, resource_type, _) = resource.block.base().resource()?;
         let paths = paths_below(self.address_paths(resource_type), name);
@@ -162,7 +167,7 @@ impl Evaluation<'_> {
     }
 }
 
-/// The value that stands for the address of an object.
+/// Builds the opaque value that represents an object's network address.
 pub(super) fn opaque_address(
     resource: &Address,
     stack: StackId,
@@ -177,8 +182,8 @@ pub(super) fn opaque_address(
     Some(Value::opaque(&serde_json::to_string(&object).ok()?))
 }
 
-/// Appends an owner, such as a GitHub organization, to the address of a server. A declared URL can
-/// have the owner already.
+/// Appends an owner, such as a GitHub organization, to a server's address. A URL from the settings
+/// may already end with the owner, which isn't repeated.
 fn with_owner(server: &str, owner: &str) -> Arc<str> {
     let end = format!("/{owner}");
     [server.strip_suffix(&end).unwrap_or(server), &end]
@@ -186,8 +191,8 @@ fn with_owner(server: &str, owner: &str) -> Arc<str> {
         .into()
 }
 
-/// Finds the cluster or server that an opaque address stands for. A template may add only a scheme
-/// and a port to the address.
+/// Finds the cluster or server that an opaque address refers to. A template may add a scheme, a
+/// port and a trailing slash to the address, but nothing else.
 fn find_object(source: &EndpointSource, address: &Value) -> Option<Endpoint> {
     let [before, name, after] = address.split_opaque()?;
     let is_scheme = |it: &str| it.bytes().all(|byte| byte.is_ascii_alphabetic());
@@ -205,7 +210,7 @@ fn find_object(source: &EndpointSource, address: &Value) -> Option<Endpoint> {
     })
 }
 
-/// The rest of each path that starts with a name.
+/// Returns the remainder of each dotted path whose first step is `name`.
 fn paths_below<'p>(paths: impl Iterator<Item = &'p str>, name: &str) -> Vec<&'p str> {
     let parts = paths.map(split_path);
     parts
@@ -213,7 +218,7 @@ fn paths_below<'p>(paths: impl Iterator<Item = &'p str>, name: &str) -> Vec<&'p 
         .collect()
 }
 
-/// Puts a value at each of the paths, with one nested block for each step.
+/// Builds a value that contains `value` at each of the paths, with one nested block per step.
 fn nest(value: &Value, paths: &[&str]) -> Value {
     if paths == [""] {
         return value.clone();

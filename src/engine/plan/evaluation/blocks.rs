@@ -1,7 +1,8 @@
-//! Evaluates one instance of a block: its arguments, its nested blocks and its provider.
+//! Evaluates one instance of a block: its arguments, its nested blocks and the provider
+//! configuration that it uses.
 //!
-//! For `aws_s3_bucket.logs["eu"]`, the arguments see `"eu"` as `each.key`, and
-//! `provider = aws.by_region[each.key]` leads to that instance of the provider block.
+//! In `aws_s3_bucket.logs["eu"]`, for example, `each.key` evaluates to `"eu"`, so
+//! `provider = aws.by_region[each.key]` resolves to the `"eu"` instance of that provider block.
 
 use std::cell::RefCell;
 
@@ -24,19 +25,19 @@ pub(crate) struct BlockInstance<'a> {
     pub repetition: Repetition,
 }
 
-/// The provider block that serves a resource.
+/// The provider block that a resource uses.
 pub(crate) enum ServingBlock<'a> {
     Known(BlockInstance<'a>),
-    /// The default configuration without a block.
+    /// The resource uses the provider's default configuration, for which there is no block.
     Implicit,
     Unknown,
 }
 
-/// The result of each reference to a provider in a module.
+/// Caches what each provider reference in a module resolves to.
 pub(super) type ProviderBlocks = RefCell<FxHashMap<(NodeId, ProviderRef), ProviderLookup>>;
 
 impl<'a> Evaluation<'a> {
-    /// The instance of a block with this key.
+    /// Returns the instance of `block` with the given key.
     pub(crate) fn block_instance<'b>(
         &self,
         module_instance: InstanceId,
@@ -50,7 +51,7 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Represents all instances of a resource, without a key.
+    /// Returns a placeholder with an unknown key, which represents every instance of a resource.
     pub(crate) fn any_resource_instance(&self, id: ResourceId) -> BlockInstance<'a> {
         BlockInstance {
             block: &self.tree.nodes()[id.module_node].module.resources()[id.position()],
@@ -59,7 +60,7 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The `module` block that calls a module instance. `None` for the root module.
+    /// Returns the `module` block that calls a module instance, or `None` for the root module.
     pub(crate) fn calling_block(&self, instance: InstanceId) -> Option<BlockInstance<'a>> {
         let called = self.instance_data(instance);
         Some(BlockInstance {
@@ -69,7 +70,7 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// The resource at an address. `None` if no block declares it.
+    /// Returns the resource instance at `address`, or `None` if no block declares the resource.
     pub(crate) fn resource_at(&self, address: &Address) -> Option<BlockInstance<'a>> {
         let module_instance = self.find_instance(&address.module)?;
         let module = &self.tree.nodes()[self.module_node(module_instance)].module;
@@ -77,7 +78,8 @@ impl<'a> Evaluation<'a> {
         Some(self.block_instance(module_instance, block, &address.key))
     }
 
-    /// The value of an argument. It is null if the block does not set it.
+    /// Evaluates an argument. If the block doesn't set it, the result is null, or unknown if a
+    /// syntax error may hide it.
     pub(crate) fn argument(&self, instance: &BlockInstance, name: &str) -> Value {
         match instance.block.attribute(name) {
             Some(it) => self.evaluate(instance.module_instance, &instance.repetition, it),
@@ -86,8 +88,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The value of an argument in the only nested block with a keyword, which may be `dynamic`. It
-    /// is null without such a block, and unknown if there are several.
+    /// Evaluates an argument in the nested block of type `keyword`, which may be `dynamic`. The
+    /// result is null if there is no such block, and unknown if there are several.
     pub(crate) fn nested_argument(
         &self,
         instance: &BlockInstance,
@@ -99,7 +101,7 @@ impl<'a> Evaluation<'a> {
             &block.blocks(keyword)[..],
             &block.dynamic_blocks(keyword)[..],
         ) {
-            // An argument in place of the block is a mistake.
+            // Writing the block as an argument is a mistake, so the result is unknown in that case.
             ([], []) if block.is_complete() && block.attribute(keyword).is_none() => {
                 Some(Value::null(Type::Unknown))
             }
@@ -127,7 +129,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The provider configuration that a resource names, with its key if that is known.
+    /// Returns the provider configuration that a resource refers to, including its instance key if
+    /// that is known.
     pub(crate) fn provider_of(&self, resource: &BlockInstance) -> Option<ProviderRef> {
         let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
         let mut provider = module.provider_of(resource.block)?;
@@ -142,7 +145,7 @@ impl<'a> Evaluation<'a> {
         Some(provider)
     }
 
-    /// The provider block that a reference in a module instance leads to.
+    /// Resolves a provider reference in a module instance to the provider block that it refers to.
     pub(crate) fn serving_block(
         &self,
         instance: InstanceId,
@@ -177,8 +180,8 @@ impl<'a> Evaluation<'a> {
         ServingBlock::Known(self.block_instance(above, provider, &key))
     }
 
-    /// The key of the provider at `span`, in the call of the module `node` that leads to
-    /// `instance`.
+    /// Evaluates the instance key of a provider that is passed in a module call's `providers`. The
+    /// entry is at `span`, in the call that leads from the module `node` toward `instance`.
     fn passed_provider_key(
         &self,
         instance: InstanceId,
@@ -197,7 +200,7 @@ impl<'a> Evaluation<'a> {
 }
 
 impl EvaluationScope<'_> {
-    /// The key in `provider.alias[key]`.
+    /// Evaluates the key in `provider.alias[key]`.
     fn provider_key(&self, reference: &Expression) -> Option<Box<str>> {
         let ExpressionKind::Index(_, key) = &reference.kind else {
             return None;
@@ -209,11 +212,13 @@ impl EvaluationScope<'_> {
         if let Some(value) = body.attribute(name) {
             return Some(self.evaluation.evaluate_in(self, value));
         }
-        // A block in place of the argument is a mistake.
+        // A nested block may be the argument written with the wrong syntax, so the argument is only
+        // null if there are none.
         (body.errors.is_empty() && body.blocks.is_empty()).then(|| Value::null(Type::Unknown))
     }
 
-    /// An argument in the content of a `dynamic` block that creates at most one block.
+    /// Evaluates an argument in the `content` of a `dynamic` block. Returns `None` unless the block
+    /// is known to generate at most one block.
     fn dynamic_argument(&self, dynamic: &Body, keyword: &str, name: &str) -> Option<Value> {
         let iterators = self.iterators(dynamic, keyword)?;
         if iterators.len() != 1 {

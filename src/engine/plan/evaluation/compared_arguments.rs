@@ -1,12 +1,13 @@
-//! Evaluates the arguments that can replace an object, and compares them with a state.
+//! Evaluates the arguments that can force replacement and compares them with the state, to predict
+//! whether an edit replaces an object.
 //!
 //! ```hcl
 //! # The last apply had "10.0.0.0/16".
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
 //! ```
 //!
-//! The state reader keeps only a digest of the old range: its form and a short hash. So the
-//! configured value becomes a digest too, and the difference shows the edit.
+//! The cached state doesn't contain the old CIDR block, only its *digest*: the kind of value plus a
+//! short hash. The configured value is therefore digested too, and a mismatch reveals the edit.
 
 use gantrycd_identity::replacement::{
     ArgumentChange, ArgumentTrait, ComparedArgument, ConfiguredArgument, ValueDigest,
@@ -19,13 +20,14 @@ use smallvec::SmallVec;
 use super::recorded_references::IdReference;
 use super::{BlockInstance, Evaluation};
 
-/// One argument of a resource, as far as it is known.
+/// What is known about the configured value of one resource argument.
 #[derive(Default)]
 pub(crate) struct ArgumentReading {
     pub configured: ConfiguredArgument,
-    /// The values with ids of other resources. Only [`Evaluation::with_references`] finds them.
+    /// The values that refer to other resources' IDs. These are only found by an evaluation from
+    /// [`Evaluation::with_references`].
     pub references: SmallVec<[IdReference; 1]>,
-    /// The marks of its unknown values. `None` if it has none.
+    /// The combined marks of the argument's unknown parts, or `None` if it has none.
     pub unknown: Option<Marks>,
 }
 
@@ -39,8 +41,8 @@ impl Evaluation<'_> {
         self.read_argument_in(&outer, argument)
     }
 
-    /// Reads an argument from `outer`, which is the value of the top-level argument or blocks in
-    /// which its path starts.
+    /// Reads an argument from `outer`, the value of the top-level argument or nested blocks where
+    /// its path starts.
     pub(crate) fn read_argument_in(
         &self,
         outer: &Value,
@@ -55,7 +57,8 @@ impl Evaluation<'_> {
         reader.reading
     }
 
-    /// Whether a data source has digests, and asks the same question as in its last apply.
+    /// Whether the state has digests of a data source's arguments and they all match the
+    /// configuration, which means that it performs the same lookup as in the last apply.
     pub(crate) fn has_recorded_arguments(&self, address: &Address, record: &StateRow) -> bool {
         record.attributes.arguments.is_some()
             && self.resource_at(address).is_some_and(|data| {
@@ -64,7 +67,8 @@ impl Evaluation<'_> {
             })
     }
 
-    /// Compares each argument that a row has digests for. It follows no reference to an id.
+    /// Compares each argument for which `row` has digests with its configured value. References to
+    /// other resources' IDs aren't followed.
     pub(crate) fn compare_arguments<'s>(
         &'s self,
         resource: &'s BlockInstance,
@@ -91,12 +95,13 @@ impl Evaluation<'_> {
     }
 }
 
-/// One result of [`Evaluation::compare_arguments`].
+/// The result of comparing one argument in [`Evaluation::compare_arguments`].
 #[derive(Clone, Copy)]
 pub(crate) struct ComparedValue {
     pub path: &'static str,
     pub change: ArgumentChange,
-    /// Whether the block writes the value that the state has.
+    /// Whether the argument is unchanged and the block explicitly sets a value that matches the
+    /// state.
     pub is_confirmed: bool,
 }
 
@@ -107,7 +112,7 @@ struct ArgumentReader<'a> {
 }
 
 impl ArgumentReader<'_> {
-    /// Adds the values at a path below one block, or below each of several.
+    /// Adds the values at `path` within a block, or within each block in a list.
     fn add_blocks(&mut self, blocks: &Value, path: &str) {
         if path.is_empty() {
             self.reading.configured.blocks += 1;
@@ -135,7 +140,7 @@ impl ArgumentReader<'_> {
             ValueData::Bool(value) => Some(ValueDigest::from_bool(*value)),
             ValueData::Number(number) => Some(ValueDigest::from_text(&number.to_string())),
             ValueData::Unknown(_) | ValueData::Partial(_) => None,
-            // Providers take an empty list for null.
+            // Providers treat an empty list like null.
             _ => {
                 self.reading.configured.is_omitted |= value.children().next().is_none();
                 return value.children().for_each(|child| self.add_value(child));
@@ -155,7 +160,7 @@ impl ArgumentReader<'_> {
         match &reference.recorded_text {
             Some(text) => configured.digests.push(ValueDigest::from_text(text)),
             None if reference.is_whole => configured.has_more = true,
-            // The text around the id may have an edit.
+            // The rest of the string around the ID may have been edited.
             None => return self.add_unknown(value),
         }
         self.reading.references.push(reference);

@@ -1,5 +1,6 @@
-//! Evaluates the attributes that a provider computes, where configuration and state make them
-//! certain: its account and region, the map of all tags, and the outputs of another state.
+//! Evaluates attributes that a provider normally computes during the plan or apply, where the
+//! configuration and state are enough to determine them. Examples are the current account and
+//! region, `tags_all`, and another stack's outputs.
 //!
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }
@@ -7,7 +8,8 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "logs-${data.aws_region.current.region}" }
 //! ```
 //!
-//! The data source only repeats the provider block, so the bucket is `logs-eu-west-1`.
+//! The data source just reports the region from the provider block, so the bucket is named
+//! `logs-eu-west-1`.
 
 use gantrycd_identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
 use gantrycd_language::eval::{Type, Value, ValueData};
@@ -16,7 +18,7 @@ use super::output_sources::OutputSource;
 use super::tag_support::takes_tags;
 use super::{BlockInstance, Evaluation, ServingBlock};
 
-/// The attributes of a data source that [`Evaluation::computed_attribute`] knows.
+/// The attributes of a data source type that [`Evaluation::computed_attribute`] can evaluate.
 pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
     if let Some(source) = OutputSource::from_type(data_type) {
         return source.attributes();
@@ -26,7 +28,8 @@ pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
 }
 
 impl Evaluation<'_> {
-    /// An attribute that the block does not set, but that the provider certainly computes.
+    /// Evaluates an attribute that the block doesn't set, if we can tell what the provider computes
+    /// for it.
     pub(crate) fn computed_attribute(&self, resource: &BlockInstance, name: &str) -> Option<Value> {
         if self.followed_addresses.is_some()
             && let Some(address) = self.address_attribute(resource, name)
@@ -62,7 +65,8 @@ impl Evaluation<'_> {
         let provider = self.placed_provider(resource)?;
         let value = match source.part {
             PlacementPart::Account => self.placement(&provider, source.part),
-            // Many names of existing objects contain these, and must not make every edit slow.
+            // The names of many existing objects contain parts such as the region, so use the
+            // cheaper lookup to avoid slowing down every edit.
             _ => self.evident_placement(&provider, source.part),
         };
         Some(Value::text(
@@ -70,7 +74,7 @@ impl Evaluation<'_> {
         ))
     }
 
-    /// The default tags that a provider block sets.
+    /// Evaluates the default tags that a provider block sets.
     pub(crate) fn default_tags(&self, provider: &BlockInstance, scheme: &TagScheme) -> Value {
         match scheme.defaults {
             DefaultTagsSyntax::Block => {
@@ -81,8 +85,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Merges the default tags with the resource's own tags, which win. `None` if tags may be
-    /// ignored.
+    /// Merges the provider's default tags with the resource's own tags, which take precedence.
+    /// Returns `None` if any tags may be ignored, or are unknown or sensitive.
     fn all_tags(
         &self,
         resource: &BlockInstance,
@@ -108,7 +112,8 @@ impl Evaluation<'_> {
         Some(Value::partial(entries.cloned().collect(), false))
     }
 
-    /// The default tags of the provider of a resource. `None` if that provider may ignore tags.
+    /// Evaluates the default tags of a resource's provider. Returns `None` if the provider block is
+    /// unknown or may set `ignore_tags`.
     fn inherited_tags(&self, resource: &BlockInstance, scheme: &TagScheme) -> Option<Value> {
         let wanted = self.provider_of(resource);
         match self.serving_block(resource.module_instance, wanted.as_ref()) {
@@ -123,7 +128,7 @@ impl Evaluation<'_> {
     }
 }
 
-/// Whether a value is null, or a map whose tags are all known and not sensitive.
+/// Whether a value is null, or a map in which every tag is known and not sensitive.
 fn are_known_tags(tags: &Value) -> bool {
     matches!(
         tags.data,

@@ -1,4 +1,6 @@
-//! Evaluates the tags of each resource and each provider block.
+//! Evaluates the gantrycd tags on each resource and provider block. They declare a resource's
+//! identity: the ID of its object, and the realm that distinguishes it from other objects with that
+//! ID.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -9,8 +11,8 @@
 //! resource "aws_vpc" "main" { tags = { "gantrycd:resource-identity" = "net/main" } }
 //! ```
 //!
-//! The VPC gets its id from its own tag, and its realm from its provider. Only these two tags and
-//! the keys that look like them are kept.
+//! The VPC takes its ID from its own tag and inherits its realm from the provider. Only these two
+//! tags are kept, along with keys that look like misspellings of them.
 
 use std::sync::Arc;
 
@@ -32,22 +34,24 @@ use super::Evaluation;
 use super::blocks::{BlockInstance, ServingBlock};
 use super::instances::{BlockInstances, InstanceId, Repetition};
 
-/// Evaluates the tags of one stack.
+/// Evaluates the tags in one stack, caching the results for provider blocks.
 pub(crate) struct StackConfigReader<'a> {
     tree: &'a ModuleTree,
     evaluation: &'a Evaluation<'a>,
     provider_tags: FxHashMap<ProviderBlockKey, ProviderTags>,
-    /// By module node and instance.
+    /// The provider configuration for each provider reference, keyed by module node and instance.
     serving_providers: FxHashMap<(NodeId, InstanceId, Option<ProviderRef>), Arc<ServingProvider>>,
-    /// The serving providers by block and source, so that module instances share them.
+    /// The same provider configurations keyed by block and provider source, so that module
+    /// instances can share them.
     shared_providers: FxHashMap<(ProviderBlockKey, Option<String>), Arc<ServingProvider>>,
-    /// Shared by all resources without tags.
+    /// The value shared by all resources without gantrycd tags.
     no_tags: Arc<SectionTags>,
     unknown_tags: Arc<SectionTags>,
     no_ignored_tags: Arc<IgnoredTags>,
 }
 
-/// The module instance, the pointer to the file, the block, and the key of its instance.
+/// Identifies an instance of a provider block by the module instance, the file's memory address,
+/// the block's ID and the instance key.
 type ProviderBlockKey = (InstanceId, usize, BlockId, Option<InstanceKey>);
 
 fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {
@@ -57,7 +61,7 @@ fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {
     (provider.module_instance, file, block.id(), key.cloned())
 }
 
-/// The tags that a provider block gives to all its resources.
+/// The tag settings that a provider block applies to all of its resources.
 #[derive(Clone)]
 struct ProviderTags {
     default_tags: Arc<SectionTags>,
@@ -97,7 +101,7 @@ impl<'a> StackConfigReader<'a> {
         self.instance_config(resource_id, &instance, row)
     }
 
-    /// Evaluates the tags of one resource instance in a module instance.
+    /// Evaluates the tags of a resource instance that has already been looked up.
     pub(crate) fn instance_config(
         &mut self,
         resource_id: ResourceId,
@@ -120,7 +124,7 @@ impl<'a> StackConfigReader<'a> {
         }
     }
 
-    /// Evaluates the argument `name`, which is a map of tags.
+    /// Evaluates the tag map in the argument `name` and extracts the gantrycd tags.
     fn tags_argument(
         &self,
         block: &MergedBlock,
@@ -137,20 +141,21 @@ impl<'a> StackConfigReader<'a> {
             Some(tags) => {
                 let tags = self.evaluation.evaluate(instance, repetition, tags);
                 let tags = SectionTags::from_map(&tags, scheme, self.evaluation);
-                // Nearly all resources have no gantrycd tags, so these share one value.
+                // Almost all resources have no gantrycd tags, so they share a single value.
                 if tags.is_empty() {
                     self.no_tags.clone()
                 } else {
                     Arc::new(tags)
                 }
             }
-            // A block with this name is a mistake, or the type has no such argument.
+            // A nested block with this name is either a mistake or means that the type has no such
+            // argument, so the tags are unknown in that case.
             None if block.is_complete() && block.blocks(name).is_empty() => self.no_tags.clone(),
             None => self.unknown_tags.clone(),
         }
     }
 
-    /// The provider configuration that serves the resources of a module instance.
+    /// Returns the provider configuration that `wanted` refers to in a module instance.
     pub(crate) fn serving_provider(
         &mut self,
         node: NodeId,
@@ -185,7 +190,7 @@ impl<'a> StackConfigReader<'a> {
             })
         };
         match self.evaluation.serving_block(instance, wanted) {
-            // Unknown `default_tags` already include everything that may be ignored.
+            // Unknown `default_tags` already account for any tag that may be ignored.
             ServingBlock::Unknown if scheme.defaults != DefaultTagsSyntax::None => {
                 serve(self.tags_without_block(self.unknown_tags.clone()), None)
             }
@@ -210,7 +215,7 @@ impl<'a> StackConfigReader<'a> {
         }
     }
 
-    /// The `default_tags` and `ignore_tags` of a provider block instance.
+    /// Evaluates the `default_tags` and `ignore_tags` of a provider block instance.
     fn provider_tags(&mut self, scheme: &TagScheme, provider: &BlockInstance) -> ProviderTags {
         let key = provider_block_key(provider);
         if let Some(known) = self.provider_tags.get(&key) {
@@ -221,12 +226,13 @@ impl<'a> StackConfigReader<'a> {
             return self.tags_without_block(self.no_tags.clone());
         }
         let default_tags = self.evaluation.default_tags(provider, scheme);
-        // The provider writes sensitive default tags into the state as plain text.
+        // The provider writes sensitive default tags to the state in plain text.
         let default_tags = default_tags.to_nonsensitive();
         let [keys, prefixes] = ["keys", "key_prefixes"].map(|it| argument("ignore_tags", it));
         let mut default_tags = SectionTags::from_map(&default_tags, scheme, self.evaluation);
         if scheme.drops_empty_defaults && default_tags.identity.text() == Some("") {
-            // The tag does not reach the state, so it does not opt out.
+            // An empty default tag never reaches the state, so it doesn't opt the resource out of
+            // having an identity.
             default_tags.identity.value = ResolvedTagValue::Absent;
         }
         let sections = ProviderTags {
@@ -237,7 +243,7 @@ impl<'a> StackConfigReader<'a> {
         sections
     }
 
-    /// Evaluates every provider block of a module.
+    /// Evaluates every instance of every provider block in a module.
     pub(crate) fn provider_configs(&mut self, node: NodeId) -> Vec<ProviderConfig> {
         let mut configs = Vec::new();
         let module = &self.tree.nodes()[node].module;
@@ -274,7 +280,7 @@ impl<'a> StackConfigReader<'a> {
         configs
     }
 
-    /// The gantrycd tags in `tag` and `tags` blocks, also in `dynamic` ones.
+    /// Finds the gantrycd tags in nested `tag` and `tags` blocks, including `dynamic` ones.
     fn block_tags(
         &self,
         instance: InstanceId,
@@ -301,7 +307,7 @@ impl<'a> StackConfigReader<'a> {
                     continue;
                 };
                 let each = evaluate(file, each);
-                // A list of objects with one tag each.
+                // `for_each` may be a list of objects that each describe one tag.
                 for element in each.elements() {
                     let tag = single_tag_map(|name| element.entry_value(name).cloned());
                     maps.extend(tag.map(|it| it.with_marks(each.marks | element.marks)));
@@ -316,7 +322,7 @@ impl<'a> StackConfigReader<'a> {
     }
 }
 
-/// The map for a tag that is written as the arguments `key` and `value`.
+/// Builds a one-entry map from a tag that is written as separate `key` and `value` arguments.
 fn single_tag_map(argument: impl Fn(&str) -> Option<Value>) -> Option<Value> {
     let key = argument("key")?;
     Some(Value::object(vec![ValueEntry {
@@ -375,7 +381,7 @@ impl Tag {
 }
 
 impl SectionTags {
-    /// Finds the gantrycd tags in a map.
+    /// Extracts the gantrycd tags, and keys that look like them, from a tag map.
     fn from_map(tags: &Value, scheme: &TagScheme, evaluation: &Evaluation) -> Self {
         Self {
             identity: Tag::from_map(tags, scheme.identity_key, evaluation),

@@ -1,12 +1,13 @@
-//! Finds out whether the configuration declares an address.
+//! Determines whether the configuration declares a resource instance. This decides whether the next
+//! apply keeps a row (a resource instance in the state) or destroys it.
 //!
 //! ```hcl
 //! # The state has aws_sqs_queue.jobs[0] and aws_sqs_queue.jobs[1].
 //! resource "aws_sqs_queue" "jobs" { count = 1 }
 //! ```
 //!
-//! `jobs[1]` is not declared, so the next apply destroys it. The answer is unknown if `count` is
-//! unknown, or if the block may be in a file or a module that was not read.
+//! `jobs[1]` isn't declared, so the next apply destroys it. The answer is unknown if `count` is
+//! unknown, or if the block may be in a file or module that wasn't read.
 
 use std::rc::Rc;
 
@@ -21,13 +22,14 @@ use crate::model::{Action, Exclusion, ResolvedRow, Uncertainty};
 
 use super::moved_blocks::recounted_module;
 
-/// Facts about a module instance that all its rows need.
+/// Facts about a module instance that are needed for every resource in it.
 #[derive(Default)]
 pub(super) struct ModuleContext {
     module_node: Option<NodeId>,
-    /// The instance in [`Evaluations::without_defaults`].
+    /// The module instance's ID in [`Evaluations::without_defaults`].
     instance: Option<InstanceId>,
-    /// Whether each module call above has the instance.
+    /// For each module call in the path, whether it has the required instance, or `None` if that is
+    /// unknown.
     calls_have_instance: Vec<Option<bool>>,
 }
 
@@ -45,8 +47,8 @@ impl<'a> Evaluations<'a> {
         Some(ResourceId::new(node, resource))
     }
 
-    /// Whether a module call above gained or lost `count`, and it is unknown whether the tool moves
-    /// its resources.
+    /// Whether `count` was added to or removed from an enclosing module call, and we can't tell
+    /// whether the stack's version of Terraform or OpenTofu moves the resources automatically.
     pub(crate) fn may_move_with_module(&self, address: &Address) -> bool {
         let may_exist = |path: ModulePath| {
             !self
@@ -62,7 +64,7 @@ impl<'a> Evaluations<'a> {
                 .is_none()
     }
 
-    /// The instance at an address in [`Evaluations::without_defaults`].
+    /// Looks up the resource instance at `address` in [`Evaluations::without_defaults`].
     pub(crate) fn instance_without_defaults(
         &self,
         address: &Address,
@@ -75,7 +77,8 @@ impl<'a> Evaluations<'a> {
         )
     }
 
-    /// The argument that excludes an instance that certainly is not declared.
+    /// Explains why an instance isn't declared even though its block exists. The caller must
+    /// already know that it isn't.
     pub(crate) fn find_exclusion(&self, address: &Address, id: ResourceId) -> Exclusion {
         let calls = &self.module_context(&address.module).calls_have_instance;
         let Some(instance) = self.instance_without_defaults(address, id) else {
@@ -97,14 +100,14 @@ impl<'a> Evaluations<'a> {
         }
     }
 
-    /// The cause to name if blocks may be missing.
+    /// The reason to report if blocks may be missing from the configuration.
     pub(crate) fn missing_files(&self) -> MissingFiles {
         let root = self.tree.root_module();
         root.missing_files.unwrap_or(MissingFiles::Unreadable)
     }
 
-    /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is
-    /// gone.
+    /// Explains why a resource instance's block couldn't be read. Returns `None` if it was read, or
+    /// if it has certainly been deleted.
     pub(crate) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Uncertainty> {
         let address = row.planned_address();
         let is_read = match row.resource_id {
@@ -118,7 +121,7 @@ impl<'a> Evaluations<'a> {
         (!is_read).then(|| self.explain_unread_files(address))
     }
 
-    /// The reason why the modules of an address were not read completely.
+    /// Explains why the modules that lead to `address` weren't read completely.
     pub(crate) fn explain_unread_files(&self, address: &Address) -> Uncertainty {
         if let Some(uncertainty) = self.stack.explain_unread_module(address) {
             return uncertainty;
@@ -137,42 +140,46 @@ impl<'a> Evaluations<'a> {
         }
     }
 
-    /// The doubt about a block with a syntax error.
+    /// Returns the uncertainty to report for a block with a syntax error.
     pub(crate) fn explain_broken_block(&self, id: ResourceId) -> Uncertainty {
         let file = &self.resource(id).base().file;
         if file.syntax_errors().is_empty() {
-            // The error is in an override file.
+            // The block's own file is valid, so the error is in an override file.
             Uncertainty::for_incomplete_module(self.stack, self.stack.node_module(id.module_node))
         } else {
             Uncertainty::for_syntax_error(self.stack, &file.path)
         }
     }
 
-    /// Whether a module call certainly excludes an address. Its module need not be readable.
+    /// Whether an enclosing module call certainly excludes `address`. This works even if the called
+    /// module can't be read.
     pub(crate) fn is_module_excluded(&self, address: &Address) -> bool {
         let calls = &self.module_context(&address.module).calls_have_instance;
         calls.contains(&Some(false)) && !self.may_move_with_module(address)
     }
 
-    /// Whether a module instance certainly is declared.
+    /// Whether a module instance is certainly declared.
     pub(crate) fn has_module_instance(&self, path: &ModulePath) -> bool {
         let calls = &self.module_context(path).calls_have_instance;
         calls.iter().all(|it| *it == Some(true))
     }
 
-    /// Whether a new instance counts, although a default may decide whether it exists.
+    /// Whether a new instance can be relied on to be created. The stack must be known to be
+    /// deployed, and either the instance is declared regardless of variable defaults, or the
+    /// defaults can be trusted.
     pub(crate) fn is_certainly_created(&self, address: &Address) -> bool {
         self.stack.completeness.is_deployed() && self.accepts(self.is_declared(address))
     }
 
-    /// Whether an instance certainly is declared.
+    /// Whether a resource instance is certainly declared, without relying on variable defaults.
     pub(crate) fn is_declared(&self, address: &Address) -> bool {
         let resource_id = self.find_resource(address);
         resource_id.and_then(|id| self.instance_presence(address, id)) == Some(true)
     }
 
-    /// Whether the block of an address and all module calls above have the instance. `None` if it
-    /// is unknown.
+    /// Whether the resource's block and all enclosing module calls have the instances that
+    /// `address` refers to, without relying on variable defaults. Returns `None` if that is
+    /// unknown.
     pub(crate) fn instance_presence(
         &self,
         address: &Address,
@@ -198,12 +205,13 @@ impl<'a> Evaluations<'a> {
         has_block_instance
     }
 
-    /// Whether an instance is declared if all variables keep their defaults.
+    /// Whether a resource instance is declared if all variables keep their defaults.
     pub(crate) fn is_declared_with_defaults(&self, address: &Address, id: ResourceId) -> bool {
         self.presence_with_defaults(address, id) == Some(true)
     }
 
-    /// Whether the default of a variable turns a recorded resource off.
+    /// Whether a resource instance in the state would be disabled by a variable's default, while
+    /// its existence is unknown without the defaults.
     pub(crate) fn is_excluded_by_default(&self, row: &ResolvedRow) -> bool {
         let presence = |id| self.presence_with_defaults(row.planned_address(), id);
         row.change.action == Action::Unknown
@@ -218,8 +226,9 @@ impl<'a> Evaluations<'a> {
         self.find_presence(address, id, has_instance)
     }
 
-    /// Whether an instance is declared if all variables keep their defaults. It also handles a
-    /// `for_each` over an output, of whose keys only the hashes are known.
+    /// Whether a resource instance is declared if all variables keep their defaults. This also
+    /// handles a `for_each` over another stack's output, for which only the hashes of the keys are
+    /// known.
     pub(crate) fn presence_by_keys(&self, address: &Address, id: ResourceId) -> Option<bool> {
         self.find_presence(address, id, |evaluation, instance, block, key| {
             has_instance(evaluation, instance, block, key).or_else(|| {
@@ -228,7 +237,7 @@ impl<'a> Evaluations<'a> {
                 };
                 let each = block.attribute("for_each")?;
                 let each = evaluation.evaluate(instance, &Repetition::Single, each);
-                // A missing key proves nothing, because the owner of the output may still add it.
+                // A missing key proves nothing, because the upstream stack may still add it.
                 each.entry_value(name).map(|_| true)
             })
         })
@@ -281,8 +290,8 @@ impl<'a> Evaluations<'a> {
         context
     }
 
-    /// Whether an address certainly is not declared. This requires that all its modules were read
-    /// completely.
+    /// Whether an address for which no block was found is certainly undeclared. That requires every
+    /// module on its path to have been read completely, up to the first call that no longer exists.
     pub(crate) fn is_undeclared(&self, address: &Address) -> bool {
         let steps = address.module.steps();
         for length in 0..=steps.len() {
@@ -308,7 +317,7 @@ impl<'a> Evaluations<'a> {
     }
 }
 
-/// Whether a block has an instance with this key. `None` if it is unknown.
+/// Whether a block has an instance with the given key, or `None` if its instances are unknown.
 fn has_instance(
     evaluation: &Evaluation,
     instance: InstanceId,

@@ -1,4 +1,5 @@
-//! Decides whether the default of a root variable counts.
+//! Decides whether the default of a root variable can be trusted, given that the user may override
+//! it with `-var` or an environment variable.
 //!
 //! ```hcl
 //! # The state has the topic "sales".
@@ -6,11 +7,11 @@
 //! resource "aws_sns_topic" "main" { name = var.topic }
 //! ```
 //!
-//! The default alone proves no replacement of the topic.
+//! The default alone doesn't prove that the topic will be replaced.
 //!
-//! The user may pass other values with `-var` or the environment. So a result for a new object may
-//! use a default only if nothing shows that the stack gets other values. For an existing object,
-//! its state is stronger evidence than any default.
+//! A stack is therefore evaluated both with and without its defaults. A prediction for a new object
+//! may rely on a default only if nothing suggests that the stack receives other values. For an
+//! existing object, the state is stronger evidence than any default.
 
 use std::cell::{OnceCell, RefCell};
 use std::hash::Hash;
@@ -26,36 +27,42 @@ use crate::model::{Footprint, StackContext, Uncertainty};
 use super::Evaluation;
 use super::declarations::ModuleContext;
 
-/// Whether an evaluation certainly gives a row another id than the recorded one.
+/// Tests whether an evaluation certainly produces a different ID for a resource instance than the
+/// one in the state.
 type IdTest = fn(&Evaluation, &StateRow, are_names_confirmed: bool) -> bool;
 
-/// A result of the configuration, with its evidence.
+/// A result computed from the configuration, along with how far it can be trusted.
 #[derive(PartialEq, Debug)]
 pub(crate) enum Evaluated<T> {
-    /// It holds for all values that a pipeline may pass.
+    /// The result holds whichever values a pipeline passes.
     Certain(T),
-    /// It needs the default of a root variable, and nothing shows that the stack gets other values.
-    /// That is enough for a new object. For an existing one, its state is stronger evidence.
+    /// The result depends on a root variable's default, and nothing suggests that the stack
+    /// receives other values. That is enough for a new object, but for an existing one the state is
+    /// stronger evidence.
     ByDefault(T),
     Unknown(Uncertainty),
 }
 
-/// The two evaluations of a stack. They are the same one if no variable needs its default.
+/// The evaluations of a stack with and without the defaults of its root variables. They are the
+/// same evaluation if no variable relies on its default.
 ///
-/// A query should not choose one of them, but call [`Self::evaluate`] or [`Self::evaluate_parts`].
+/// Queries should call [`Self::evaluate`] or [`Self::evaluate_parts`] instead of choosing one of
+/// the two.
 pub(crate) struct Evaluations<'a> {
     pub stack: &'a StackContext,
     pub tree: &'a ModuleTree,
     pub with_defaults: &'a Evaluation<'a>,
-    /// For an existing object, the state is stronger evidence than a default.
+    /// Treats a variable that only has a default as unknown. This suits existing objects, for which
+    /// the state is stronger evidence than a default.
     pub without_defaults: &'a Evaluation<'a>,
     has_other_id: IdTest,
-    /// The rows whose names, evaluated without defaults, equal the recorded names.
+    /// The resource instances whose names, evaluated without defaults, match the state.
     confirmed_rows: RefCell<FxHashSet<RowId>>,
-    /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is
-    /// slow.
+    /// Whether any ID in the state contradicts the defaults. This is slow to compute, so it's done
+    /// on first use.
     are_contradicted: OnceCell<bool>,
-    /// The module of the last address. Neighbouring rows usually belong to the same module.
+    /// The module of the most recently queried address. Consecutive resource instances usually
+    /// belong to the same module.
     pub(super) last_module: RefCell<Option<(ModulePath, Rc<ModuleContext>)>>,
 }
 
@@ -77,12 +84,13 @@ impl<'a> Evaluations<'a> {
         }
     }
 
-    /// Whether some variable has only a default.
+    /// Whether any root variable relies on its default, so that the two evaluations differ.
     pub(crate) fn have_defaults(&self) -> bool {
         !std::ptr::eq(self.with_defaults, self.without_defaults)
     }
 
-    /// The evaluation with the defaults, unless the stack is known to get other values.
+    /// Returns the evaluation with defaults, or the one without if the stack is known to receive
+    /// other values.
     pub(crate) fn likely(&self) -> &'a Evaluation<'a> {
         if self.stack.completeness.inputs.is_partial() {
             self.without_defaults
@@ -91,13 +99,14 @@ impl<'a> Evaluations<'a> {
         }
     }
 
-    /// Notes that no default can change the names of a row. They then need no second evaluation.
+    /// Records that no default can change a resource instance's names, so they don't need to be
+    /// evaluated again.
     pub(crate) fn confirm_names(&self, row: RowId) {
         self.confirmed_rows.borrow_mut().insert(row);
     }
 
-    /// Whether a result counts. One that may need a default does not if the inputs of the stack are
-    /// partial, or if its recorded ids contradict the defaults.
+    /// Whether a result can be trusted. One that may depend on a default is rejected if the stack's
+    /// inputs are only partly known, or if an ID in its state contradicts the defaults.
     pub(crate) fn accepts(&self, needs_no_default: bool) -> bool {
         let stack = self.stack;
         let contradicts = |id, row| {
@@ -115,7 +124,8 @@ impl<'a> Evaluations<'a> {
                 && (stack.state.is_none() || !*self.are_contradicted.get_or_init(are_contradicted))
     }
 
-    /// Evaluates a result that is either known or not. `find` returns `None` if it is unknown.
+    /// Evaluates a result that is either fully known or unknown, falling back to the defaults if
+    /// they can be trusted. `find` returns `None` for an unknown result.
     pub(crate) fn evaluate<T>(
         &self,
         find: impl Fn(&Evaluation) -> Option<T>,
@@ -133,8 +143,9 @@ impl<'a> Evaluations<'a> {
         Evaluated::Unknown(uncertainty())
     }
 
-    /// Evaluates a value that can be partly known, such as a list. `find` lists the results in its
-    /// known parts. One further element stands for all unknown parts.
+    /// Evaluates a value that may be partly known, such as a list. `find` extracts results from the
+    /// known parts. If any parts remain unknown, a single [`Evaluated::Unknown`] at the end
+    /// represents them all.
     pub(crate) fn evaluate_parts<T: Eq + Hash>(
         &self,
         evaluate: impl Fn(&Evaluation) -> Value,
@@ -162,8 +173,8 @@ impl<'a> Evaluations<'a> {
         parts
     }
 
-    /// Evaluates the most complete result that counts for a new object. It uses the defaults only
-    /// if the result is incomplete without them, and if they count.
+    /// Returns the most complete result that can be trusted for a new object. The defaults are only
+    /// used if the result is incomplete without them and they can be trusted.
     pub(crate) fn prove<T: PartialEq>(
         &self,
         is_complete: impl Fn(&T) -> bool,
@@ -177,7 +188,7 @@ impl<'a> Evaluations<'a> {
         )
     }
 
-    /// Does the work of `prove` in two other evaluations, which have the inputs of these.
+    /// Like `prove`, but uses two other evaluations, which must have the same inputs as these.
     pub(crate) fn prove_in<T: PartialEq>(
         &self,
         with_defaults: &Evaluation,
@@ -192,7 +203,7 @@ impl<'a> Evaluations<'a> {
         self.choose(evaluate(with_defaults), certain)
     }
 
-    /// Returns `likely` if the defaults count, and otherwise `certain`.
+    /// Returns `likely` if the defaults can be trusted, and `certain` otherwise.
     pub(crate) fn choose<T: PartialEq>(&self, likely: T, certain: T) -> T {
         if self.accepts(likely == certain) {
             likely
@@ -201,7 +212,8 @@ impl<'a> Evaluations<'a> {
         }
     }
 
-    /// Whether a limit has made a value unknown. It takes the record of the limits.
+    /// Whether exceeding a limit has made any value unknown. This clears the record of exceeded
+    /// limits.
     pub(crate) fn has_truncated_values(&self) -> bool {
         self.with_defaults
             .take_exceeded_limits()
@@ -209,7 +221,7 @@ impl<'a> Evaluations<'a> {
             .any(|limit| limit.hides_values())
     }
 
-    /// Takes the record of everything that the results so far depend on.
+    /// Removes and returns the record of everything that the results so far depend on.
     pub(crate) fn take_footprint(&self) -> Footprint {
         let both = self.with_defaults;
         let other = self.without_defaults;

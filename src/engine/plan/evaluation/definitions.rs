@@ -1,8 +1,9 @@
-//! Leads from a reference to the expression that defines it: a local, the input of a module, or the
-//! output of a called module.
+//! Resolves a reference to the expression that defines it: a local, a module's input, or a called
+//! module's output. This lets other code trace a value back through the configuration, even if the
+//! value is unknown.
 //!
-//! In a called module, `var.name` leads to the argument `name` of the `module` block. In its
-//! caller, `module.network.vpc_id` leads to the `value` of that output.
+//! In a called module, `var.name` resolves to the `name` argument of the `module` block. In the
+//! caller, `module.network.vpc_id` resolves to the `value` of that output.
 
 use compact_str::CompactString;
 use gantrycd_inputs::config::{Argument, MergedBlock};
@@ -11,7 +12,7 @@ use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use super::{Evaluation, EvaluationScope, InstanceId, Repetition, is_repeated};
 
-/// A name that is defined in a module.
+/// A variable, local or output defined in a module.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum ModuleSymbol {
     Variable(CompactString),
@@ -19,13 +20,13 @@ pub(crate) enum ModuleSymbol {
     Output(CompactString),
 }
 
-/// The expression behind a symbol.
+/// The expression that defines a symbol, along with the context needed to evaluate it.
 pub(crate) struct Definition<'a> {
     evaluation: &'a Evaluation<'a>,
     pub argument: Argument<'a>,
-    /// The module instance that has the expression. For an input, that is the caller.
+    /// The module instance that contains the expression. For an input variable, this is the caller.
     pub instance: InstanceId,
-    /// The `module` block of an input.
+    /// For an input variable, the `module` block that sets it.
     pub call: Option<&'a MergedBlock>,
     repetition: Repetition,
 }
@@ -49,7 +50,7 @@ impl Definition<'_> {
 
 impl Evaluation<'_> {
     /// Finds the expression that defines a symbol. Returns `None` for a root variable, an input
-    /// that the call leaves out, and an undeclared name.
+    /// that the module call omits, or an undeclared name.
     pub(crate) fn find_definition(
         &self,
         instance: InstanceId,
@@ -73,8 +74,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The symbol that `local.a`, `var.a` or `module.m.a` names, with the module instance that has
-    /// it.
+    /// Resolves `local.a`, `var.a` or `module.m.a` to a symbol and the module instance that
+    /// declares it.
     pub(crate) fn find_symbol(
         &self,
         instance: InstanceId,
@@ -86,7 +87,7 @@ impl Evaluation<'_> {
         {
             let called = self.called_node(instance, &name.text)?;
             let node = &self.tree.nodes()[called];
-            // After a repeated call, the name is a key.
+            // If the call is repeated, the name after it is an instance key, not an output.
             if node.is_outdated || is_repeated(&node.caller.as_ref()?.1) {
                 return None;
             }
@@ -97,7 +98,8 @@ impl Evaluation<'_> {
     }
 }
 
-/// The variable or the local that an expression names.
+/// Returns the variable or local that an expression refers to, if it's exactly `var.a` or
+/// `local.a`.
 pub(crate) fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
     let ExpressionKind::Attribute(source, name) = &expression.kind else {
         return None;

@@ -1,4 +1,6 @@
-//! Identifies the cloud object whose address a provider block uses.
+//! Identifies the cloud object, such as a Kubernetes cluster, whose network address a provider
+//! block uses. This shows whether providers in different stacks manage objects on the same cluster
+//! or server.
 //!
 //! ```hcl
 //! # cluster
@@ -10,8 +12,9 @@
 //! provider "kubernetes" { host = data.aws_eks_cluster.shared.endpoint }
 //! ```
 //!
-//! The resource and the data source both get the ARN of the cluster, from the state or from their
-//! arguments. Equal ARNs show that both providers talk to one cluster.
+//! Both the resource and the data source are identified by the cluster's ARN, which is read from
+//! the state or predicted from their arguments. The ARNs are equal, so both providers talk to the
+//! same cluster.
 
 use std::sync::Arc;
 
@@ -30,11 +33,13 @@ use super::planned_object::ConfiguredObject;
 use super::tag_mention::find_tag_mention;
 use super::{BlockInstance, Evaluation, PlacedProvider, PlannedObject};
 
-/// The object of a `resource` or `data` block, with the argument names of the resource.
+/// The object that a `resource` or `data` block refers to. Arguments are looked up by their names
+/// in the resource type, even for a data source.
 struct NamedObject<'a>(ConfiguredObject<'a>, Mode);
 
 impl Evaluation<'_> {
-    /// The object of a block during the next apply. `None` if it is unknown, replaced or opted out.
+    /// Returns the identity of the object that a block refers to during the next apply, or `None`
+    /// if the object is unknown, is being replaced or has opted out of having an identity.
     pub(super) fn find_lasting_identity(
         &self,
         block: &BlockInstance,
@@ -76,7 +81,8 @@ impl Evaluation<'_> {
     }
 
     pub(super) fn find_recorded_row(&self, address: &Address) -> Option<&StateRow> {
-        // The rows of an assumed state may lack their ids.
+        // An assumed state is only predicted from the base revision, so its resource instances may
+        // lack IDs.
         if self.stack.assumed.is_some() {
             return None;
         }
@@ -119,13 +125,14 @@ impl Evaluation<'_> {
     }
 }
 
-/// The object that a state has for a resource or a data source.
+/// Returns the identity of the object that the state records for a resource or data source.
 pub(super) fn recorded_identity(row: &StateRow) -> Option<Identity> {
     let registry = IdentityRegistry::built_in();
     registry.look_up(&to_managed_row(row)?, false).ok()
 }
 
-/// Converts the row of a data source to the row that a resource for its object would have.
+/// Converts a data source's entry in the state into the entry that a managed resource would have
+/// for the same object.
 fn to_managed_row(row: &StateRow) -> Option<StateRow> {
     let resource_type = &row.address.resource_type;
     let mut managed = row.clone();
@@ -141,7 +148,8 @@ fn to_managed_row(row: &StateRow) -> Option<StateRow> {
 }
 
 impl NamedObject<'_> {
-    /// Whether a known argument of the block or of its provider names another object.
+    /// Whether a known argument of the block or its provider refers to a different object than
+    /// `row` does.
     fn contradicts(&self, row: &StateRow, provider: &PlacedProvider) -> bool {
         let known = ResourceType::find(self.resource_type());
         let behavior = provider.rules.behavior;

@@ -1,4 +1,5 @@
-//! Evaluates the endpoints that provider blocks set.
+//! Evaluates the custom API endpoints in provider blocks, to detect providers that don't talk to
+//! the real cloud.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -6,8 +7,8 @@
 //! }
 //! ```
 //!
-//! This provider talks to an emulator such as LocalStack. Its buckets can have the ARNs of real
-//! buckets, although these are separate objects.
+//! This provider talks to an emulator such as LocalStack. Its buckets can have the same ARNs as
+//! real buckets, even though they are separate objects.
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ use gantrycd_language::eval::{Location, Value};
 use super::{BlockInstance, Evaluation, InstanceId, ServingBlock};
 
 impl Evaluation<'_> {
-    /// The first endpoint of a provider block that is an emulator, and the origin of its address.
+    /// Finds the first endpoint in a provider block that points to an emulator, and returns its
+    /// address along with the location that defines it.
     pub(crate) fn find_emulator(
         &self,
         source: &str,
@@ -32,7 +34,7 @@ impl Evaluation<'_> {
             .find_map(|address| Some((address.to_visible_text()?, address.origin?.location)))
     }
 
-    /// Whether a provider block may talk to another server than its cloud.
+    /// Whether a provider block may talk to a server other than the real cloud.
     pub(super) fn may_leave_cloud(&self, rules: &ProviderRules, provider: &BlockInstance) -> bool {
         rules.behavior.endpoints().is_some_and(|rules| {
             let addresses = self.endpoint_addresses(rules, provider);
@@ -42,7 +44,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Whether any block of a provider may talk to another server than its cloud.
+    /// Whether any of the stack's blocks for a provider may talk to a server other than the real
+    /// cloud.
     pub(crate) fn may_use_emulator(&self, rules: &ProviderRules) -> bool {
         self.tree.nodes().iter_enumerated().any(|(id, node)| {
             node.module.providers().iter().any(|block| {
@@ -56,8 +59,9 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Whether the object at an address may be on a server whose ids the identity rules refuse. An
-    /// address without a `resource` block uses the default configuration of the root module.
+    /// Whether the object at `address` may be on a custom server whose IDs the identity rules
+    /// reject. An address without a `resource` block uses the root module's default provider
+    /// configuration.
     pub(crate) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
         let rules = ProviderRules::for_type(&address.resource_type);
         let (instance, wanted) = match self.resource_at(address) {
@@ -71,8 +75,8 @@ impl Evaluation<'_> {
         endpoints.is_some_and(|it| it.refuses_other_ids) && self.may_leave_cloud(rules, &provider)
     }
 
-    /// The addresses in the order of the block. A `dynamic` block that creates a block stands for
-    /// an unknown one.
+    /// Evaluates a provider block's endpoint addresses: those in arguments first, then those in
+    /// nested blocks. A `dynamic` block that may generate a block adds one unknown address.
     fn endpoint_addresses(&self, rules: &EndpointRules, provider: &BlockInstance) -> Vec<Value> {
         let mut names = provider.block.attribute_names();
         names.retain(|name| (rules.is_endpoint_argument)(name));

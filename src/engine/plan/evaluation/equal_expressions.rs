@@ -1,4 +1,5 @@
-//! Finds the unknown arguments that certainly have equal values in one module instance.
+//! Finds arguments whose values are unknown but certainly equal within a module instance, because
+//! they are written identically. This reveals duplicates even if a variable has no value.
 //!
 //! ```hcl
 //! variable "bucket" {}
@@ -6,15 +7,16 @@
 //! resource "aws_s3_bucket" "copy" { bucket = var.bucket }
 //! ```
 //!
-//! Both blocks create the same bucket, whichever value the variable gets. Equal code does not prove
-//! that if it has `each.key` or `uuid()`.
+//! Both blocks create the same bucket, whatever the variable's value is. Identical code doesn't
+//! prove that if it contains something like `each.key` or `uuid()`.
 
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use super::definitions::named_symbol;
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol};
 
-/// Two calls of these can have different results. A template can call the others.
+/// Functions that may return a different result on each call. The template functions are included
+/// because a template can call the others.
 const IMPURE_FUNCTIONS: [&str; 5] = [
     "bcrypt",
     "templatefile",
@@ -23,13 +25,16 @@ const IMPURE_FUNCTIONS: [&str; 5] = [
     "uuid",
 ];
 
-/// A longer chain of variables and locals counts as possibly null. It may be a cycle.
+/// The maximum number of variables and locals to follow. A longer chain may be a cycle, and is
+/// treated as possibly null.
 const MAX_STEPS: usize = 16;
 
 impl Evaluation<'_> {
-    /// The code of an argument, if all blocks of the module instance get one value from it.
+    /// Returns an argument's source text if that text evaluates to the same value in every block of
+    /// the module instance.
     ///
-    /// That value must not be null, because the provider then generates a name for each resource.
+    /// The value must not be null, because the provider would then generate a different name for
+    /// each resource.
     pub(crate) fn constant_code<'b>(
         &self,
         resource: &BlockInstance<'b>,
@@ -43,7 +48,8 @@ impl Evaluation<'_> {
         is_constant.then(|| argument.file.source().slice(argument.value.span))
     }
 
-    /// Whether an expression is a plain reference, and no code on its way has a null value.
+    /// Whether an expression is a plain reference that can be assumed not to be null, judging by
+    /// the definitions and defaults that it leads to.
     fn is_set(&self, instance: InstanceId, expression: &Expression, steps: usize) -> bool {
         let Some(symbol) = named_symbol(expression) else {
             return match &expression.kind {

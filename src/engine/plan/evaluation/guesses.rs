@@ -1,4 +1,6 @@
-//! Evaluates names that depend on unknown inputs, so that equal expressions give equal texts.
+//! Evaluates names that depend on unknown inputs by substituting placeholders, so that equal
+//! expressions produce equal strings. This finds likely dependencies between stacks whose variables
+//! aren't set.
 //!
 //! ```hcl
 //! # queues
@@ -8,9 +10,9 @@
 //! data "aws_sqs_queue" "shop" { name = "shop-${var.env}" }
 //! ```
 //!
-//! Without a value for `env`, the name is unknown in both stacks, yet it probably names one object.
-//! A guess evaluates both names to `shop-var-env-var`. Such a text proves nothing: it only makes a
-//! link between the stacks possible.
+//! Without a value for `env`, the name is unknown in both stacks, yet it probably refers to the
+//! same object. A *guess* evaluates both names to `shop-var-env-var`. A match proves nothing: it
+//! only shows that one stack may depend on the other.
 
 use std::cell::OnceCell;
 use std::sync::Arc;
@@ -23,13 +25,15 @@ use rustc_hash::FxHashSet;
 
 use super::{Evaluation, Evaluations, InstanceId};
 
-/// Stand for an unknown account and an unknown region. They have the forms of real ones.
+/// Placeholders for an unknown account and an unknown region, formatted like real ones.
 pub(crate) const ANY_ACCOUNT: &str = "999999999999";
 const ANY_REGION: &str = "us-any-9";
 
-/// The evaluations of a stack that guess, from the one that assumes least.
+/// The evaluations of a stack that guess unknown inputs, starting with the one that assumes the
+/// least.
 pub(crate) struct Guesses<'a> {
-    /// `None` unless the code needs an unknown Terraform workspace.
+    /// The evaluation that guesses the Terraform workspace. It's `None` unless the workspace is
+    /// unknown and the code mentions it.
     workspace: Option<Evaluation<'a>>,
     equal_inputs: Evaluation<'a>,
     bare_inputs: OnceCell<FxHashSet<IdHash>>,
@@ -57,8 +61,9 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    /// Whether a name is the whole value of a root variable or of the workspace. Unrelated objects
-    /// are named after one environment, so a guess needs a literal text beside it.
+    /// Whether a name is nothing but the value of a root variable or the workspace. Unrelated
+    /// objects are often named after the same environment, so a guessed name also needs some
+    /// literal text.
     pub(crate) fn is_bare_input(&self, name: IdHash) -> bool {
         let evaluation = &self.equal_inputs;
         let inputs = self.bare_inputs.get_or_init(|| {
@@ -87,13 +92,14 @@ impl<'a> Guesses<'a> {
 }
 
 impl Evaluation<'_> {
-    /// The value of `terraform.workspace`.
+    /// The value of `terraform.workspace`, if it's known or this evaluation guesses it.
     pub(super) fn workspace(&self) -> Option<&str> {
         let guessed = self.guess.map(|_| &*self.stack.workspace);
         self.stack.known_workspace().or(guessed)
     }
 
-    /// The stand-in for a root variable without a value. Only a text can have one.
+    /// Returns the placeholder for a root variable that has no value. Only variables that accept a
+    /// string can have one.
     pub(super) fn guess_variable(&self, name: &str, variable: &MergedBlock) -> Option<Value> {
         if self.guess != Some(Guess::EqualInputs) {
             return None;
@@ -108,7 +114,7 @@ impl Evaluation<'_> {
         }
     }
 
-    /// The stand-in for an unknown part of a placement.
+    /// Returns the placeholder for an unknown account or region, if this evaluation guesses them.
     pub(crate) fn guess_placement(&self, part: PlacementPart) -> Option<Arc<str>> {
         match (self.guess, part) {
             (Some(Guess::EqualInputs), PlacementPart::Account) => Some(ANY_ACCOUNT.into()),

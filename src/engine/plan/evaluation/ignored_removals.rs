@@ -1,4 +1,5 @@
-//! Keeps an ignore comment from hiding the removal of an object.
+//! Prevents an ignore comment, which opts a resource out of having an identity, from hiding the
+//! removal of an object that another stack needs.
 //!
 //! ```hcl
 //! # gantrycd:resource-identity: ignore=true
@@ -7,8 +8,9 @@
 //! }
 //! ```
 //!
-//! The apply destroys `logs`, so its identity still counts. No state records the comment, so it may
-//! belong to the edit that removes the object. A deleted block loses its comment too.
+//! The apply destroys `logs`, so its identity is still compared with other stacks. The state
+//! doesn't record the comment, so it may have been added by the same edit that removes the object.
+//! This is consistent with deleting the block, which deletes its comment too.
 
 use gantrycd_identity::ProviderRules;
 use gantrycd_inputs::state::RecordedRow;
@@ -17,8 +19,10 @@ use crate::model::{ResolvedRow, StackContext, has_gantrycd_tag};
 
 use super::Evaluation;
 
-/// Whether the next apply removes an object whose identity only an ignore comment hides. False if
-/// the comment may stand for a realm, because equal ids are then different objects.
+/// Whether the next apply removes an object whose identity is hidden only by an ignore comment.
+///
+/// Returns false if the comment may be a substitute for a realm, as with an emulator, because equal
+/// IDs would then refer to different objects.
 pub(crate) fn is_ignored_removal(
     stack: &StackContext,
     evaluation: &Evaluation,

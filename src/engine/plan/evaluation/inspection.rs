@@ -1,7 +1,8 @@
-//! Evaluates one expression that a user asks about, and explains its value.
+//! Performs an *inspection*: evaluates an expression that the user asks about, and explains where
+//! its value comes from.
 //!
-//! A hover over `"${var.env}-${each.key}"` is such an inspection. It gets a value for each
-//! instance, the text that sets `env`, and a mark on each part that may be a secret.
+//! Hovering over `"${var.env}-${each.key}"`, for example, produces one value per instance and the
+//! location that sets `env`. Any part that may be a secret is marked so that it can be hidden.
 
 use std::rc::Rc;
 
@@ -17,38 +18,40 @@ use super::scope::EvaluationScope;
 use super::secret_sources::SecretSources;
 use super::{BlockInstances, Evaluation, InstanceId, ModuleSymbol, Repetition};
 
-/// An expression with the blocks that repeat it.
+/// An expression to inspect, along with the enclosing blocks that repeat it.
 pub struct InspectedExpression<'a> {
     pub file: &'a ConfigFile,
     pub expression: &'a Expression,
-    /// The top-level block, if the expression needs its `each` or `count`.
+    /// The top-level block, if the expression depends on its `each` or `count`.
     pub repeated_block: Option<&'a NestedBlock>,
-    /// The `dynamic` blocks whose iterators it needs, the outermost first.
+    /// The `dynamic` blocks whose iterators the expression depends on, outermost first.
     pub dynamic_blocks: Vec<&'a NestedBlock>,
 }
 
-/// The value of an expression in one instance.
+/// The value of an inspected expression in one instance.
 pub struct InspectedValue {
     pub module: ModulePath,
     pub key: Option<InstanceKey>,
     pub value: Value,
-    /// The variables that the evaluation has read, those of the root module first.
+    /// The variables that were read to compute the value, starting with those of the root module.
     pub inputs: Vec<ReadInput>,
     pub unknown_references: Vec<UnknownReference>,
-    /// Whether it uses the argument of a resource. The provider may store another spelling.
+    /// Whether the value uses a resource's configured argument, which the provider may store with a
+    /// different spelling.
     pub is_configured: bool,
-    /// Whether it has an id from the stack's own state. The next apply may replace that object.
+    /// Whether the value contains an ID from the stack's own state. The next apply may replace that
+    /// object.
     pub is_recorded: bool,
 }
 
-/// A variable, and the text that sets it.
+/// A variable that was read during evaluation, and the location that sets it.
 #[derive(Clone)]
 pub struct ReadInput {
     pub name: CompactString,
     pub(crate) value: Value,
     pub location: Location,
     pub is_default: bool,
-    /// Whether the user may pass another value, which no known file has.
+    /// Whether the user may pass a different value that isn't in any file we know of.
     pub is_overridable: bool,
 }
 
@@ -67,7 +70,8 @@ impl From<Value> for InspectedValue {
 }
 
 impl Evaluation<'_> {
-    /// An evaluation with the same inputs, whose values a hover may show unless they are sensitive.
+    /// Derives an evaluation with the same inputs that marks secrets, so that a hover can show any
+    /// value that isn't marked sensitive.
     pub(crate) fn for_inspection(&self) -> Self {
         Self {
             is_inspection: true,
@@ -75,7 +79,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// The values in the first `limit` instances. Unknown instances count as one.
+    /// Evaluates an expression in each instance, returning at most `limit` values. If the instances
+    /// are unknown, a single value represents them all.
     pub(crate) fn inspect(
         mut self,
         node: NodeId,
@@ -110,8 +115,8 @@ impl Evaluation<'_> {
         values.take(limit).collect()
     }
 
-    /// Evaluates the expression in one instance of its block. There is one value for each block
-    /// that the `dynamic` blocks create.
+    /// Evaluates the expression in one instance of its block. Returns one value for each nested
+    /// block that the enclosing `dynamic` blocks generate.
     fn inspect_instance(
         &self,
         (instance, module): &(InstanceId, ModulePath),
@@ -119,7 +124,8 @@ impl Evaluation<'_> {
         inspected: &InspectedExpression,
         limit: usize,
     ) -> Vec<InspectedValue> {
-        // Afterwards, the cache lists the variables that this instance has read.
+        // Clear the caches, so that afterwards they list only the variables that this instance
+        // read.
         self.symbol_values.take();
         self.common_inputs.take();
         self.attribute_values.take();
@@ -172,10 +178,10 @@ impl Evaluation<'_> {
         values.collect()
     }
 
-    /// Adds the sources of the value that was just evaluated.
+    /// Annotates the value that was just evaluated with where it came from.
     fn explain_value(&self, value: Value) -> InspectedValue {
-        // A reference to a repeated resource reads all its arguments, also if it selects only an
-        // id.
+        // A reference to a repeated resource reads all of its arguments even if it only selects an
+        // ID, so check what the value really contains.
         let texts = value.list_texts();
         let ids = &self.recorded_ids;
         let has_other_text = texts.iter().any(|text| !ids.is_id(text));
@@ -213,8 +219,8 @@ impl Evaluation<'_> {
             .collect()
     }
 
-    /// Finds the text that sets a variable. Returns `None` if no known text sets it, or if its call
-    /// only passes on another variable.
+    /// Finds the location that sets a variable. Returns `None` if there is no known location, or if
+    /// the module call just passes on another variable.
     fn find_input(&self, instance: InstanceId, name: &str, value: &Value) -> Option<ReadInput> {
         let node = &self.tree.nodes()[self.module_node(instance)];
         let given = match &node.caller {
@@ -245,8 +251,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Marks the secrets in the value of a variable, a local or an output. These include values
-    /// that Terraform does not mark: ephemeral ones, and those with a secret's name.
+    /// Marks the secrets in the value of a variable, local or output. This includes values that
+    /// Terraform doesn't mark as sensitive: ephemeral ones, and those whose name suggests a secret.
     pub(super) fn hide_secrets(
         &self,
         (instance, symbol): &(InstanceId, ModuleSymbol),
@@ -277,8 +283,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Marks the parts of a unit's `inputs` that its module passes to a sensitive variable or
-    /// output.
+    /// Marks the parts of a Terragrunt unit's `inputs` that its module passes on to a sensitive
+    /// variable or output.
     pub(crate) fn hide_passed_inputs(&self, inputs: &Value) -> Value {
         let sources = self.secret_sources(NodeId::ROOT);
         let entries = inputs.entries().iter().map(|input| {

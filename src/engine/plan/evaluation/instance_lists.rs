@@ -1,8 +1,9 @@
-//! Lists the instances of a block in all instances of its module, also the unknown ones.
+//! Lists the addresses of a block's instances across all instances of its module, including those
+//! that can't be determined.
 //!
-//! A queue in a module with `count = 2` gives `module.app[0].aws_sqs_queue.jobs` and
-//! `module.app[1].aws_sqs_queue.jobs`. With an unknown `count`, one address without a key stands
-//! for all, so that a search does not miss the block.
+//! A queue in a module with `count = 2` produces `module.app[0].aws_sqs_queue.jobs` and
+//! `module.app[1].aws_sqs_queue.jobs`. If `count` is unknown, a single address without the key
+//! represents them all, so that callers don't overlook the block.
 
 use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath};
 use gantrycd_inputs::config::MergedBlock;
@@ -12,23 +13,23 @@ use crate::model::Uncertainty;
 
 use super::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstancePaths, Repetition};
 
-/// An element of the list of a block's instances.
+/// One instance of a block, or a placeholder for instances that are unknown.
 #[derive(PartialEq, Debug)]
 pub(crate) enum Instance {
     Known(Address),
-    /// Stands for any number of instances, also for none. Its address lacks the unknown keys.
+    /// Represents any number of instances, including none. The address omits the unknown keys.
     Any(Address, Uncertainty),
 }
 
 impl Evaluations<'_> {
-    /// The instances of a resource block if all variables keep their defaults.
+    /// Lists the instances of a resource block, assuming that all variables keep their defaults.
     pub(crate) fn instances(&self, id: ResourceId) -> Vec<Instance> {
         let evaluation = self.with_defaults;
         let node = id.module_node;
         evaluation.list_instances(node, &evaluation.module_instances(node), self.resource(id))
     }
 
-    /// Whether a block has no instance if all variables keep their defaults.
+    /// Whether a block has no instances when all variables keep their defaults.
     pub(crate) fn is_off_by_default(&self, node: NodeId, block: &MergedBlock) -> bool {
         let evaluation = self.with_defaults;
         evaluation
@@ -36,8 +37,8 @@ impl Evaluations<'_> {
             .is_empty()
     }
 
-    /// The instances of any block. A default decides them only if it counts, so a pipeline can turn
-    /// on no further instance.
+    /// Lists the instances that a block of any kind may have. Variable defaults are only used if
+    /// they can be trusted, so an instance that a pipeline's inputs may enable isn't left out.
     pub(crate) fn possible_instances(&self, node: NodeId, block: &MergedBlock) -> Vec<Instance> {
         self.prove(
             |all: &Vec<Instance>| all.iter().all(|it| matches!(it, Instance::Known(_))),
@@ -47,7 +48,7 @@ impl Evaluations<'_> {
 }
 
 impl Evaluation<'_> {
-    /// Lists the instances of a block in all instances of its module. `modules` are the
+    /// Lists the instances of a block across all instances of its module. `modules` must be the
     /// [instances](Self::module_instances) of `node`.
     pub(crate) fn list_instances(
         &self,
@@ -67,7 +68,7 @@ impl Evaluation<'_> {
         for (module, path) in possible_modules {
             let BlockInstances::Known(known) = self.block_instances(*module, block) else {
                 instances.push(unknown(to_address(block, path, None)));
-                // Beyond the limit, all further instances are unknown too.
+                // Once the instance limit is reached, all remaining instances would be unknown too.
                 if self.lacks_room_for_instances() {
                     break;
                 }
@@ -84,7 +85,8 @@ impl Evaluation<'_> {
         instances
     }
 
-    /// The instances that a module may have. A call with unknown instances has one without a key.
+    /// Lists the instances that a module may have. A call whose instances are unknown contributes
+    /// one instance without a key.
     fn list_possible_modules(&self, node: NodeId) -> InstancePaths {
         let called = &self.tree.nodes()[node];
         let Some((caller, call)) = &called.caller else {
@@ -93,7 +95,7 @@ impl Evaluation<'_> {
         let mut all = Vec::new();
         for (parent, path) in self.list_possible_modules(*caller) {
             let repetitions = match self.block_instances(parent, call) {
-                // Beyond the limits, one instance must stand for all.
+                // If the budget is exhausted, a single unknown instance represents them all.
                 BlockInstances::Known(known)
                     if self.budget().spend_stack_steps(known.all.len()) =>
                 {
@@ -110,7 +112,8 @@ impl Evaluation<'_> {
         all
     }
 
-    /// The instance of a block at an address. Without a key, it stands for all instances.
+    /// Returns the instance of `block` at `address`. For a repeated block, an address without a key
+    /// represents all instances.
     pub(crate) fn instance_at<'b>(
         &self,
         address: &Address,
@@ -121,8 +124,8 @@ impl Evaluation<'_> {
     }
 }
 
-/// Builds the address of one instance of a block. A `provider` or a `module` block gets its keyword
-/// as the type, so it prints as `provider.NAME`.
+/// Builds the address of one instance of a block. A `provider` or `module` block uses its keyword
+/// as the type, so it's displayed as `provider.NAME` or `module.NAME`.
 fn to_address(block: &MergedBlock, module: &ModulePath, key: Option<&InstanceKey>) -> Address {
     let header = block.base().block();
     let labels = block.base().resource_or_ephemeral();

@@ -1,4 +1,5 @@
-//! Expands `count` and `for_each` of modules and blocks into instances.
+//! Expands `count` and `for_each` on module calls and other blocks into instances, as Terraform
+//! does during a plan. If the value isn't known, neither are the instances.
 //!
 //! ```hcl
 //! module "site" {
@@ -8,8 +9,8 @@
 //! }
 //! ```
 //!
-//! The call is one node of the module tree, and has two module instances. Each has its own
-//! variables, so a block in `./site` can have another `count` in each.
+//! This call is a single *node* in the stack's module tree, but it has two *module instances*. Each
+//! has its own variable values, so a block in `./site` can have a different `count` in each.
 
 use std::cell::OnceCell;
 use std::hash::Hash;
@@ -25,7 +26,8 @@ use rustc_hash::FxHashMap;
 use super::{Evaluation, block_key};
 
 index_vec::define_index_type! {
-    /// A module instance in one [`Evaluation`]. Each evaluation has its own numbers.
+    /// Identifies a module instance within one [`Evaluation`]. IDs from different evaluations
+    /// aren't interchangeable.
     pub struct InstanceId = u32;
 }
 
@@ -34,7 +36,7 @@ impl InstanceId {
     pub const ROOT: Self = Self::from_raw_unchecked(0);
 }
 
-/// An instance of a module.
+/// One instance of a node in the module tree, identified by its parent instance and its key.
 #[derive(Clone, Debug)]
 pub(super) struct ModuleInstance {
     pub(super) module_node: NodeId,
@@ -42,21 +44,22 @@ pub(super) struct ModuleInstance {
     pub(super) repetition: Repetition,
 }
 
-/// The instances of one module node, with their paths.
+/// The instances of one module node, each with its module path.
 pub type InstancePaths = Vec<(InstanceId, ModulePath)>;
 
-/// An instance of a block.
+/// Which instance of a block is being evaluated. This determines the values of `each` and `count`.
 #[derive(Clone, Debug)]
 pub enum Repetition {
-    /// The block has neither `count` nor `for_each`.
+    /// The only instance of a block that uses neither `count` nor `for_each`.
     Single,
-    /// The instance with this key. It has no `each` if only the key is known.
+    /// The instance with this key. The `each` object is `None` for `count`, or if only the key is
+    /// known.
     Keyed(InstanceKey, Option<Rc<EachObject>>),
-    /// Any instance.
+    /// An arbitrary instance whose key is unknown.
     Unknown,
 }
 
-/// Distinguishes the instances of one block.
+/// A hashable form of [`Repetition`], without the `each` object.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) enum RepetitionKey {
     Single,
@@ -64,27 +67,27 @@ pub(super) enum RepetitionKey {
     Unknown,
 }
 
-/// The value of `each` in an instance.
+/// The value of `each` in one instance of a block.
 #[derive(Clone, Debug)]
 pub struct EachObject {
     pub(super) value: Value,
-    /// The location of the key in the configuration.
+    /// Where the instance's key comes from in the configuration.
     pub(crate) key_origin: Option<ValueOrigin>,
 }
 
-/// All instances of a block.
+/// All the instances of a block, if they are known.
 #[derive(Clone, Debug)]
 pub enum BlockInstances {
     Known(Rc<KnownInstances>),
     Unknown,
 }
 
-/// The instances of a block. Their keys are unique.
+/// The known instances of a block. Their keys are unique.
 #[derive(Debug)]
 pub struct KnownInstances {
-    /// In order.
+    /// The instances in index or iteration order.
     pub all: Vec<Repetition>,
-    /// Only for a long list.
+    /// An index into `all`, which is built on demand and only for a long list.
     by_key: OnceCell<FxHashMap<InstanceKey, usize>>,
 }
 
@@ -94,8 +97,8 @@ impl KnownInstances {
         matches!(self.all[..], [Repetition::Single])
     }
 
-    /// Whether the block has an instance with this key. `None` is the key of a block with neither
-    /// `count` nor `for_each`.
+    /// Whether the block has an instance with the given key. `None` matches the only instance of a
+    /// block that uses neither `count` nor `for_each`.
     pub(crate) fn contains(&self, key: Option<&InstanceKey>) -> bool {
         key.map_or_else(|| self.is_single(), |key| self.get(key).is_some())
     }
@@ -128,8 +131,8 @@ impl FromIterator<Repetition> for BlockInstances {
 }
 
 impl Evaluation<'_> {
-    /// The module instance with this path in the state. `None` if the configuration does not have
-    /// it.
+    /// Finds the module instance for a module path from the state. Returns `None` if a call on the
+    /// path isn't in the module tree. The keys aren't checked against `count` or `for_each`.
     pub(crate) fn find_instance(&self, path: &ModulePath) -> Option<InstanceId> {
         if let Some((last, instance)) = &*self.last_instance.borrow()
             && last == path
@@ -138,14 +141,15 @@ impl Evaluation<'_> {
         }
         let call = |caller, step| self.called_instance(caller, step);
         let instance = path.steps().iter().try_fold(InstanceId::ROOT, call)?;
-        // Within an expression, a cycle may have hidden the instances of a call.
+        // Don't cache a result from within an expression, where a cycle may have hidden a call's
+        // instances.
         if self.active_expressions.borrow().is_empty() {
             self.last_instance.replace(Some((path.clone(), instance)));
         }
         Some(instance)
     }
 
-    /// The instance that one step of a path leads to.
+    /// Returns the module instance that one step of a module path leads to from `caller`.
     pub(crate) fn called_instance(
         &self,
         caller: InstanceId,
@@ -157,7 +161,7 @@ impl Evaluation<'_> {
         }))
     }
 
-    /// Represents all instances of a module, without a key.
+    /// Returns a module instance that represents every instance of `node`. Its keys are unknown.
     pub fn any_instance(&self, node: NodeId) -> InstanceId {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
             return InstanceId::ROOT;
@@ -171,7 +175,7 @@ impl Evaluation<'_> {
         self.intern_instance(parent, node, |_| repetition)
     }
 
-    /// The instance of `node` that contains `instance`, or `instance` itself.
+    /// Finds the instance of `node` among `instance` and its ancestors.
     pub(super) fn enclosing_instance(
         &self,
         mut instance: InstanceId,
@@ -186,7 +190,7 @@ impl Evaluation<'_> {
         }
     }
 
-    /// All instances of a module with their paths. `None` if they are unknown.
+    /// Lists all instances of a module with their paths, or returns `None` if they are unknown.
     pub fn module_instances(&self, node: NodeId) -> Option<InstancePaths> {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
             return Some(vec![(InstanceId::ROOT, ModulePath::default())]);
@@ -226,7 +230,7 @@ impl Evaluation<'_> {
         self.tree.child(self.module_node(instance), name)
     }
 
-    /// Returns the id of a module instance, which it gets at its first use.
+    /// Returns the ID of a module instance, allocating one on first use.
     pub(crate) fn intern_instance(
         &self,
         parent: InstanceId,
@@ -249,7 +253,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The instance of a block with this key.
+    /// Returns the [`Repetition`] for a block's instance with the given key, including its `each`
+    /// object if that is known. The block doesn't have to declare that key.
     pub(crate) fn find_repetition(
         &self,
         instance: InstanceId,
@@ -275,14 +280,14 @@ impl Evaluation<'_> {
         Repetition::Keyed(key.clone(), each)
     }
 
-    /// The instances of a block, from its `count` or `for_each`.
+    /// Evaluates a block's `count`, `for_each` or `enabled` to find its instances.
     pub fn block_instances(&self, instance: InstanceId, block: &MergedBlock) -> BlockInstances {
         if instance == InstanceId::ROOT && block.is_certainly_single() {
             return self.single_instance.clone();
         }
         self.compute_once(&self.block_instances, block_key(instance, block), || {
-            // The root module's blocks do not count here: the size of its files bounds their
-            // number.
+            // Blocks in the root module don't count toward the limit here, because the size of its
+            // files already bounds their number.
             let has_room = instance == InstanceId::ROOT || self.add_instances(1);
             let instances = has_room.then(|| self.evaluate_instances(instance, block));
             self.report_refusal(instance, || block.base().header_location());
@@ -290,7 +295,7 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The number of instances of a block in some module instances. `None` if it is unknown.
+    /// Counts a block's instances across `modules`. Returns `None` if any of them are unknown.
     pub(crate) fn count_instances(
         &self,
         block: &MergedBlock,
@@ -303,7 +308,8 @@ impl Evaluation<'_> {
         modules.iter().map(count).sum()
     }
 
-    /// Whether the instance limit is reached. Called modules then get no further instances.
+    /// Whether the instance limit has been reached, after which further instances in called modules
+    /// are unknown.
     pub(crate) fn lacks_room_for_instances(&self) -> bool {
         self.instance_count.get() == Limit::Instances.maximum()
     }
@@ -313,7 +319,7 @@ impl Evaluation<'_> {
             return self.single_instance.clone();
         }
         let evaluated = |it: Argument| self.evaluate(instance, &Repetition::Single, it);
-        // In a called module, the block itself is already counted.
+        // In a called module, one instance has already been counted for the block itself.
         let fits = |count: usize| {
             self.add_instances(count.saturating_sub(usize::from(instance != InstanceId::ROOT)))
         };
@@ -347,13 +353,14 @@ impl Evaluation<'_> {
         BlockInstances::from_for_each(&self.keep(each))
     }
 
-    /// Whether OpenTofu's `enabled` argument keeps the only instance of a block:
-    /// <https://opentofu.org/docs/language/meta-arguments/enabled>.
+    /// Evaluates OpenTofu's `enabled` argument, which determines whether a block's only instance
+    /// exists: <https://opentofu.org/docs/language/meta-arguments/enabled>.
     pub(super) fn is_enabled(&self, instance: InstanceId, block: &MergedBlock) -> Option<bool> {
         self.lifecycle_flag(instance, block, ("enabled", true))
     }
 
-    /// A boolean argument of the `lifecycle` block, with its default. `None` if it is unknown.
+    /// Evaluates a boolean argument in the `lifecycle` block, using `default` if it isn't set.
+    /// Returns `None` if the value is unknown or sensitive.
     pub(crate) fn lifecycle_flag(
         &self,
         instance: InstanceId,
@@ -374,7 +381,7 @@ impl Evaluation<'_> {
 impl BlockInstances {
     /// The instances that a `for_each` value creates.
     pub(crate) fn from_for_each(each: &Value) -> Self {
-        // Terraform refuses a sensitive `for_each`, because keys are visible.
+        // Terraform rejects a sensitive `for_each`, because the keys would be visible.
         if each.is_sensitive() {
             return BlockInstances::Unknown;
         }
@@ -431,7 +438,7 @@ impl Repetition {
     }
 }
 
-/// Whether a block has `count` or `for_each`, or could have them.
+/// Whether a block uses `count` or `for_each`, or a syntax error may be hiding one of them.
 pub(crate) fn is_repeated(block: &MergedBlock) -> bool {
     block.may_hide_repetition()
         || block.attribute("count").is_some()

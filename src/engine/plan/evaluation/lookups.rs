@@ -1,4 +1,5 @@
-//! Names the object that a data source finds, if no state has it.
+//! Identifies the object that a data source looks up when its result isn't available from the
+//! state.
 //!
 //! ```hcl
 //! data "aws_route_table" "main" { tags = { Name = "main" } }
@@ -9,10 +10,11 @@
 //! }
 //! ```
 //!
-//! Two stacks with this code create the same route, although the id of the table is unknown.
+//! Two stacks with this code create the same route, even though the route table's ID is unknown.
 //!
-//! Some ids follow from the arguments. For the others, a stand-in takes the place of the id: equal
-//! arguments find the same object in one scope and region.
+//! Some IDs can be predicted from the arguments. The others are replaced with a placeholder derived
+//! from the arguments, because identical lookups find the same object within one scope (such as an
+//! account) and region.
 
 use gantrycd_identity::mention::{ID_ATTRIBUTES, ID_LIST_ATTRIBUTE};
 use gantrycd_identity::overlap::OverlapType;
@@ -24,8 +26,9 @@ use super::planned_object::ConfiguredObject;
 use super::{BlockInstance, Evaluation, PlannedObject};
 
 impl Evaluation<'_> {
-    /// An evaluation with the same inputs that ignores the recorded results of data sources. Equal
-    /// questions of two stacks then give equal texts, whether or not they were applied.
+    /// Derives an evaluation with the same inputs that ignores the data source results in the
+    /// state. Identical lookups in two stacks then produce equal strings, whether or not the stacks
+    /// have been applied.
     pub(crate) fn with_questions(&self) -> Self {
         Self {
             shows_questions: true,
@@ -33,7 +36,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// An attribute by which other blocks refer to the object of a data source.
+    /// Evaluates an attribute, such as `id`, that other blocks use to refer to a data source's
+    /// object. The result is a predicted value or a placeholder.
     pub(super) fn looked_up_reference(&self, data: &BlockInstance, name: &str) -> Option<Value> {
         if !data.block.is_complete() {
             return None;
@@ -43,7 +47,7 @@ impl Evaluation<'_> {
             return OverlapType::recorded_reference(&attributes, name).map(Value::text);
         }
         if !self.shows_questions && self.stack.state.is_some() && self.stack.assumed.is_none() {
-            // A stand-in equals no recorded id.
+            // A placeholder would never match the real IDs in the state.
             return None;
         }
         match name.rsplit('_').next()? {
@@ -57,7 +61,7 @@ impl Evaluation<'_> {
 /// One instance of a data source.
 struct Lookup<'a> {
     object: ConfiguredObject<'a>,
-    /// Those that are not null, sorted by name.
+    /// The arguments that aren't null, sorted by name.
     arguments: Vec<(Box<str>, Value)>,
 }
 
@@ -78,8 +82,9 @@ impl<'a> Lookup<'a> {
         }
     }
 
-    /// The id, if the data source sets exactly the arguments in it. A further argument may select
-    /// another account. A missing one, such as the path of a role, can have any value.
+    /// Predicts the object's ID if the data source sets exactly the arguments that the ID is built
+    /// from. An extra argument may select a different account, and a missing one, such as a role's
+    /// path, could have any value.
     fn predict_id(&self) -> Option<RowAttributes> {
         let behavior = self.object.id_provider()?;
         let known = ResourceType::find(self.object.resource_type());
@@ -94,12 +99,13 @@ impl<'a> Lookup<'a> {
         is_exact.then(|| self.object.predict_id())?
     }
 
-    /// Builds the text that takes the place of the id. Returns `None` if an argument or the
-    /// placement is unknown, or if the provider may use an emulator.
+    /// Builds the placeholder for the object's ID. Returns `None` if an argument is unknown or
+    /// sensitive, if the scope or region is unknown, or if the provider may use an emulator.
     fn placeholder(&self) -> Option<String> {
         let object = &self.object;
         let data_type = self.object.resource_type();
-        // An endpoint can have several owners or namespaces.
+        // Skip providers that connect to a cluster or server, which can have several owners or
+        // namespaces.
         let behavior = object
             .id_provider()
             .filter(|it| it.endpoint_source().is_none())?;

@@ -1,4 +1,4 @@
-//! Reads names from an argument whose text is YAML, such as the `yaml_body` of `kubectl_manifest`.
+//! Reads names from an argument that contains YAML, such as the `yaml_body` of `kubectl_manifest`.
 //!
 //! ```hcl
 //! resource "kubectl_manifest" "shop" {
@@ -10,10 +10,11 @@
 //! }
 //! ```
 //!
-//! Before the apply, only the YAML shows that this block manages the namespace `shop`.
+//! Before the apply, only the YAML reveals that this block manages the namespace `shop`.
 //!
-//! The keys of one resource need several names, and all instances of a block can share a large
-//! text. So each argument is evaluated once, and each text is parsed once.
+//! Identifying one resource takes several fields from the manifest, and all instances of a block
+//! may share a large document. Each argument is therefore evaluated once, and each distinct string
+//! is parsed once.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -30,13 +31,14 @@ use rustc_hash::FxHashMap;
 use super::instances::RepetitionKey;
 use super::{BlockInstance, BlockKey, Evaluation, block_key};
 
-/// The parsed YAML. `None` if the text is unknown, is invalid or exceeds a limit.
+/// A parsed YAML document, or `None` if the string is unknown, is invalid or exceeds a limit.
 type Manifest = Option<Rc<Expression>>;
 
-/// An argument of a block. It has no instance if the argument is equal in all instances of the
-/// block.
+/// Identifies an argument in a block instance. The instance key is `None` if the argument has the
+/// same value in every instance.
 type ArgumentKey = (BlockKey, &'static str, Option<RepetitionKey>);
 
+/// Caches parsed manifests, both by the argument that contains them and by their text.
 #[derive(Default)]
 pub(super) struct Manifests {
     by_argument: RefCell<FxHashMap<ArgumentKey, Manifest>>,
@@ -44,8 +46,8 @@ pub(super) struct Manifests {
 }
 
 impl Manifests {
-    /// Creates the cache for another evaluation of the stack. It shares only the parsed texts,
-    /// because an argument can have another text there.
+    /// Creates the cache for another evaluation of the same stack. Only the parsed strings are
+    /// shared, because an argument may evaluate differently there.
     pub(super) fn share_texts(&self) -> Self {
         Self {
             by_argument: RefCell::default(),
@@ -55,7 +57,8 @@ impl Manifests {
 }
 
 impl Evaluation<'_> {
-    /// The text at a path such as `metadata.name`, in the YAML of a required argument.
+    /// Reads the string at a path such as `metadata.name` from the YAML in `argument`, which must
+    /// be a required argument.
     pub(crate) fn read_manifest<'v>(
         &self,
         resource: &BlockInstance,
@@ -102,7 +105,7 @@ impl Evaluation<'_> {
     }
 
     fn parse_manifest_once(&self, text: Arc<str>) -> Manifest {
-        // The lookup hashes the whole text.
+        // Even a cache hit uses up budget, because the lookup hashes the whole string.
         if !self.budget().spend_stack_steps(text.len() / BYTES_PER_STEP) {
             return None;
         }
@@ -126,7 +129,7 @@ impl Evaluation<'_> {
             budget.refuse(limit);
             budget.spend_stack_steps(Limit::ValueSize.maximum());
         } else {
-            // Aliases make even a short text large.
+            // YAML aliases can expand even a short document into a large value.
             budget.spend_stack_steps(count_values(&root));
         }
         error.is_none().then(|| Rc::new(root))

@@ -1,7 +1,9 @@
-//! Reads the keys of a map without its values. Most maps of tags show by their keys that they have
-//! no gantrycd tag.
+//! Checks the keys of a map without evaluating its values where possible. This is a fast path for
+//! reading tags: for most resources, the keys alone show that there is no gantrycd identity or
+//! realm tag.
 //!
-//! For example, `merge(local.tags, { Name = var.name })` needs no evaluation of `var.name`.
+//! For example, checking `merge(local.tags, { Name = var.name })` doesn't require evaluating
+//! `var.name`.
 
 use gantrycd_language::eval::ValueData;
 use gantrycd_language::syntax::{Expression, ExpressionKind};
@@ -10,7 +12,7 @@ use super::definitions::named_symbol;
 use super::{Evaluation, InstanceId};
 
 impl Evaluation<'_> {
-    /// Whether an expression certainly is a map whose keys all pass a test.
+    /// Whether an expression is certainly a map whose keys all satisfy `accepts`.
     pub(crate) fn has_only_keys(
         &self,
         instance: InstanceId,

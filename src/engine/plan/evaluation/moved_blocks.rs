@@ -1,4 +1,5 @@
-//! Applies `moved` blocks to the addresses of a state.
+//! Applies `moved` blocks to the addresses of rows (resource instances in the state), so that a
+//! renamed resource isn't mistaken for a destroyed one.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "audit" { bucket = "logs" }
@@ -9,10 +10,10 @@
 //! }
 //! ```
 //!
-//! The state has `aws_s3_bucket.logs`, which would look destroyed without the move. A resource that
-//! gains or loses `count` moves to or from `[0]` without such a block.
+//! The state contains `aws_s3_bucket.logs`, which would appear to be destroyed without the move. A
+//! resource that gains or loses `count` moves to or from `[0]` implicitly.
 //!
-//! As in Terraform, the blocks apply one after the other, before the state is compared with the
+//! As in Terraform, the blocks are applied one after another, before the state is compared with the
 //! configuration:
 //! <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go>.
 
@@ -26,16 +27,16 @@ use rustc_hash::FxHashMap;
 
 use crate::model::StackContext;
 
-/// The `moved` blocks of a stack, in the order in which they apply.
+/// A stack's `moved` blocks, in the order in which they are applied.
 pub(crate) struct Moves<'a> {
     tree: &'a ModuleTree,
     stack: &'a StackContext,
     blocks: Vec<MoveBlock>,
-    /// The positions in `blocks`, by both of their addresses.
+    /// The positions in `blocks`, indexed by each block's `from` and `to` addresses.
     index: AddressIndex,
 }
 
-/// A `moved` block, and the call path of its module.
+/// A `moved` block, along with the names of the module calls that lead to it.
 struct MoveBlock {
     module: Vec<Box<str>>,
     moved: MovedBlock,
@@ -66,8 +67,9 @@ impl<'a> Moves<'a> {
         }
     }
 
-    /// The new address of each row. `None` if it does not move. Addresses that are still declared
-    /// do not move, because Terraform refuses such a block.
+    /// Returns the new address for each of `addresses`, or `None` for one that doesn't move. A
+    /// `moved` block doesn't move an address that is still declared, because Terraform rejects such
+    /// a block.
     pub(crate) fn moved_addresses<'s>(
         &self,
         addresses: impl Iterator<Item = &'s Address>,
@@ -80,7 +82,7 @@ impl<'a> Moves<'a> {
         }
         let unmoved = old.iter().zip(&new).enumerate();
         let unmoved = unmoved.filter(|(_, (_, new))| new.is_none());
-        // Neighbouring rows usually belong to the same module.
+        // Consecutive addresses usually belong to the same module.
         let mut last_module: Option<(&ModulePath, Option<NodeId>)> = None;
         let unmoved = unmoved.filter_map(|(at, (old, _))| {
             let node = match last_module {
@@ -96,7 +98,8 @@ impl<'a> Moves<'a> {
         new
     }
 
-    /// Applies each `moved` block to the rows that it may name at that time.
+    /// Applies each `moved` block in order, to the addresses that may match it after the earlier
+    /// moves.
     fn apply_blocks(
         &self,
         old: &[&Address],
@@ -131,7 +134,8 @@ impl<'a> Moves<'a> {
         }
     }
 
-    /// The rows that OpenTofu moves, because a module call above them gained or lost `count`.
+    /// Lists the resource instances that OpenTofu moves implicitly because an enclosing module call
+    /// gained or lost `count`.
     fn module_moves(&self, old: &[&Address], new: &[Option<Address>]) -> Vec<(usize, Address)> {
         let addresses = old
             .iter()
@@ -158,7 +162,7 @@ impl<'a> Moves<'a> {
         moved
     }
 
-    /// The blocks that may name any instance of the resource at an address.
+    /// The `moved` blocks that may refer to any instance of the resource at `address`.
     fn blocks_of_resource(&self, address: &Address) -> impl Iterator<Item = &MoveBlock> {
         let modules = address
             .module
@@ -172,8 +176,8 @@ impl<'a> Moves<'a> {
             .map(|position| &self.blocks[position])
     }
 
-    /// The new address of a resource whose block got or lost its `count`. Terraform moves it
-    /// without a `moved` block, unless one mentions the resource.
+    /// Returns the new address of a resource that gained or lost `count`. Terraform moves such a
+    /// resource implicitly, unless a `moved` block mentions it.
     fn implicit_move(&self, address: &Address, node: NodeId) -> Option<Address> {
         let has_movable_key = matches!(address.key, None | Some(InstanceKey::Index(0)));
         if !has_movable_key || address.mode != Mode::Managed {
@@ -196,7 +200,8 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// The new key of an instance whose block gained or lost `count`. `None` if the key stays.
+/// Returns the new key of an instance whose block gained or lost `count`, or `None` if the key
+/// doesn't change.
 fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Option<InstanceKey>> {
     let has = |name| block.attribute(name).is_some();
     match key {
@@ -208,8 +213,8 @@ fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Optio
     }
 }
 
-/// The new path of a module instance, if calls on the path gained or lost `count`. OpenTofu does
-/// not move a module that has no rows of its own.
+/// Returns the new path of a module instance if any call on its path gained or lost `count`.
+/// OpenTofu doesn't move a module that has no resources of its own in the state.
 pub(crate) fn recounted_module(stack: &StackContext, path: &ModulePath) -> Option<ModulePath> {
     let tree = stack.tree.as_ref()?;
     let mut steps = Cow::Borrowed(path.steps());
@@ -229,7 +234,7 @@ pub(crate) fn recounted_module(stack: &StackContext, path: &ModulePath) -> Optio
 }
 
 impl MoveBlock {
-    /// The instance of the block's module that contains an address.
+    /// Returns the instance of the `moved` block's module that contains `address`.
     fn enclosing_module(&self, address: &Address) -> Option<ModulePath> {
         let steps = address.module.steps().get(..self.module.len())?;
         let names = steps.iter().map(|(name, _)| name);
@@ -239,7 +244,8 @@ impl MoveBlock {
     }
 }
 
-/// The number of rows in each module instance, each resource and each resource instance.
+/// Counts the state's entries per module instance, resource and resource instance, to detect moves
+/// to an address that is already in use.
 #[derive(Default)]
 struct OccupiedAddresses {
     modules: FxHashMap<ModulePath, isize>,
@@ -254,7 +260,8 @@ impl OccupiedAddresses {
         *self.instances.entry(address.clone()).or_default() += rows;
     }
 
-    /// Whether the target of a move has no row. The target is a module, a resource or an instance.
+    /// Whether the destination of a move is unoccupied. Depending on the block, the destination is
+    /// a module, a resource or an instance.
     fn is_free(&self, block: &MovedBlock, to: &Address) -> bool {
         let rows = if block.moves_module() {
             self.modules.get(&to.module)
@@ -284,14 +291,15 @@ fn index_blocks(blocks: &[MoveBlock]) -> AddressIndex {
     index
 }
 
-/// For each block, the blocks that apply after it.
+/// For each block, lists the blocks that must be applied after it.
 fn find_dependents(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
     let scope = |it: &MoveBlock| it.moved.scope(&it.module);
     let scopes: Vec<_> = blocks.iter().map(scope).collect();
     let index = index_blocks(blocks);
     let mut dependents = vec![BTreeSet::new(); blocks.len()];
     for (own, block) in blocks.iter().enumerate() {
-        // Two blocks have an order only if an address of one contains an address of the other.
+        // One block can only depend on another if an address in one contains an address in the
+        // other.
         let addresses = block.moved.index_steps(&block.module);
         let others = addresses.iter().flat_map(|it| index.find_matching(it));
         for other in others.filter(|other| *other != own) {
@@ -305,15 +313,16 @@ fn find_dependents(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
     dependents
 }
 
-/// Sorts blocks in the order in which they apply: as written, but after the blocks that they depend
-/// on.
+/// Sorts blocks into the order in which they are applied: as written, except that each comes after
+/// the blocks it depends on.
 fn sort_by_dependency(blocks: Vec<MoveBlock>) -> Vec<MoveBlock> {
     let dependents = find_dependents(&blocks);
     let mut waiting = vec![0_usize; blocks.len()];
     for dependent in dependents.iter().flatten() {
         waiting[*dependent] += 1;
     }
-    // Ready blocks come first. Terraform refuses a cycle, so any order will do for the others.
+    // Blocks that aren't waiting for others sort first. Terraform rejects cycles, so any order will
+    // do for blocks in a cycle.
     let mut queue: BTreeSet<_> = (0..blocks.len()).map(|at| (waiting[at] > 0, at)).collect();
     let mut pending: Vec<Option<MoveBlock>> = blocks.into_iter().map(Some).collect();
     let mut ordered = Vec::with_capacity(pending.len());
@@ -329,7 +338,7 @@ fn sort_by_dependency(blocks: Vec<MoveBlock>) -> Vec<MoveBlock> {
     ordered
 }
 
-/// Moves rows to a new address, unless another row occupies it.
+/// Moves each resource instance to its new address, unless another one already occupies it.
 fn apply_moves(mut moved: Vec<(usize, Address)>, old: &[&Address], new: &mut [Option<Address>]) {
     if moved.is_empty() {
         return;

@@ -1,4 +1,5 @@
-//! Evaluates nested blocks to the list of objects that the provider gets.
+//! Evaluates nested blocks, including `dynamic` ones, to the list of objects that the provider
+//! receives. Other code can then read nested blocks the same way as arguments.
 //!
 //! ```hcl
 //! resource "aws_security_group" "web" {
@@ -9,7 +10,8 @@
 //! }
 //! ```
 //!
-//! `ingress` is `[{ from_port = 80 }, { from_port = 443 }]`, as with two written blocks.
+//! `ingress` evaluates to `[{ from_port = 80 }, { from_port = 443 }]`, just as if two blocks had
+//! been written out.
 
 use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry};
 use gantrycd_language::syntax::{Body, ExpressionKind, NestedBlock};
@@ -18,7 +20,8 @@ use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation};
 
 impl Evaluation<'_> {
-    /// The value at a path such as `metadata.name`. It is unknown below several nested blocks.
+    /// Evaluates the value at a path such as `metadata.name`. The result is unknown if a step along
+    /// the path matches several nested blocks.
     pub(crate) fn argument_at(&self, instance: &BlockInstance, path: &str) -> Value {
         let mut steps = path.split('.');
         let argument = self.argument_or_blocks(instance, steps.next().unwrap_or_default());
@@ -38,8 +41,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The value of an argument, or the nested blocks with this keyword as a tuple of objects. It
-    /// is null if there is neither, also if a `dynamic` block creates no block.
+    /// Evaluates an argument, or the nested blocks of that type as a tuple of objects. The result
+    /// is null if there is neither, which includes a `dynamic` block that generates nothing.
     pub(crate) fn argument_or_blocks(&self, instance: &BlockInstance, name: &str) -> Value {
         let block = instance.block;
         if let Some(argument) = block.attribute(name) {
@@ -48,7 +51,7 @@ impl Evaluation<'_> {
         if !block.is_complete() {
             return Value::unknown();
         }
-        // Most arguments are not written, and this search is faster than the one for blocks.
+        // Most arguments aren't set, and this check is faster than searching for nested blocks.
         if !block.contains_word(name) {
             return Value::null(Type::Unknown);
         }
@@ -75,8 +78,8 @@ impl Evaluation<'_> {
 }
 
 impl EvaluationScope<'_> {
-    /// Adds an object for each block that a nested block stands for. `None` if their number is
-    /// unknown.
+    /// Adds one object for a static nested block, or one for each block that a `dynamic` block
+    /// generates. Returns `None` if their number is unknown.
     fn add_objects(&self, block: &NestedBlock, objects: &mut Vec<Value>) -> Option<()> {
         if !block.is_dynamic() {
             objects.push(self.body_object(&block.body));
@@ -93,7 +96,8 @@ impl EvaluationScope<'_> {
         Some(())
     }
 
-    /// The value of the iterator of a `dynamic` block for each block that it creates.
+    /// Returns the value of a `dynamic` block's iterator for each block that it generates, or
+    /// `None` if they are unknown.
     pub(super) fn iterators(&self, dynamic: &Body, keyword: &str) -> Option<Vec<ValueEntry>> {
         let each = self
             .evaluation

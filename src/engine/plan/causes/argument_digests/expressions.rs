@@ -1,4 +1,9 @@
-//! Digests one expression: by its value where that is known, and otherwise by its structure.
+//! Digests (hashes) an expression, so that comparing the digests from two revisions shows whether
+//! an edit may have changed its value.
+//!
+//! A known value is hashed by its content. An unknown one is hashed by the expression's structure
+//! and the digests of its operands. A `path` of selected keys is passed down along the way, so that
+//! `local.config.name` isn't affected by an edit to another entry of `local.config`.
 
 use std::rc::Rc;
 
@@ -11,7 +16,7 @@ use gantrycd_language::syntax::{
 use super::{Context, Digester, Selector, combine, digest_value, hash, select};
 use crate::evaluation::Repetition;
 
-/// Bounds the recursion. Code that is nested more deeply is assumed to be edited.
+/// The recursion limit. Code that is nested more deeply is assumed to have been edited.
 const MAX_DEPTH: usize = 200;
 
 impl Digester<'_> {
@@ -22,7 +27,8 @@ impl Digester<'_> {
         expression: &Expression,
         path: &[Selector],
     ) -> u64 {
-        // Each module instance may select one entry of a large input, and must not evaluate all of it.
+        // Follow the reference instead of evaluating it. Each module instance may select a single
+        // entry from a large input, and shouldn't have to evaluate the whole input.
         if let [Some(_), ..] = path
             && let Some((instance, symbol)) = self
                 .evaluation
@@ -36,7 +42,8 @@ impl Digester<'_> {
             digest_if_known(&source.value, path)
                 .unwrap_or_else(|| self.digest_unknown(context, expression, path))
         };
-        // Each instance of a block can refer to the same large map.
+        // Every instance of a block may refer to the same large map, so cache digests that don't
+        // depend on the instance.
         let is_shared = source.value.is_wholly_known()
             || matches!(context.scope.repetition, Repetition::Single);
         if !path.is_empty() || !is_shared {
@@ -52,6 +59,8 @@ impl Digester<'_> {
         digest
     }
 
+    /// Digests an expression by its structure. At the depth limit, the old and new revisions return
+    /// different constants, which marks the expression as edited.
     fn digest_unknown(&self, context: Context, expression: &Expression, path: &[Selector]) -> u64 {
         if self.depth.get() == MAX_DEPTH {
             return self.input_edits.is_some().into();
@@ -70,7 +79,7 @@ impl Digester<'_> {
         path: &[Selector],
     ) -> u64 {
         let digest = |part| self.digest_expression(context, part, path);
-        // Everything about the expression other than its operands.
+        // A hash of everything in the expression except its operands.
         let shape = match &expression.kind {
             ExpressionKind::Variable(root) => return self.digest_reference(context, root, path),
             ExpressionKind::Parenthesis(inner) => return digest(inner),
@@ -136,7 +145,7 @@ impl Digester<'_> {
         unknown_key.map_or(element, |key| hash((key, element)))
     }
 
-    /// Digests the entries of an object that the first key of `path` may select.
+    /// Digests those entries of an object expression that the first key of `path` may select.
     fn digest_entries(
         &self,
         context: Context,
@@ -197,7 +206,8 @@ impl Digester<'_> {
         }
     }
 
-    /// Digests the file that a function reads. If its path is unknown, it may be any edited file.
+    /// Digests the contents of the file that a function reads. If the path or the contents are
+    /// unknown, an edit to any data file changes the digest.
     fn digest_file(&self, context: Context, path: &Expression) -> u64 {
         let path = &context.scope.evaluate_source(path).value;
         match path.as_text().and_then(|it| context.scope.file(it)) {
@@ -215,7 +225,7 @@ fn digest_if_known(value: &Value, path: &[Selector]) -> Option<u64> {
     }
 }
 
-/// Hashes a template without its expressions.
+/// Hashes a template's literal text and structure, ignoring the expressions in it.
 fn hash_literals(parts: &[TemplatePart]) -> u64 {
     let hashes = parts.iter().map(|part| match part {
         TemplatePart::Literal(text, _) => hash(text),

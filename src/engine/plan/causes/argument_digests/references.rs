@@ -1,4 +1,9 @@
-//! Digests a reference with an unknown value by following it to its definition.
+//! Digests (hashes) a reference whose value is unknown by following it to its definition. Comparing
+//! the digests from two revisions then shows whether an edit may have changed the value.
+//!
+//! For example, `local.name` is digested as the expression that defines it, and `module.network.id`
+//! as the expression of that output. An attribute that the provider computes, such as
+//! `aws_vpc.main.id`, is digested by the resource's address and the attribute's path.
 
 use gantrycd_identity::{InstanceKey, Mode, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
@@ -9,7 +14,8 @@ use crate::evaluation::{
     BlockInstance, EvaluationScope, InstanceId, ModuleSymbol, Repetition, is_repeated,
 };
 
-/// A longer path selects everything below its first keys. In a cycle it would grow without end.
+/// The maximum number of keys to follow. A longer path is truncated, so it selects everything below
+/// its first keys. Without a limit, a reference cycle could extend the path forever.
 const MAX_SELECTORS: usize = 6;
 
 /// The definition that a reference leads to.
@@ -21,7 +27,8 @@ pub(super) enum Referent {
 
 impl Digester<'_> {
     pub(super) fn digest_reference(&self, context: Context, root: &str, path: &[Selector]) -> u64 {
-        // A loop variable or the output of an unread module has no definition to follow.
+        // Loop variables, and the outputs of modules that weren't read, have no definition to
+        // follow.
         self.follow(context, root, path)
             .unwrap_or_else(|| hash((root, path)))
     }
@@ -55,7 +62,8 @@ impl Digester<'_> {
         })
     }
 
-    /// Computes the digest of a definition once, which also ends cycles.
+    /// Caches the digest of a definition. While it's being computed, the cache holds 0, which
+    /// breaks reference cycles.
     fn memoize(
         &self,
         referent: Referent,
@@ -95,7 +103,8 @@ impl Digester<'_> {
         )
     }
 
-    /// Digests a root variable with an unknown value, which may turn out to be its default.
+    /// Digests a root variable whose value is unknown. The default is included, because the
+    /// variable may turn out to use it.
     fn digest_root_variable(&self, name: &str, path: &[Selector]) -> u64 {
         let evaluation = &self.evaluation;
         let block = evaluation.tree.root_module().variables.get(name);
@@ -159,7 +168,8 @@ impl Digester<'_> {
                 (_, Some((Mode::Data, data_type, _)), _) => {
                     hash((data_type, self.digest_block(&resource), path))
                 }
-                // A random value is drawn again whenever an argument changes.
+                // A generated value, such as a random ID, is regenerated whenever an argument
+                // changes.
                 (_, Some((_, resource_type, _)), _)
                     if ResourceType::find(resource_type).is_generated =>
                 {
@@ -174,7 +184,7 @@ impl Digester<'_> {
         })
     }
 
-    /// Digests the resources and attributes in `replace_triggered_by`.
+    /// Digests the resources and attributes that `replace_triggered_by` refers to.
     pub(crate) fn digest_triggers(&self, block: &BlockInstance) -> Option<u64> {
         let evaluation = &self.evaluation;
         let instance = block.module_instance;
@@ -198,7 +208,8 @@ impl Digester<'_> {
         combine(resources.chain([self.digest_written(block, &argument, &[])]))
     }
 
-    /// Adds `count` or `for_each` to the digest of a reference that may select any instance.
+    /// Mixes the block's `count` or `for_each` into `digest` if the reference may select any
+    /// instance.
     fn with_instances(&self, digest: u64, block: &BlockInstance) -> u64 {
         match block.repetition {
             Repetition::Unknown => hash((digest, self.digest_repetition(block))),
@@ -214,7 +225,7 @@ fn split_name(path: &[Selector]) -> Option<(&str, &[Selector])> {
     }
 }
 
-/// Splits off the key with which a path selects an instance of a repeated block.
+/// Splits the instance key off the front of `path`, if the block is repeated.
 fn split_instance<'p>(block: &MergedBlock, path: &'p [Selector]) -> (Selector, &'p [Selector]) {
     match path {
         [key, rest @ ..] if is_repeated(block) => (key.clone(), rest),
