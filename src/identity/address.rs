@@ -256,6 +256,18 @@ fn write_step(
     key.map_or(Ok(()), |key| write!(to, "{key}"))
 }
 
+/// Formats an output's address as Terraform prints it: `output.NAME`.
+pub fn output_address(name: &str) -> String {
+    format!("{OUTPUT_PREFIX}{name}")
+}
+
+/// Returns the `NAME` in `output.NAME`, or `None` for any other address.
+pub fn parse_output_address(address: &str) -> Option<&str> {
+    address.strip_prefix(OUTPUT_PREFIX)
+}
+
+const OUTPUT_PREFIX: &str = "output.";
+
 impl std::fmt::Display for ModulePath {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.write(f)

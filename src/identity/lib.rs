@@ -42,7 +42,9 @@ mod sensitive_attributes;
 mod tables;
 pub mod template;
 
-pub use address::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
+pub use address::{
+    Address, InstanceKey, Mode, ModulePath, ModuleStep, output_address, parse_output_address,
+};
 pub use aws::{Arn, EMULATOR_ACCOUNT, ParentObject};
 pub use azurerm::normalize_azure_id;
 pub(crate) use behavior::ArgumentLookup;

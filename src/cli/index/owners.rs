@@ -24,8 +24,9 @@ pub(crate) fn find_users(
         return Ok(Vec::new());
     };
     let id = normalize_azure_id(id).unwrap_or_else(|_| id.into());
-    let keys = known_resource_types().map(|name| IndexKey::for_object(name, None, &id));
-    let mut keys: BTreeSet<_> = keys.into_iter().collect();
+    let mut keys: BTreeSet<_> = known_resource_types()
+        .map(|name| IndexKey::for_object(name, None, &id))
+        .collect();
     find_ids(&id, &mut |hash, _| {
         let scoped = ScopedId::unscoped(hash);
         keys.extend(scoped.map(|id| IndexSubject::Id(id, IdRole::User).key()));

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{describe_stacks_up_to, quote, quote_briefly};
 use gantrycd_claims::RowOrStack;
+use gantrycd_identity::parse_output_address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 use gantrycd_views::report::json::JsonLocation;
@@ -67,7 +68,7 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
 
 /// ``stack `data` updates `aws_dynamodb_table.orders`, which stack `shop` uses (edited: `ttl`)``.
 pub(super) fn describe(object: &TouchedObject) -> String {
-    let output = object.address.strip_prefix("output.");
+    let output = parse_output_address(&object.address);
     let verb = match object.action {
         Action::Destroy if output.is_some() => "removes",
         _ if output.is_some() => "changes",

@@ -51,7 +51,7 @@ pub use harm::uses::{
 };
 pub use merge::Branch;
 pub use model::{AbandonedState, DeploymentDifference, TruncatedSearches};
-pub use revision::former_objects::{FormerObject, ObjectChange, former_objects};
+pub use revision::former_objects::{FormerAddress, FormerObject, ObjectChange, former_objects};
 pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};

@@ -66,13 +66,15 @@ pub struct StackSettings {
 impl From<hcl::Map<String, StackSettings>> for StackBlocks {
     fn from(blocks: hcl::Map<String, StackSettings>) -> Self {
         let compile = |label: &str| Globs::try_from(vec![label.to_owned()]).unwrap_or_default();
-        let blocks = blocks.into_iter().map(|(label, block)| StackSettings {
-            names: compile(&label),
-            directories: compile(label_directory(&label)),
-            label,
-            ..block
-        });
-        let mut blocks: Vec<_> = blocks.into_iter().collect();
+        let mut blocks: Vec<_> = blocks
+            .into_iter()
+            .map(|(label, block)| StackSettings {
+                names: compile(&label),
+                directories: compile(label_directory(&label)),
+                label,
+                ..block
+            })
+            .collect();
         let with_scopes = blocks.iter().filter(|block| block.scopes.is_some());
         let with_scopes = with_scopes.cloned().collect();
         blocks.retain(|block| !block.has_only_scopes());

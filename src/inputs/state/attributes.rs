@@ -274,11 +274,11 @@ impl CandidateAttributes {
 
     fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
         attributes.further_ids = find_further_ids(address, attributes, |it| self.key_texts(it));
-        let texts = self
+        let texts: SmallVec<[_; 8]> = self
             .texts
             .iter()
-            .filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
-        let texts: SmallVec<[_; 8]> = texts.into_iter().collect();
+            .filter_map(|(name, text)| Some((*name, text.value()?.as_str())))
+            .collect();
         self.mentions.select(address, &texts, attributes, interner);
         let parts = &ResourceType::find(&address.resource_type).parts;
         if address.mode == Mode::Managed

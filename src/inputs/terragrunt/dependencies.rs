@@ -125,11 +125,13 @@ impl UnitDependencies {
             fetches_outputs: !block.may_set("skip_outputs"),
             mocks: Mocks::read(block),
         };
-        let reads = references.iter().filter_map(|reference| {
-            let read = DependencyRead::new(context, block, &dependency, reference)?;
-            Some((read, reference.member.as_ref()))
-        });
-        let reads: Vec<_> = reads.into_iter().collect();
+        let reads: Vec<_> = references
+            .iter()
+            .filter_map(|reference| {
+                let read = DependencyRead::new(context, block, &dependency, reference)?;
+                Some((read, reference.member.as_ref()))
+            })
+            .collect();
         let dependencies = match find_stack_members(context, &target) {
             Some(members) => {
                 self.add_stack_reads(&members, reads);

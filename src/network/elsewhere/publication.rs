@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
-use gantrycd_identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow};
+use gantrycd_identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow, output_address};
 use gantrycd_inputs::project::{StackDefinition, WORKSPACE_FILE};
 use gantrycd_inputs::published::{
     IndexKey, IndexUsage, NameHash, PublishedLifecycle, PublishedObject, RowDetails,
@@ -248,7 +248,7 @@ fn find_source(
                 .module()
                 .and_then(|root| root.outputs.get(name.as_str()));
             let location = block.map(|block| block.base().header_location());
-            (format!("output.{name}"), location)
+            (output_address(name), location)
         }
         (None, IndexSubject::Output(_, name)) => {
             let reads = stack.output_reads.iter().filter(|read| read.name == *name);

@@ -149,8 +149,11 @@ impl IndexQuestion {
     /// The keys that have no answer since `since`. An answer can lead to more keys.
     pub fn open_query(&self, answers: &IndexAnswers, since: SystemTime) -> IndexQuery {
         let keys = self.subjects.keys().copied();
-        let stacks = self.wanted_stacks(answers).flat_map(|(_, keys)| keys);
-        let stacks = stacks.into_iter().collect::<BTreeSet<_>>().into_iter();
+        let stacks = self
+            .wanted_stacks(answers)
+            .flat_map(|(_, keys)| keys)
+            .collect::<BTreeSet<_>>()
+            .into_iter();
         let with_state = self.own_stacks.iter().filter(|(_, has_state)| **has_state);
         IndexQuery {
             keys: keys.filter(|key| !answers.has_key(*key, since)).collect(),

@@ -78,10 +78,10 @@ pub(super) async fn resolve_workspaces(
         |target: &FetchTarget| target.has_all_workspaces || target.scheme != WorkspaceScheme::Plain;
     let mut done = 0;
     let total = defaults.iter().filter(|target| is_listed(target)).count();
-    let resolutions = defaults
+    let resolutions: Vec<_> = defaults
         .iter()
-        .map(|target| async move { (target, resolver.resolve(target).await) });
-    let resolutions: Vec<_> = resolutions.into_iter().collect();
+        .map(|target| async move { (target, resolver.resolve(target).await) })
+        .collect();
     let mut resolutions = stream::iter(resolutions).buffer_unordered(context.parallelism);
     while let Some((target, resolved)) = resolutions.next().await {
         if is_listed(target) {

@@ -6,7 +6,7 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Span};
 use gantrycd_checks::{
-    Anchor, Edit, FileProblems, Finding, Fix, FixKind, FixLister, Trial, forbids_opt_out,
+    Anchor, Edit, FileProblems, Finding, Fix, FixKind, FixLister, FixValidator, forbids_opt_out,
     ignore_comment_fix,
 };
 use gantrycd_inputs::config::BlockRef;
@@ -139,7 +139,7 @@ fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> 
             .any(|row| ResourceReport::new(checkout, row).identity().is_some());
         if has_identity
             && let Some(fix) = ignore_comment_fix(checkout, &BlockRef::new(file, block.id))
-            && Trial::new(checkout).passes(&fix)
+            && FixValidator::new(checkout).passes(&fix)
         {
             fixes.push(fix.with_stack_count(checkout));
         }

@@ -136,10 +136,10 @@ pub(crate) fn used_by_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRo
         .collect();
     let mut links = links_from(&snapshot.claims, &stacks, configured_uses(snapshot));
     let rows: BTreeSet<_> = own.iter().collect();
-    let addresses = own
+    let addresses: BTreeSet<_> = own
         .iter()
-        .map(|row| (row.stack, snapshot.planned_address(*row).to_text()));
-    let addresses: BTreeSet<_> = addresses.into_iter().collect();
+        .map(|row| (row.stack, snapshot.planned_address(*row).to_text()))
+        .collect();
     links.retain(|link| match &link.user.block {
         // The configuration of a data source is linked as a block, also if it has a row.
         Some(block) => addresses.contains(&(link.user.stack(), block.address.to_string())),

@@ -306,7 +306,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
             });
     let managed: FxHashSet<_> = managed.collect();
     let is_loss = |action| matches!(action, Action::Destroy | Action::Replace);
-    let lost = stack
+    let lost: Vec<_> = stack
         .records()
         .zip(stack.rows.unpack_all())
         .filter(|(record, row)| {
@@ -314,8 +314,8 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
                 && record.row.deposed.is_none()
                 && !record.row.is_tainted
                 && is_loss(row.change.action)
-        });
-    let lost: Vec<_> = lost.into_iter().collect();
+        })
+        .collect();
     // The first published row is the backend.
     let consumer = AffectedConsumer::new(
         RowRef {

@@ -8,6 +8,7 @@ mod possible_duplicates;
 mod recorded_users;
 
 use std::cell::LazyCell;
+use std::fmt;
 
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
@@ -15,7 +16,7 @@ use gantrycd_claims::{
     AffectedConsumer, Confidence, RowRef, User, WeakUse, find_unfollowed_owner,
     list_ownerless_readers,
 };
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, output_address};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::assumed::applied_configuration;
@@ -28,14 +29,37 @@ use crate::snapshot::Snapshot;
 
 pub struct FormerObject {
     pub owner: StackId,
-    /// The address of a resource, a module call, or an output as `output.NAME`.
-    pub address: ArcStr,
+    pub address: FormerAddress,
     pub change_kind: ObjectChange,
     /// The harmed users, at least one. Each is a whole stack, because assumptions give its rows
     /// other numbers.
     pub consumers: Vec<AffectedConsumer>,
     /// The texts whose edit may have removed an object that is gone.
     pub causes: Vec<Location>,
+}
+
+/// What declared a [`FormerObject`] in the base revision.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FormerAddress {
+    /// The address of a resource or a module call.
+    Block(ArcStr),
+    /// The name of a root module output.
+    Output(ArcStr),
+}
+
+impl From<&Address> for FormerAddress {
+    fn from(address: &Address) -> Self {
+        Self::Block(address.to_string().into())
+    }
+}
+
+impl fmt::Display for FormerAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Block(address) => f.write_str(address),
+            Self::Output(name) => f.write_str(&output_address(name)),
+        }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -80,10 +104,11 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             for (address, consumers) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
                 found.push(FormerObject {
                     owner,
-                    causes: if change_kind == ObjectChange::Gone {
-                        edit.locate_causes(&address)
-                    } else {
-                        Vec::new()
+                    causes: match (change_kind, &address) {
+                        (ObjectChange::Gone, FormerAddress::Block(block)) => {
+                            edit.locate_causes(block)
+                        }
+                        _ => Vec::new(),
                     },
                     address,
                     change_kind,
@@ -115,7 +140,7 @@ fn find_misnamed_objects(
             );
             found.push(FormerObject {
                 owner: owner.stack,
-                address: reviewed.planned_address(owner).to_string().into(),
+                address: reviewed.planned_address(owner).into(),
                 change_kind: ObjectChange::Leaving,
                 causes: Vec::new(),
                 consumers: vec![weaken(consumer, WeakUse::OtherName)],
@@ -154,7 +179,10 @@ impl<'a> StackEdit<'a> {
                     },
                     reason,
                 );
-                found.entry(address.clone()).or_default().push(consumer);
+                found
+                    .entry(FormerAddress::Block(address.clone()))
+                    .or_default()
+                    .push(consumer);
             }
         }
     }

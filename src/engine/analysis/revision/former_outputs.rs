@@ -21,6 +21,7 @@ use gantrycd_plan::LazyStack;
 
 use super::OlderSnapshot;
 use crate::harm::conflicts::find_conflicts;
+use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
@@ -63,7 +64,7 @@ pub(super) fn find_former_outputs(
     }
     for (name, consumer) in readers {
         found
-            .entry(format!("output.{name}").into())
+            .entry(FormerAddress::Output(name.into()))
             .or_default()
             .push(consumer);
     }

@@ -171,7 +171,7 @@ pub(super) fn find_uses(
         }
     }
     if !ResourceType::find(&object.key.resource_type).users_survive {
-        let [staying, _] = ids.finish();
+        let staying = ids.finish().staying;
         let harmed = staying.into_iter().filter(AffectedConsumer::is_harmed);
         found.extend(harmed.filter_map(|consumer| OrphanedUse::for_id(current, object, consumer)));
     }

@@ -24,10 +24,10 @@ pub(super) fn find_added_fingerprints(
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
 ) -> AddedFingerprints {
-    let predecessors = successors
+    let predecessors: BTreeMap<_, _> = successors
         .iter()
-        .filter_map(|(old, new)| Some(((*new)?, *old)));
-    let predecessors: BTreeMap<_, _> = predecessors.into_iter().collect();
+        .filter_map(|(old, new)| Some(((*new)?, *old)))
+        .collect();
     let mut added = AddedFingerprints::new();
     for stack in changed.iter().filter_map(|id| current.stacks.get_lazy(*id)) {
         let old = predecessors.get(&stack.id).map(|id| older.stacks.lazy(*id));

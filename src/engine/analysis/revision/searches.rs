@@ -182,8 +182,9 @@ pub(super) fn list_retagged(
     let edited: BTreeMap<_, _> = list_own_objects(new, old)
         .map(|it| (&it.address, it))
         .collect();
-    let pairs = list_own_objects(old, new).filter_map(|it| Some([it, edited.get(&it.address)?]));
-    let pairs: Vec<_> = pairs.into_iter().collect();
+    let pairs: Vec<_> = list_own_objects(old, new)
+        .filter_map(|it| Some([it, edited.get(&it.address)?]))
+        .collect();
     if pairs.is_empty() {
         return BTreeSet::new();
     }

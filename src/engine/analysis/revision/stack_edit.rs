@@ -16,11 +16,12 @@ use gantrycd_plan::uses::{DeclaredName, IdArgument};
 
 use super::OlderSnapshot;
 use crate::harm::uses::configured_uses;
+use crate::revision::former_objects::FormerAddress;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
 /// The victims by the address of their object.
-pub(crate) type ConsumersByAddress = BTreeMap<ArcStr, Vec<AffectedConsumer>>;
+pub(crate) type ConsumersByAddress = BTreeMap<FormerAddress, Vec<AffectedConsumer>>;
 
 /// Both versions of one owner.
 pub(crate) struct StackEdit<'a> {

@@ -19,7 +19,7 @@ use gantrycd_claims::{RowRef, User, links_to_blocks, output_readers};
 use gantrycd_identity::overlap::{
     OverlapEffect, OverlapKey, OverlapRole, OverlapRule, OverlapType,
 };
-use gantrycd_identity::{Address, ResourceType, TagScheme};
+use gantrycd_identity::{Address, ResourceType, TagScheme, output_address};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{InputEdits, OlderStack, OutputEdit, ResourceEdit, StackEdits};
@@ -310,7 +310,7 @@ impl<'a> UserSearch<'a> {
             let block = self.stack.module().and_then(|root| root.outputs.get(name));
             TouchedObject {
                 stack: self.stack.id,
-                address: format!("output.{name}"),
+                address: output_address(name),
                 action: *action,
                 edits: Vec::new(),
                 users: self.find_readers(name),

@@ -15,7 +15,7 @@ mod resources;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, output_address};
 use gantrycd_inputs::project::{LikelyRole, StackId, is_module_file};
 use gantrycd_plan::causes::{OutputEdit, StackEdits};
 use gantrycd_plan::{GapReason, LazyStack, Stack};
@@ -91,7 +91,7 @@ impl EditAudit<'_> {
             add(edit.address.to_string(), self.audit_resource(edit));
         }
         for edit in outputs {
-            add(format!("output.{}", edit.name), self.audit_output(edit));
+            add(output_address(&edit.name), self.audit_output(edit));
         }
         for (call, gap) in unread_calls {
             add(call.clone(), Some((*gap).into()));
@@ -134,7 +134,7 @@ impl EditAudit<'_> {
         if self.others.may_read_unnoticed(self.current(), &edit.name) {
             return Some(EditObstacle::UnknownStateAddress);
         }
-        let is_read = self.has_consumers(&format!("output.{}", edit.name));
+        let is_read = self.has_consumers(&output_address(&edit.name));
         (edit.is_unknown && is_read).then_some(GapReason::UnknownValue.into())
     }
 

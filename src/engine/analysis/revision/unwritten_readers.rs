@@ -52,7 +52,7 @@ pub(super) fn add_unwritten_readers(
                     block,
                     reviewed.target_location(reader.stack),
                 );
-                let consumers = found.entry(planned.address.to_string().into()).or_default();
+                let consumers = found.entry((&planned.address).into()).or_default();
                 consumers.push(weaken(consumer, WeakUse::OnlyInState));
                 consumers.dedup();
             }

@@ -22,6 +22,7 @@ use gantrycd_claims::{
     AffectedConsumer, Ambiguity, Conflict, Harm, HarmUncertainty, RowOrStack, RowRef, Timing,
     WeakUse,
 };
+use gantrycd_identity::output_address;
 use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::published::IndexRow;
@@ -46,7 +47,7 @@ impl Finding {
         parties: Vec<RowOrStack>,
     ) -> Self {
         self.address = match conflict.missing_output() {
-            Some(output) => Some(format!("output.{}", output.name)),
+            Some(output) => Some(output_address(&output.name)),
             None => parties[0].row().and_then(|row| snapshot.address_text(row)),
         };
         self.parties = parties;

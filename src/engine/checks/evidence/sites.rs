@@ -75,10 +75,10 @@ pub(crate) fn add_cause_sites(snapshot: &Snapshot, finding: &mut Finding) {
             continue;
         };
         let impact = Arc::new(impact);
-        let sites = sources
+        let sites: Vec<_> = sources
             .iter()
-            .filter_map(|it| to_site(snapshot, finding, &changing, &impact, it));
-        let sites: Vec<_> = sites.into_iter().collect();
+            .filter_map(|it| to_site(snapshot, finding, &changing, &impact, it))
+            .collect();
         finding.causes.sites.extend(sites);
         finding.causes.impact.get_or_insert(impact);
     }

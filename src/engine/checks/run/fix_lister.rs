@@ -302,8 +302,10 @@ fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&
                 continue;
             }
             let locations = fix.edits.iter().map(|edit| &edit.location);
-            let paths = locations.chain([&finding.location]).map(|it| &*it.path);
-            let paths: HashSet<&Path> = paths.into_iter().collect();
+            let paths: HashSet<&Path> = locations
+                .chain([&finding.location])
+                .map(|it| &*it.path)
+                .collect();
             let is_full = |path| counts.get(path) == Some(&MAX_TRIALS_PER_FILE);
             if selected.len() == MAX_TRIALS
                 || is_note && for_notes == MAX_TRIALS_FOR_NOTES

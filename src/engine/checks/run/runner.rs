@@ -82,8 +82,7 @@ impl CheckRunner {
     /// Checks only the objects, keys, states and moves for which a stack is to blame.
     pub fn for_caused_harm(snapshot: &Snapshot) -> Self {
         let mut runner = Self::empty(snapshot, &Settings::default());
-        let keys = snapshot.claim_indexes().flat_map(shared_keys);
-        let mut keys: BTreeSet<_> = keys.into_iter().collect();
+        let mut keys: BTreeSet<_> = snapshot.claim_indexes().flat_map(shared_keys).collect();
         keys.retain(|key| {
             let conflicts = find_conflicts(snapshot, key);
             conflicts.iter().any(|it| !it.is_mutual())

@@ -58,19 +58,22 @@ pub fn resolve_short_ids<'a>(
 ) -> Vec<(StackId, Option<Arc<StackFacts>>)> {
     let outdated = claims.stacks_with_short_ids.iter().filter_map(|&stack| {
         let short_ids = &claims.facts(stack).short_ids;
-        let resolved = short_ids.named.iter().filter_map(|&(row, id)| {
-            let owner = rows_with_id(claims, id, false).find(|it| {
-                may_mean_object(
-                    claims,
-                    RowRef { stack, row }.into(),
-                    claims.facts(it.stack),
-                    it.row,
-                    id,
-                )
-            })?;
-            Some((row, claims.object_keys(owner).next()?))
-        });
-        let resolved: Vec<_> = resolved.into_iter().collect();
+        let resolved: Vec<_> = short_ids
+            .named
+            .iter()
+            .filter_map(|&(row, id)| {
+                let owner = rows_with_id(claims, id, false).find(|it| {
+                    may_mean_object(
+                        claims,
+                        RowRef { stack, row }.into(),
+                        claims.facts(it.stack),
+                        it.row,
+                        id,
+                    )
+                })?;
+                Some((row, claims.object_keys(owner).next()?))
+            })
+            .collect();
         (resolved != short_ids.resolved).then(|| {
             let facts = StackFacts::with_short_ids(plan_stack(stack), resolved);
             (stack, Some(facts.into()))

@@ -165,8 +165,9 @@ fn find_name_users(claims: &ClaimIndex) -> NameUsers<'_> {
         .collect();
     let known = claims
         .all_facts()
-        .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
-    let known = known.into_iter().collect::<Vec<_>>().into_par_iter();
+        .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)))
+        .collect::<Vec<_>>()
+        .into_par_iter();
     let known = known.flat_map_iter(|facts| {
         let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
         names

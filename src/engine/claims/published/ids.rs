@@ -143,10 +143,12 @@ impl StackFacts {
     pub fn recorded_ids(&self) -> Vec<RecordedId<'_>> {
         let realms = self.recorded_realms();
         let [accounts, regions] = &self.ids.owned.placements;
-        let regional = accounts.iter().flat_map(|account| {
-            (regions.iter()).map(|region| Some([account.clone(), region.clone()]))
-        });
-        let regional: Vec<_> = regional.into_iter().collect();
+        let regional: Vec<_> = accounts
+            .iter()
+            .flat_map(|account| {
+                (regions.iter()).map(|region| Some([account.clone(), region.clone()]))
+            })
+            .collect();
         let mut ids = Vec::new();
         for (row, hash, role) in self.list_shared_hashes() {
             let own_realm = match (role, self.uses_of_row(row).first()) {

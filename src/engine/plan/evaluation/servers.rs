@@ -57,10 +57,10 @@ pub(crate) fn find_servers(
 }
 
 fn may_set_endpoints(tree: &ModuleTree) -> bool {
-    let keywords = CLOUDS
+    let keywords: Vec<_> = CLOUDS
         .iter()
-        .filter_map(|it| it.behavior.endpoints()?.block);
-    let keywords: Vec<_> = keywords.into_iter().collect();
+        .filter_map(|it| it.behavior.endpoints()?.block)
+        .collect();
     let mut blocks = tree.nodes().iter().flat_map(|node| node.module.providers());
     blocks.any(|block| block.has_blocks(&keywords) || !block.is_complete())
 }

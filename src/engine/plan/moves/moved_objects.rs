@@ -267,8 +267,9 @@ impl MoveSearch<'_, '_, '_> {
             .unpaired_rows()
             .into_iter()
             .filter(|row| !self.free.is_empty() || may_be_declared(row));
-        let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
-        let targets: Vec<_> = targets.into_iter().collect();
+        let targets: Vec<_> = rows
+            .map(|row| (row, self.old.rows[row].planned_address().clone()))
+            .collect();
         let compare = |search: &Self, row, address: &Address| {
             search.compare(row, address, Some(MoveFingerprint::for_block(address)))
         };
@@ -329,11 +330,14 @@ impl MoveSearch<'_, '_, '_> {
     /// Pairs the remaining rows of a module from which an object has moved. If a table goes from
     /// `module.db` to `module.orders`, so does the key beside it.
     fn pair_in_renamed_calls(&mut self) {
-        let modules = self.found.values().map(|object| {
-            let old = self.old.rows[object.old_row].planned_address();
-            (old.module.steps(), object.new_address.module.clone())
-        });
-        let modules: FxHashMap<_, _> = modules.into_iter().collect();
+        let modules: FxHashMap<_, _> = self
+            .found
+            .values()
+            .map(|object| {
+                let old = self.old.rows[object.old_row].planned_address();
+                (old.module.steps(), object.new_address.module.clone())
+            })
+            .collect();
         for row in self.unpaired_rows() {
             let old = self.old.rows[row].planned_address();
             let steps = old.module.steps();

@@ -103,10 +103,10 @@ fn created_resources(
     stack: &Stack,
     destroyed: &[RowId],
 ) -> BTreeSet<Address> {
-    let types = destroyed
+    let types: FxHashSet<_> = destroyed
         .iter()
-        .map(|id| &*stack.address(*id).resource_type);
-    let types: FxHashSet<_> = types.into_iter().collect();
+        .map(|id| &*stack.address(*id).resource_type)
+        .collect();
     let planned = stack
         .rows
         .unpack_all()
@@ -168,13 +168,14 @@ fn find_addresses_with_same_name<'a>(
         .unpack_all()
         .iter()
         .filter(|row| row.change.action == Action::Create);
-    let by_id = created.filter_map(|row| {
-        Some((
-            (&row.planned_claim()?.id, &row.address.resource_type),
-            &row.address,
-        ))
-    });
-    let by_id: FxHashMap<_, _> = by_id.into_iter().collect();
+    let by_id: FxHashMap<_, _> = created
+        .filter_map(|row| {
+            Some((
+                (&row.planned_claim()?.id, &row.address.resource_type),
+                &row.address,
+            ))
+        })
+        .collect();
     let find = |row: RowId| {
         let id = &stack.rows[row].recorded_claim()?.id;
         let resource_type = &stack.address(row).resource_type;

@@ -61,9 +61,9 @@ pub(super) fn blame_changes<'a>(
             return blames;
         }
         let bits = 0..count.next_power_of_two().ilog2();
-        let halves =
-            bits.map(|bit| [0, 1].map(|side| run(&|position| (position >> bit) & 1 == side)));
-        let halves: Vec<_> = halves.into_iter().collect();
+        let halves: Vec<_> = bits
+            .map(|bit| [0, 1].map(|side| run(&|position| (position >> bit) & 1 == side)))
+            .collect();
         open.retain(|&(part, failure)| {
             let cause = find_single_cause(&halves, part, failure).and_then(|it| blames.get_mut(it));
             cause

@@ -471,10 +471,10 @@ fn drop_kept_names(lost: &mut Vec<LostIds>, owned: &OwnedIds) {
     if lost.iter().all(|it| it.names.is_empty()) {
         return;
     }
-    let ended = lost
+    let ended: FxHashSet<_> = lost
         .iter()
-        .flat_map(|it| it.names.iter().map(|id| (it.row, *id)));
-    let ended: FxHashSet<_> = ended.into_iter().collect();
+        .flat_map(|it| it.names.iter().map(|id| (it.row, *id)))
+        .collect();
     let kept = owned
         .names
         .iter()

@@ -108,16 +108,18 @@ fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
             return false;
         }
     }
-    let owner_objects = all.iter().filter_map(|other| {
-        let state = &other.state.as_ref()?.file;
-        let may_own_copy = match stack.module {
-            Some(_) => other.origin.is_backend_file() && other.directory == stack.directory,
-            // Comparing the sizes first avoids loading the rows of each state.
-            None => other.module.is_some() && state.rows.len() == copy.rows.len(),
-        };
-        (may_own_copy && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
-    });
-    let owner_objects: Vec<_> = owner_objects.into_iter().collect();
+    let owner_objects: Vec<_> = all
+        .iter()
+        .filter_map(|other| {
+            let state = &other.state.as_ref()?.file;
+            let may_own_copy = match stack.module {
+                Some(_) => other.origin.is_backend_file() && other.directory == stack.directory,
+                // Comparing the sizes first avoids loading the rows of each state.
+                None => other.module.is_some() && state.rows.len() == copy.rows.len(),
+            };
+            (may_own_copy && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
+        })
+        .collect();
     !owner_objects.is_empty() && ObjectSet::new(copy).is_covered_by(&owner_objects)
 }
 

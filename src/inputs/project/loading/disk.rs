@@ -290,8 +290,7 @@ impl Listing {
             .config_files
             .iter()
             .filter(|it| super::paths::is_module_file(it));
-        let parents = modules.filter_map(|it| it.parent());
-        let mut parents: Vec<_> = parents.into_iter().collect();
+        let mut parents: Vec<_> = modules.filter_map(|it| it.parent()).collect();
         parents.dedup_by_key(|it| it.as_os_str());
         parents.into_iter().map(Into::into).collect()
     }

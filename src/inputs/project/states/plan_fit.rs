@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_base::text::quote;
-use gantrycd_identity::{Address, Mode};
+use gantrycd_identity::{Address, Mode, output_address};
 
 use crate::config::{BackendConfig, Module};
 use crate::project::{GivenPlan, ModuleTree, NodeId, StackDefinition, StackState, is_editable};
@@ -124,7 +124,7 @@ fn find_deleted_block(tree: &ModuleTree, known: &State, plan: &SavedPlan) -> Opt
             plan.provider_keys.outputs.contains(name.as_str())
                 && tree.root_module().outputs.get(name).is_none()
         })?;
-        Some(format!("output.{output}"))
+        Some(output_address(output))
     })
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity::{
     Address, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm, RowAttributes,
-    StateRow,
+    StateRow, parse_output_address,
 };
 
 use crate::project::{RowId, StackDefinition, StackState, Workspace};
@@ -196,7 +196,7 @@ fn output_names(rows: &[IndexRow]) -> Option<Box<[ArcStr]>> {
     let outputs = rows
         .iter()
         .filter(|row| row.details.usage == IndexUsage::DeclaresOutput);
-    let names = outputs.filter_map(|row| row.address.as_ref()?.strip_prefix("output."));
+    let names = outputs.filter_map(|row| parse_output_address(row.address.as_ref()?));
     let mut names: Box<[_]> = names.map(ArcStr::from).collect();
     names.sort();
     rows.iter().any(writes).then_some(names)

@@ -88,8 +88,9 @@ fn sort_by_rank(groups: &mut NameGroups, parts: &[Ranks]) {
     let columns = parts
         .iter()
         .flat_map(|part| part.columns.iter().enumerate());
-    let ranks = columns.flat_map(|(rank, stacks)| stacks.iter().map(move |stack| (*stack, rank)));
-    let ranks: BTreeMap<_, _> = ranks.into_iter().collect();
+    let ranks: BTreeMap<_, _> = columns
+        .flat_map(|(rank, stacks)| stacks.iter().map(move |stack| (*stack, rank)))
+        .collect();
     for members in groups.values_mut() {
         members.sort_by_key(|(stack, _)| ranks.get(stack).copied().unwrap_or(usize::MAX));
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::text::{MAX_NAMES, join_names, shorten};
 use gantrycd_claims::RowRef;
+use gantrycd_identity::output_address;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{RowId, StackId, StateAddress};
 use gantrycd_language::syntax::{Body, SyntaxPath};
@@ -31,7 +32,7 @@ impl HoverPrinter<'_> {
         let value = body.argument_paths().into_iter().find(|path| {
             path.attribute.name.text == "value" && block.span.contains(path.attribute.name.span)
         });
-        let value = value.and_then(|it| self.module_value(file, &format!("output.{name}"), &it));
+        let value = value.and_then(|it| self.module_value(file, &output_address(name), &it));
         let readers: BTreeMap<_, _> = find_reads(self.snapshot, file, name)
             .into_iter()
             .rev()

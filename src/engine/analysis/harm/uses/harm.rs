@@ -30,7 +30,7 @@ use gantrycd_plan::uses::ObjectName;
 use gantrycd_plan::{Action, Uncertainty};
 
 use super::configured_ids::configured_uses;
-use super::id_users::IdUsers;
+use super::id_users::{IdUsers, Users};
 use super::result_users::list_result_users;
 use super::searches::add_broken_searches;
 use crate::harm::outputs::unstable_output_owners;
@@ -120,7 +120,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     for conflict in &mut conflicts {
         mark_output_names_uncertain(snapshot, conflict);
     }
-    let [staying, leaving] = find_harmed_ids(snapshot, claims, owner, ids);
+    let Users { staying, leaving } = find_harmed_ids(snapshot, claims, owner, ids);
     match conflicts.first_mut() {
         Some(with_readers) => with_readers.add_users(staying),
         None => conflicts.extend(Conflict::with_users(owner, staying)),
@@ -232,13 +232,10 @@ fn list_reader_addresses(snapshot: &Snapshot, readers: &[Reader]) -> BTreeSet<(S
 }
 
 /// The users that keep a lost id, and those whose apply must come first.
-fn find_harmed_ids(
-    snapshot: &Snapshot,
-    claims: &ClaimIndex,
-    owner: RowRef,
-    ids: IdUsers,
-) -> [Vec<AffectedConsumer>; 2] {
-    let [mut staying, mut leaving] = ids.finish().map(|users| harmed_users(claims, owner, users));
+fn find_harmed_ids(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef, ids: IdUsers) -> Users {
+    let users = ids.finish();
+    let mut staying = harmed_users(claims, owner, users.staying);
+    let mut leaving = harmed_users(claims, owner, users.leaving);
     if empties_object(claims, owner) {
         // The permission stays valid, but the data that it gave access to is gone.
         for user in &mut staying {
@@ -259,7 +256,7 @@ fn find_harmed_ids(
     let harmed = staying.iter().filter(|user| user.is_harmed());
     let harmed: BTreeSet<_> = harmed.map(|user| user.party.stack).collect();
     leaving.retain(|user| !harmed.contains(&user.party.stack));
-    [staying, leaving]
+    Users { staying, leaving }
 }
 
 /// Adds a doubt to each data source that takes its name from a changing output of the owner,

@@ -201,12 +201,23 @@ impl<'a> IdUsers<'a> {
     }
 
     /// The users that keep the id, and those that give it up. Both lists are sorted.
-    pub(crate) fn finish(mut self) -> [Vec<AffectedConsumer>; 2] {
+    pub(crate) fn finish(mut self) -> Users {
         self.leaving
             .sort_by_key(|user| (user.party, user.part.clone()));
         self.leaving.dedup();
-        [self.staying.into_values().collect(), self.leaving]
+        Users {
+            staying: self.staying.into_values().collect(),
+            leaving: self.leaving,
+        }
     }
+}
+
+/// The consumers of an ID, split by what their own next apply does.
+pub(crate) struct Users {
+    /// The consumers that keep using the ID.
+    pub staying: Vec<AffectedConsumer>,
+    /// The consumers that stop using it, and therefore have to be applied before its owner.
+    pub leaving: Vec<AffectedConsumer>,
 }
 
 fn to_uncertainty(confidence: Confidence) -> Option<HarmUncertainty> {

@@ -53,7 +53,7 @@ impl StackEdit<'_> {
             }
             consumers.retain(|consumer| consumer.party.stack != self.new.id);
             if !consumers.is_empty() && self.is_lost(&address) {
-                found.insert(text.clone(), consumers);
+                found.insert((&address).into(), consumers);
             }
         }
     }
@@ -119,7 +119,7 @@ impl StackEdit<'_> {
                     && let address = self.old.force().address(owned.row)
                     && self.is_lost(address)
                 {
-                    let consumers = found.entry(address.to_string().into()).or_default();
+                    let consumers = found.entry(address.into()).or_default();
                     // Its name often shows the same use.
                     if consumers.iter().all(|it| it.party.stack != row.stack) {
                         let uncertainty = claims

@@ -12,6 +12,7 @@ use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::{GivenValues, Stack, replan};
 
 use crate::harm::changed_values::is_great_loss;
+use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer};
 use crate::snapshot::Snapshot;
 
@@ -59,7 +60,7 @@ impl StackEdit<'_> {
                             reviewed.target_location(row),
                         );
                         found
-                            .entry(format!("output.{name}").into())
+                            .entry(FormerAddress::Output(name.clone()))
                             .or_default()
                             .push(consumer);
                     }

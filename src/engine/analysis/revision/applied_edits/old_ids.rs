@@ -20,6 +20,7 @@ use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_plan::PlaceMatch;
 
 use crate::harm::uses::configured_uses;
+use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 
 impl StackEdit<'_> {
@@ -67,7 +68,7 @@ impl StackEdit<'_> {
                         WeakUse::NeedsApply,
                     );
                     found
-                        .entry(used.block.address.clone())
+                        .entry(FormerAddress::Block(used.block.address.clone()))
                         .or_default()
                         .push(consumer);
                 }
@@ -103,7 +104,7 @@ impl StackEdit<'_> {
                     search.address.to_string(),
                     search.location.clone(),
                 );
-                let consumers = found.entry(address.to_string().into()).or_default();
+                let consumers = found.entry(address.into()).or_default();
                 consumers.push(weaken(consumer, WeakUse::NeedsApply));
             }
         }

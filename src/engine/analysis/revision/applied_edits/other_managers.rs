@@ -52,7 +52,7 @@ impl StackEdit<'_> {
                         && self.is_lost(address)
                     {
                         found
-                            .entry(address.to_string().into())
+                            .entry(address.into())
                             .or_default()
                             .push(weaken(self.for_row(other), WeakUse::MayRemain));
                     }

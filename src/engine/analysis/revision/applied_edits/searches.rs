@@ -149,7 +149,7 @@ fn add_reader(
         search.location.clone(),
     );
     found
-        .entry(object.address.to_string().into())
+        .entry((&object.address).into())
         .or_default()
         .push(AffectedConsumer {
             is_read: true,

@@ -34,7 +34,7 @@ pub(super) fn find_relabelled_objects(
         {
             found.push(FormerObject {
                 owner,
-                address: reviewed.address(row).to_string().into(),
+                address: reviewed.address(row).into(),
                 change_kind: ObjectChange::Relabelled(row),
                 consumers,
                 causes: Vec::new(),

@@ -50,7 +50,7 @@ impl StackEdit<'_> {
                         copy.address.to_string(),
                         Some(self.current.written_location(header)),
                     );
-                    let consumers = found.entry(name.address.to_string().into()).or_default();
+                    let consumers = found.entry((&name.address).into()).or_default();
                     consumers.push(weaken(consumer, WeakUse::PossibleDuplicate));
                 }
             }

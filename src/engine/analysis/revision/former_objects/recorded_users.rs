@@ -41,7 +41,7 @@ impl StackEdit<'_> {
                     && !may_have_name(self.new, name)
                     && self.is_lost(&name.address)
                 {
-                    let consumers = found.entry(address.clone()).or_default();
+                    let consumers = found.entry((&name.address).into()).or_default();
                     // A predicted id often shows the same use.
                     if consumers.iter().all(|it| it.party.stack != reader.stack) {
                         let uncertainty = self

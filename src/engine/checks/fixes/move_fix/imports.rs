@@ -168,10 +168,10 @@ impl StackSelector {
         });
         by_workspace.or_else(|| {
             let root = stacks.first()?.module()?;
-            let inputs = stacks
+            let inputs: BTreeMap<_, _> = stacks
                 .iter()
-                .map(|it| (it.id, it.input_variables.without_defaults(root)));
-            let inputs: BTreeMap<_, _> = inputs.into_iter().collect();
+                .map(|it| (it.id, it.input_variables.without_defaults(root)))
+                .collect();
             let plain = root.variables.iter().filter(|(name, block)| {
                 !is_secret_name(name)
                     && ["sensitive", "ephemeral"]
@@ -213,14 +213,17 @@ impl StackSelector {
     /// Writes an `import` block that selects the id of each stack. A stack without an id imports
     /// nothing, also one that is added later.
     fn import_block(&self, address: &Address, ids: &BTreeMap<StackId, String>) -> String {
-        let entries = ids.iter().map(|(stack, id)| {
-            format!(
-                "{} = {}",
-                string_literal(&self.values[stack]),
-                string_literal(id)
-            )
-        });
-        let entries = entries.into_iter().collect::<Vec<_>>().join(", ");
+        let entries = ids
+            .iter()
+            .map(|(stack, id)| {
+                format!(
+                    "{} = {}",
+                    string_literal(&self.values[stack]),
+                    string_literal(id)
+                )
+            })
+            .collect::<Vec<_>>()
+            .join(", ");
         let expression = &self.expression;
         format!(
             "import {{\n  for_each = {{ for name, id in {{ {entries} }} : name => id if name == {expression} }}\n  \

@@ -66,10 +66,10 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     remove_unfinished_moves(snapshot, &mut conflicts);
     let (of_rows, of_stacks): (Vec<_>, Vec<_>) =
         conflicts.iter().partition(|it| it.causing_row().is_some());
-    let findings = of_rows
+    let mut findings: Vec<_> = of_rows
         .into_iter()
-        .filter_map(|conflict| resources::finding(snapshot, conflict, &order));
-    let mut findings: Vec<_> = findings.into_iter().collect();
+        .filter_map(|conflict| resources::finding(snapshot, conflict, &order))
+        .collect();
     findings.extend(readers::findings(snapshot, &of_stacks, &order));
     findings
 }

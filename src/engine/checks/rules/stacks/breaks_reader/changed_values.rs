@@ -20,6 +20,7 @@ use gantrycd_base::text::{describe_stacks, join_briefly, quote, with_article};
 use gantrycd_claims::{
     AffectedConsumer, Conflict, ConflictSubject, MissingOutput, RowOrStack, RowRef,
 };
+use gantrycd_identity::output_address;
 use gantrycd_inputs::project::StackId;
 
 use super::CHECK;
@@ -101,7 +102,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
         })
         .with_conflict(snapshot, &conflict, vec![owner]);
     if let ValueSource::Output(output) = source {
-        finding.address = Some(format!("output.{}", output.name));
+        finding.address = Some(output_address(&output.name));
     }
     Some(finding)
 }

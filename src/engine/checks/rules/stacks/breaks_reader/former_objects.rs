@@ -11,7 +11,9 @@
 //! The plan of `events` is empty, but that of `billing` fails. Only the older revision shows that
 //! `events` had the topic.
 
-use gantrycd_analysis::{FormerObject, ObjectChange, Snapshot, former_objects, locate_deletion};
+use gantrycd_analysis::{
+    FormerAddress, FormerObject, ObjectChange, Snapshot, former_objects, locate_deletion,
+};
 use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
 use gantrycd_claims::{
     AffectedConsumer, Ambiguity, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
@@ -55,12 +57,14 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     stacks.sort_unstable();
     stacks.dedup();
     let names = describe_stacks(&stacks);
-    let quoted = quote(address);
+    let quoted = quote(&address.to_string());
     let ending = if stacks.len() == 1 { "s" } else { "" };
-    let object = match (address.strip_prefix("output."), Address::parse(address)) {
-        (Some(name), _) => format!("the output {}", quote(name)),
-        (None, Some(resource)) => with_article(object_noun(&resource.resource_type)),
-        (None, None) => "an object".to_owned(),
+    let object = match address {
+        FormerAddress::Output(name) => format!("the output {}", quote(name)),
+        FormerAddress::Block(block) => match Address::parse(block) {
+            Some(resource) => with_article(object_noun(&resource.resource_type)),
+            None => "an object".to_owned(),
+        },
     };
     let (title, help) = match (former.change_kind, is_harmful) {
         (ObjectChange::Relabelled(row), _) => (
@@ -193,16 +197,15 @@ fn locate_block(snapshot: &Snapshot, former: &FormerObject) -> Option<Location> 
         let line = locate_deletion(snapshot, &tree.nodes()[node].module.directory, &header)?;
         snapshot.file(&line.path).is_some().then_some(line)
     };
-    if let Some(name) = former.address.strip_prefix("output.") {
-        return locate(
-            NodeId::ROOT,
-            tree.root_module().outputs.get(name),
-            &["output", name],
-        );
-    }
-    let resource = Address::parse(&former.address);
-    let path =
-        ModulePath::parse(&former.address).or_else(|| Some(resource.as_ref()?.module.clone()))?;
+    let address = match &former.address {
+        FormerAddress::Block(address) => address,
+        FormerAddress::Output(name) => {
+            let block = tree.root_module().outputs.get(name);
+            return locate(NodeId::ROOT, block, &["output", name]);
+        }
+    };
+    let resource = Address::parse(address);
+    let path = ModulePath::parse(address).or_else(|| Some(resource.as_ref()?.module.clone()))?;
     let mut node = NodeId::ROOT;
     for (call, _) in path.steps() {
         match tree.child(node, call) {

@@ -81,14 +81,17 @@ impl<'a> NameIndex<'a> {
             .by_type
             .entry(&own.name.address.resource_type)
             .or_insert_with_key(|resource_type| list_of_type(snapshot, resource_type));
-        let others = all.iter().copied().filter(|other| {
-            own.name.may_repeat(other.name)
+        let mut others: Vec<_> = all
+            .iter()
+            .copied()
+            .filter(|other| {
+                own.name.may_repeat(other.name)
                 // Environments share their blocks on purpose.
                 && !other.is_from(block)
                 && other.stack.directory != own.stack.directory
                 && !snapshot.claims.facts(other.stack.id).state.is_same(state)
-        });
-        let mut others: Vec<_> = others.into_iter().collect();
+            })
+            .collect();
         others.sort_by_cached_key(|other| other.name.list_unknown_parts().len());
         // Other checks compare two rows.
         others
