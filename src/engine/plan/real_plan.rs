@@ -1,5 +1,5 @@
-//! What does a real plan do to each resource? The changes that `terraform show -json` prints
-//! replace the prediction.
+//! Reads what the next apply does to each resource from a saved plan (the output of
+//! `terraform show -json`), instead of predicting it from the configuration.
 //!
 //! ```hcl
 //! # The state has the bucket "logs". The pipeline plans with -var name=audit.
@@ -7,9 +7,12 @@
 //! resource "aws_s3_bucket" "logs" { bucket = var.name }
 //! ```
 //!
-//! The files do not show the new name, but the plan shows that the apply replaces the bucket.
+//! The new name appears nowhere in the files, but the plan shows that the apply replaces the
+//! bucket.
 //!
-//! The configuration still gives the blocks, their ignore comments, and the settings of providers.
+//! The result has the same shape as a prediction: one row (a resource instance) for each entry in
+//! the state or the plan, together with its change. The configuration is still used for source
+//! locations, ignore comments and provider settings.
 
 mod evidence;
 mod new_objects;
@@ -37,10 +40,12 @@ use super::model::{
 
 use new_objects::ObjectResolver;
 
-/// The `resource` block of an address, or else its `removed` or `import` block.
+/// The `resource` block that declares an address or, failing that, the `removed` or `import` block
+/// that refers to it.
 pub(crate) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
 
-/// Whether the reader of plans must keep an argument.
+/// Whether the analysis uses this argument, so that the saved plan parser must keep its value.
+/// Other values are discarded because they may be secrets.
 pub fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
     let behavior = ProviderRules::for_type(resource_type).behavior;
     behavior.used_arguments(resource_type).contains(&argument)
@@ -50,7 +55,11 @@ pub fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
         || successors::is_successor_name(resource_type, argument)
 }
 
-/// All rows of a stack, their overlaps, and the successors of removed objects.
+/// Builds a stack's [`StackPlan`] from a saved plan: the change to every resource instance, the
+/// keys on which it may conflict with other resources, and the new objects that may take over from
+/// removed ones.
+///
+/// Instances from the state come first, followed by those that only appear in the plan.
 pub(crate) fn resolve_rows(
     stack: &StackContext,
     registry: &IdentityRegistry,
@@ -90,7 +99,9 @@ pub(crate) fn resolve_rows(
                 .insert(entry.address.clone(), object.scope());
         }
         let row = &mut rows[position];
-        // The prior state hides a sensitive name. The harm needs the id, which the output hides.
+        // A sensitive name is redacted in the prior state, which leaves the instance without an
+        // identity. Finding breaking changes requires the ID, so take it from the change. It is
+        // redacted again in the output.
         if let (Some(Err(_)), Some(before)) = (&row.claim, &entry.before) {
             let claim = registry.claim(&before.row, stack.is_ignored(row.resource_id));
             if claim.is_ok() {
@@ -145,7 +156,7 @@ fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
     }
 }
 
-/// The root variables of a stack, with the values that the plan was made with.
+/// Returns the stack's input variables, overridden by the values that the plan was made with.
 pub(crate) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVariables {
     let mut inputs = (*stack.input_variables).clone();
     inputs.values.extend(
@@ -156,10 +167,11 @@ pub(crate) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVar
     inputs
 }
 
-/// Replaces the predicted actions on outputs.
+/// Predicts the stack's outputs, then overrides the predicted actions with those in the saved plan.
 pub(crate) fn resolve_outputs(stack: &StackContext, plan: &SavedPlan) -> StackOutputs {
     let mut outputs = StackOutputs::predict(stack);
-    // The prior state lacks an output whose block is gone, even if the plan leaves it alone.
+    // Start from the cached state, because the plan's prior state omits an output whose block was
+    // deleted, even if the plan leaves that output alone.
     let stored = stack
         .stored_state()
         .and_then(|state| state.file.outputs.as_deref());
@@ -218,8 +230,11 @@ fn resolve_change(
     }
 }
 
-/// Tells an update from a new name, and returns the argument with that name. For both, the plan
-/// says `update` and may repeat the old id.
+/// Distinguishes an in-place update from a rename, which changes the object's ID. A plan lists both
+/// as `update`, and may still show the old ID after a rename.
+///
+/// For a rename, also returns the argument that holds the new name. The action is `Unknown` if a
+/// name isn't known until the apply.
 fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
     let (Some(before), Some(after)) = (&entry.before, &entry.after) else {
         return (Action::Update, None);
@@ -241,8 +256,9 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
     (action, None)
 }
 
-/// Returns `removal` only if the provider really deletes the object. A plan says `delete` also if
-/// the provider keeps it, as with `skip_destroy`.
+/// Returns `removal` if the provider really deletes the object, `Forget` if the object survives,
+/// and `Unknown` if we can't tell. A plan says `delete` even if the provider keeps the object, as
+/// it does with `skip_destroy`.
 fn limit_removal(stack: &StackContext, entry: &ResourceChange, removal: Action) -> Action {
     let row = entry.before.as_ref().map(|before| &before.row);
     let state = stack.records().map(|record| &record.row);

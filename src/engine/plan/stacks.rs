@@ -1,4 +1,5 @@
-//! Which stacks has a workspace, and what is known about each one with and without its plan?
+//! Holds the stacks of a workspace and plans them on demand. Planning a stack means working out
+//! what its next apply does, which is too slow to repeat for every stack after each edit.
 //!
 //! ```hcl
 //! # network
@@ -8,8 +9,8 @@
 //! resource "aws_sqs_queue" "jobs" { name = "jobs-v2" }
 //! ```
 //!
-//! `app` is planned again. The cache has the few results of `network` that the searches between
-//! stacks need, so it stays an unplanned `LazyStack` until a query needs its resources.
+//! Only `app` is planned again. The cross-stack checks need just a few results from `network`, and
+//! those are cached, so it remains an unplanned `LazyStack` until a query needs its resources.
 
 mod coverage;
 mod inspection;

@@ -1,4 +1,5 @@
-//! Which objects of other stacks does a stack need, and does it still need them after its apply?
+//! Finds which objects of other stacks a stack uses, and whether it will still use them after its
+//! next apply.
 //!
 //! ```hcl
 //! # network: the new range replaces the subnet.
@@ -8,8 +9,9 @@
 //! resource "aws_lb" "web" { subnets = ["subnet-0a1b2c3d4e5f60718"] }
 //! ```
 //!
-//! The plan of `network` does not show the load balancer. This module collects the ids and names
-//! that each stack owns, loses and has in its attributes, so that the stacks can be compared.
+//! Terraform's plan for `network` doesn't show the load balancer. To make such dependencies
+//! visible, this module collects the IDs and names that each stack owns, loses in its next apply,
+//! and *mentions* in its attributes. Higher layers then match these up across stacks.
 
 mod argument_contents;
 mod backend_uses;

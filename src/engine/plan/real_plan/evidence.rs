@@ -1,14 +1,16 @@
-//! The cause that a real plan gives for a change.
+//! Turns the reason that a saved Terraform plan records for a change into a phrase for diagnostics,
+//! so that a finding can say why a resource is replaced or destroyed.
 //!
-//! For example, the `action_reason` `delete_because_no_resource_config` becomes "it is no longer
-//! in the configuration".
+//! For example, the `action_reason` `delete_because_no_resource_config` becomes "it is no longer in
+//! the configuration". Without a recognized reason, the phrase names the arguments that force
+//! replacement.
 
 use arcstr::ArcStr;
 use gantrycd_inputs::state::saved_plan::ResourceChange;
 
 use crate::model::PlanEvidence;
 
-/// A cause names at most this many arguments.
+/// The most arguments that a cause lists by name. Longer lists become "`a` and 3 more arguments".
 const MAX_ARGUMENTS: usize = 3;
 
 impl PlanEvidence {
@@ -44,7 +46,7 @@ impl PlanEvidence {
         }
     }
 
-    /// Names the new values of these arguments as the cause.
+    /// Describes the cause as a change to these arguments. An empty list yields no cause.
     pub(super) fn from_arguments(arguments: &[&str]) -> Self {
         let cause = match arguments {
             [] => return Self::default(),

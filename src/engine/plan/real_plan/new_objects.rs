@@ -1,12 +1,14 @@
-//! Finds the identity that an object has after the apply of a real plan.
+//! Works out the identity (the cloud ID and realm) that an object will have once a saved plan is
+//! applied. The plan itself usually doesn't contain the ID of a new object.
 //!
 //! ```hcl
 //! # The plan creates the role, and its arn is "(known after apply)".
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //! ```
 //!
-//! The ARN follows from the planned arguments and the account. So the role can be compared with
-//! those of other stacks before it exists.
+//! The ARN can be derived from the planned arguments and the account, so the role can be compared
+//! with those of other stacks before it exists. The planned tags matter too, because gantrycd's
+//! tags can override an identity or set its realm.
 
 use std::sync::Arc;
 
@@ -20,22 +22,25 @@ use crate::model::{IdentityAfter, ResolvedRow, StackContext, has_gantrycd_tag};
 
 use super::placement::PlanPlacements;
 
-/// The own tags and all tags. `None` if the type has no such map.
+/// The gantrycd tags in a resource's `tags` and `tags_all`, in that order. An entry is `None` if
+/// the resource has no such map.
 type TagMaps = [Option<Arc<RowTags>>; 2];
 
+/// Determines the identities of the objects in one saved plan, using the configuration and the
+/// state for whatever the plan leaves unknown.
 pub(super) struct ObjectResolver<'a> {
     pub(super) stack: &'a StackContext,
     pub(super) registry: &'a IdentityRegistry,
     pub(super) plan: &'a SavedPlan,
     pub(super) placements: PlanPlacements<'a>,
     reader: Option<StackConfigReader<'a>>,
-    /// Whether the configuration, the state or the plan has a gantrycd tag. Set when it is first
-    /// needed.
+    /// Whether a gantrycd tag may occur in the configuration, the state or the plan. Computed on
+    /// first use.
     uses_tags: Option<bool>,
 }
 
 impl<'a> ObjectResolver<'a> {
-    /// Creates the resolver for one plan. `evaluation` has the variables of the plan.
+    /// Creates a resolver for `plan`. `evaluation` must use the plan's variable values.
     pub(super) fn new(
         stack: &'a StackContext,
         registry: &'a IdentityRegistry,
@@ -54,7 +59,8 @@ impl<'a> ObjectResolver<'a> {
         }
     }
 
-    /// The identity of an updated or imported object. Only its tags can change it.
+    /// Returns the identity of an updated or imported object. Its cloud ID stays the same, so only
+    /// its tags can change the identity.
     pub(super) fn updated_identity(
         &mut self,
         entry: &ResourceChange,
@@ -70,15 +76,16 @@ impl<'a> ObjectResolver<'a> {
             return IdentityAfter::Unchanged;
         }
         let mut claim = self.claim(after, before.clone(), planned, row);
-        // The owner of an imported object knows it by its old tags, even if the import removes
-        // them.
+        // The stack that already manages an imported object identifies it by its current tags, so
+        // prefer those even if the import removes them.
         if entry.is_import && claim.is_ok() {
             claim = self.claim(after, before.clone(), recorded, row).or(claim);
         }
         row.change_to(claim)
     }
 
-    /// The identity of a created or renamed object, and the result if it already exists.
+    /// Returns the identity of a created or renamed object, and what the apply does if an object
+    /// with that ID already exists.
     pub(super) fn new_identity(
         &mut self,
         entry: &ResourceChange,
@@ -95,7 +102,8 @@ impl<'a> ObjectResolver<'a> {
         let identity = claim.map_or(IdentityAfter::UnknownId, |claim| {
             row.change_to_new_id(claim)
         });
-        // If the plan found the object missing, the state of another stack is outdated.
+        // If the plan found that the object no longer exists, any other stack that lists it has
+        // outdated state, so there is nothing to collide with.
         let may_exist =
             identity != IdentityAfter::Unchanged && !self.plan.vanished.contains(&entry.address);
         (identity, if may_exist { on_conflict } else { None })
@@ -122,9 +130,11 @@ impl<'a> ObjectResolver<'a> {
             .claim(&planned, self.stack.is_ignored(row.resource_id))
     }
 
-    /// The tags of an object after the apply. `None` if a gantrycd tag is unknown. A provider may
-    /// plan the whole map as unknown if it is empty, or if any one value is unknown. The
-    /// configuration then decides.
+    /// Returns an object's gantrycd tags after the apply, or `None` if they are unknown.
+    ///
+    /// A provider may plan the whole tag map as unknown if it is empty or if any one value is
+    /// unknown. In that case the tags are evaluated from the configuration. If that fails too, they
+    /// are taken to be absent, provided that the stack doesn't use gantrycd tags at all.
     fn planned_tags(&mut self, after: &ChangedObject, row: &ResolvedRow) -> Option<TagMaps> {
         if !after.has_unknown_tags {
             return Some(tag_maps(&after.row.attributes));

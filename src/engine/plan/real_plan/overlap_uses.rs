@@ -1,11 +1,14 @@
-//! Finds the slots, lists and parents of the rows of a real plan.
+//! Finds where the resources in a saved plan can overlap with those of other stacks. Different
+//! resources overlap when they share a slot (a bucket's only policy), a list (a zone's networks) or
+//! a parent (the zone that contains a record).
 //!
 //! ```hcl
 //! resource "aws_s3_bucket_policy" "logs" { bucket = var.bucket }
 //! ```
 //!
-//! The plan has the value of `bucket`. A bucket has room for one policy, which is a slot. So this
-//! resource overwrites a policy that another stack sets for the same bucket.
+//! The plan supplies the value of `bucket`. Since a bucket can only have one policy, this resource
+//! overwrites any policy that another stack sets on the same bucket. The rules themselves are
+//! applied by `OverlapFinder`, just as for a predicted plan.
 
 use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
@@ -17,8 +20,10 @@ use crate::overlaps::{OverlapFinder, OverlapRow, PlannedChange, StackConfigurati
 use super::new_objects::ObjectResolver;
 
 impl<'a> ObjectResolver<'a> {
-    /// Adds the slots, lists and parents of all rows to `resolved`. `positions` has the row of each
-    /// change. `evaluation` has the variables of the plan.
+    /// Records in `resolved` which slots, lists and parents each resource instance uses.
+    ///
+    /// `positions` holds the `RowId` of each change in the plan, in order. `evaluation` must use
+    /// the plan's variable values.
     pub(super) fn add_overlap_uses(
         &mut self,
         resolved: &mut StackPlan,
@@ -27,7 +32,8 @@ impl<'a> ObjectResolver<'a> {
     ) {
         let stack = self.stack;
         let uses_tags = self.uses_tags();
-        // The plan has the values of all variables.
+        // The plan supplies every variable, so no value depends on a default and one evaluation
+        // serves as both.
         let evaluations =
             evaluation.map(|evaluation| Evaluations::new(evaluation, evaluation, |_, _, _| false));
         let configuration = evaluations.as_ref().map(|evaluations| {
@@ -39,7 +45,8 @@ impl<'a> ObjectResolver<'a> {
         let mut uses = Vec::new();
         let mut names = Vec::new();
         for (position, resolved) in resolved.rows.iter_enumerated() {
-            // If the plan found the object missing, the state of another stack is outdated.
+            // If the plan found that the object no longer exists, any other stack that lists it has
+            // outdated state, so there is nothing to overlap with.
             if self.plan.vanished.contains(&resolved.address) {
                 continue;
             }

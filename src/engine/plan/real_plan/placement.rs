@@ -1,5 +1,6 @@
-//! Reads the arguments of an object in a real plan, and finds where in its cloud the plan creates
-//! it. No field of a plan has the account.
+//! Reads the arguments of an object in a saved plan and determines its placement: the account,
+//! region and so on in which it will be created. Predicting an ID requires the account, but a plan
+//! has no field for it.
 //!
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }
@@ -7,8 +8,9 @@
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! The ARN of the new queue needs the account. The data source shows it, because it has the same
-//! provider configuration. An applied resource or the setting `scopes` can show it too.
+//! Here the account for the new queue's ARN comes from the data source, which uses the same
+//! provider configuration. It could also come from a resource in the state or from the `scopes`
+//! setting.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -24,10 +26,10 @@ use rustc_hash::FxHashMap;
 use crate::evaluation::{Evaluation, InstanceId, PlacedProvider, PlannedObject};
 use crate::model::{StackContext, planned_argument};
 
-/// The key of a provider configuration, and a part of its placement.
+/// A provider configuration's key, such as `aws.europe`, and one part of its placement.
 type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
 
-/// Completes the objects of a plan with the configuration and the state.
+/// Fills in what a saved plan doesn't say about its objects, using the configuration and the state.
 pub(super) struct PlanPlacements<'a> {
     stack: &'a StackContext,
     keys: &'a ProviderKeys,
@@ -35,7 +37,7 @@ pub(super) struct PlanPlacements<'a> {
     recorded: RefCell<FxHashMap<KeyAndPart<'a>, Option<&'a str>>>,
 }
 
-/// The object that a change of a real plan leaves behind.
+/// An object as it will be after its change in a saved plan is applied.
 pub(super) struct ObjectInPlan<'a, 'p> {
     placements: &'a PlanPlacements<'p>,
     entry: &'a ResourceChange,
@@ -47,8 +49,8 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
         &self.entry.address.resource_type
     }
 
-    /// The planned value of an argument. Where the plan has an unknown value, the configuration may
-    /// know more.
+    /// Returns an argument's planned value. If that is unknown and not sensitive, falls back to
+    /// evaluating the configuration.
     fn argument(&self, name: &str) -> Value {
         let planned = planned_argument(self.after, name);
         if planned.is_known()
@@ -66,8 +68,9 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
         else {
             return planned;
         };
-        // A provider can plan an unknown region or zone for a block that sets none, and takes its
-        // own in the apply. It computes any other argument that is not set.
+        // If the block sets no region or zone, the provider may plan it as unknown and then use its
+        // own, so null is the right answer. Any other unset argument is computed by the provider
+        // and stays unknown.
         let behavior = ProviderRules::behavior_for(&self.after.row.provider);
         let is_placement = [PlacementPart::Region, PlacementPart::Zone]
             .into_iter()
@@ -121,13 +124,13 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
 }
 
 impl<'a> PlanPlacements<'a> {
-    /// Whether the block of a resource certainly leaves an argument to the provider.
+    /// Whether the resource's block is known to leave `argument` unset.
     pub(super) fn is_unset(&self, address: &Address, argument: &str) -> bool {
         (self.configured_argument(address, argument)).is_some_and(|value| value.is_null())
     }
 
-    /// Evaluates an argument in the block of a resource. Returns `None` if the block was not read,
-    /// or belongs to another version of its module.
+    /// Evaluates an argument in a resource's block. Returns `None` if the block wasn't loaded, or
+    /// if it may come from a different version of the module.
     fn configured_argument(&self, address: &Address, argument: &str) -> Option<Value> {
         let object = self.evaluation?.object_at(address)?;
         let node = object
@@ -152,7 +155,7 @@ impl<'a> PlanPlacements<'a> {
         }
     }
 
-    /// The object of a change after the apply. `None` if the change leaves no object behind.
+    /// Returns the object as it will be after the change, or `None` if there won't be one.
     pub(super) fn object<'s>(&'s self, entry: &'s ResourceChange) -> Option<ObjectInPlan<'s, 'a>> {
         Some(ObjectInPlan {
             placements: self,
@@ -161,7 +164,8 @@ impl<'a> PlanPlacements<'a> {
         })
     }
 
-    /// The provider configuration of a resource. If its module is not installed, the plan names it.
+    /// Finds a resource's provider configuration. If the resource's module isn't installed, falls
+    /// back to the provider key in the plan.
     fn find_provider(&self, address: &Address) -> Option<Rc<PlacedProvider>> {
         let evaluation = self.evaluation?;
         match evaluation.resource_at(address) {
@@ -173,8 +177,9 @@ impl<'a> PlanPlacements<'a> {
         }
     }
 
-    /// The value in the rows that have the same provider configuration as an address. A data source
-    /// wins, because the plan has just read it.
+    /// Infers one part of the placement from the instances in the state that use the same provider
+    /// configuration as `address`. Data sources take precedence, because the plan has just read
+    /// them.
     fn recorded_part(&self, address: &Address, part: PlacementPart) -> Option<&'a str> {
         let key = self.keys.get(address)?;
         *self
@@ -188,9 +193,12 @@ impl<'a> PlanPlacements<'a> {
             })
     }
 
+    /// Returns the value of `part` if all instances of this `mode` that use the provider
+    /// configuration `key` and record a value agree on it.
     fn common_part(&self, key: &ArcStr, mode: Mode, part: PlacementPart) -> Option<&'a str> {
-        // The plan has one key for all instances of a provider block with `for_each`. A resource or
-        // a data source can have its own region.
+        // The plan uses one key for all instances of a provider block with `for_each`, so they
+        // can't be told apart. A data source can override the region, so its region says nothing
+        // about the provider.
         if self.is_repeated(key) || mode == Mode::Data && part == PlacementPart::Region {
             return None;
         }
@@ -202,7 +210,8 @@ impl<'a> PlanPlacements<'a> {
         values.all(|value| value == first).then_some(first)
     }
 
-    /// Whether a key may stand for a provider block with `for_each`, which needs an alias.
+    /// Whether `key` may refer to a provider block with `for_each`. Such a block needs an alias, so
+    /// its key contains a dot.
     fn is_repeated(&self, key: &str) -> bool {
         let nodes = self.stack.tree.iter().flat_map(|tree| tree.nodes());
         let mut blocks = nodes.flat_map(|node| node.module.providers());

@@ -1,12 +1,13 @@
-//! Finds the names of the objects that a real plan creates in place of removed ones.
+//! Finds successors in a saved plan: new objects that another stack may find by name instead of one
+//! that the plan removes.
 //!
 //! ```hcl
 //! # The plan was made with -replace=aws_sqs_queue.jobs.
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! The new queue is a successor: a data source of another stack that asks for `jobs` finds it after
-//! the apply.
+//! The old queue is destroyed, but a data source in another stack that looks up `jobs` finds the
+//! new one after the apply. Knowing this avoids reporting that the lookup will fail.
 
 use gantrycd_identity::Address;
 use gantrycd_identity::naming::is_name_argument;
@@ -21,14 +22,15 @@ use crate::model::{
 
 use super::new_objects::ObjectResolver;
 
-/// Whether an argument names a new object. Its planned id is unknown, or still the old one.
+/// Whether an argument holds the name of a new object. ID attributes are excluded, because their
+/// planned value is either unknown or still the old ID.
 pub(super) fn is_successor_name(resource_type: &str, argument: &str) -> bool {
     is_name_argument(resource_type, argument) && !ID_ATTRIBUTES.contains(&argument)
 }
 
 impl ObjectResolver<'_> {
-    /// Lists the new and renamed objects that have the type of a removed one. `positions` has the
-    /// row of each change.
+    /// Lists the names of the new and renamed objects that have the same type as a removed one.
+    /// `positions` holds the `RowId` of each change in the plan, in order.
     pub(super) fn find_successors(
         &self,
         rows: &IndexSlice<RowId, [ResolvedRow]>,
@@ -65,7 +67,8 @@ impl ObjectResolver<'_> {
     }
 }
 
-/// The object with the name in an argument. `None` if the argument is not set.
+/// Describes `object` as a successor whose name is the value of `argument`, or returns `None` if
+/// that argument is unset. An unknown name is treated as possibly matching any lookup.
 fn to_successor(
     object: &impl PlannedObject,
     address: &Address,

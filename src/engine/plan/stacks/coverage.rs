@@ -1,4 +1,6 @@
-//! Counts the resources of one stack that are compared, and gives a reason for each other one.
+//! Counts how many of a stack's resources can be compared with other stacks, and records why the
+//! rest can't, so that reports can say what wasn't checked. The resources skipped for one reason
+//! form a *gap*.
 //!
 //! ```hcl
 //! variable "name" {}
@@ -6,12 +8,13 @@
 //! resource "aws_s3_bucket" "site" { bucket = var.name }
 //! ```
 //!
-//! If `logs` is applied and `site` is new, only `logs` is compared. `site` could be the bucket of
-//! another stack, so it counts in the gap `unknown-value`, with `var.name` as the cause.
+//! If `logs` has been applied and `site` is new, only `logs` is compared. `site` could be another
+//! stack's bucket, so it falls into the `unknown-value` gap, with `var.name` as the cause.
 //!
-//! A resource is compared if it has an identity or a key, and its next apply is predicted. The key
-//! of a new resource must also show a second resource for its object, unless that would be
-//! harmless.
+//! A row (a resource instance) is compared if its next apply can be predicted and it has either an
+//! identity or an overlap key, which matches up resources that write to the same thing, such as one
+//! bucket's policy. For a new resource, the key must also be able to detect a second resource for
+//! the same object, unless a second one would be harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,28 +35,30 @@ use crate::model::{
     UnidentifiedInstances, overlap_uses_of_row,
 };
 
-/// The coverage of one stack, if its state is current.
+/// How much of one stack can be compared, assuming that its state is up to date.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct StackCoverage {
     pub compared: usize,
     pub gaps: BTreeMap<GapReason, GapExtent>,
-    /// The types of the resources in these gaps.
+    /// The types of the resources counted in `gaps`.
     pub uncompared_types: BTreeSet<ArcStr>,
-    /// The compared rows that the next apply may replace. Those that other stacks need are a gap.
+    /// Compared resource instances that the next apply may or may not replace. Each is reported as
+    /// not checked if another stack depends on it.
     pub uncertain_rows: Vec<(RowId, Address)>,
-    /// The contents whose state hides the name of their parent. They are a gap while another stack
-    /// removes such a parent.
+    /// Child resources whose parent's name is hidden in the state. They are reported as not checked
+    /// when another stack removes a parent of that kind.
     pub hidden_parents: Vec<(RuleId, Address)>,
 }
 
-/// The resources and modules that are not compared for one reason.
+/// The resources and modules that couldn't be compared for one particular reason.
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
 pub struct GapExtent {
-    /// A module without known resources counts as one.
+    /// The number of resource instances. A module whose resources are unknown is counted as one.
     pub resources: usize,
-    /// The module calls that were not read, with the root modules of Terragrunt units.
+    /// The number of modules that couldn't be loaded, including the root modules of Terragrunt
+    /// units.
     pub modules: usize,
-    /// The variables, files, providers, scopes or types that cause the gap.
+    /// The variables, files, providers, scopes or resource types responsible for the gap.
     pub causes: BTreeSet<Box<str>>,
 }
 
@@ -65,12 +70,12 @@ impl GapExtent {
     }
 }
 
-/// The coverage of one resource.
+/// Whether a resource can be compared with those of other stacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ResourceCoverage {
     Compared,
     NotCompared(GapReason),
-    /// It has nothing to compare, or the user opts it out.
+    /// The resource isn't counted, because there is nothing to compare or the user opted it out.
     LeftOut,
 }
 
@@ -125,7 +130,8 @@ impl StackCoverage {
         if let Some(gap) = coverage.gaps.get_mut(&GapReason::UnknownEndpoint) {
             endpoints.iter().for_each(|key| gap.add_cause(key.as_str()));
         }
-        // A real plan has all modules, files and variables.
+        // These gaps don't apply to a saved plan, since Terraform had every module, file and
+        // variable.
         if let Some(tree) = stack.tree.as_deref()
             && stack.plan.is_none()
         {
@@ -151,7 +157,8 @@ impl StackCoverage {
             ResourceCoverage::Compared => self.compared += count,
             ResourceCoverage::NotCompared(reason) => {
                 self.add_resources(reason, stack.resource_type(instances.block), count);
-                // An instance with another key, such as that of its parent, has a row.
+                // `count` excludes instances that have a row because of an overlap key, such as
+                // their parent's. The causes apply to those too.
                 let mut rows = stack.rows_of_resource(instances.block);
                 let is_in_gap = |row| stack.row_coverage(row, registry).gap() == Some(reason);
                 if reason == instances.gap.reason && (count > 0 || rows.any(is_in_gap)) {
@@ -221,7 +228,8 @@ impl StackCoverage {
         let modules = modules.filter(|module| seen.insert(Arc::as_ptr(module)));
         for module in modules {
             let mut paths: Vec<_> = find_broken_files(module).map(|file| &file.path).collect();
-            // The workspace lists only the unreadable files of the user.
+            // The workspace already reports the user's own unreadable files, but not those in
+            // downloaded modules.
             let lacks_file = module.missing_files == Some(MissingFiles::Unreadable);
             if lacks_file && paths.is_empty() && !is_editable(&module.directory) {
                 paths.push(&module.directory);
@@ -235,6 +243,7 @@ impl StackCoverage {
 }
 
 impl Stack {
+    /// Decides whether a resource instance can be compared with other stacks, and if not, why.
     pub fn row_coverage(&self, id: RowId, registry: &IdentityRegistry) -> ResourceCoverage {
         let row = &self.rows[id];
         let record = self.record(id);
@@ -242,11 +251,12 @@ impl Stack {
         if row.address.mode == Mode::Data || is_deposed || self.is_ignored(row.resource_id) {
             return ResourceCoverage::LeftOut;
         }
-        // Its cluster alone does not show a second resource for the same object.
+        // Knowing which cluster or server a resource is on isn't enough to detect a second resource
+        // for the same object.
         let uses = overlap_uses_of_row(&self.overlap_uses, id)
             .iter()
             .filter(|used| !used.rule().is_for_host() && !used.is_further_key());
-        // Nor does the parent of a new resource.
+        // For a new resource, knowing its parent isn't enough either.
         let is_untested = record.is_none() && !has_harmless_second(&row.address.resource_type);
         let uses = uses.filter(|used| !is_untested || used.rule().finds_second_resource());
         let has_id = row.recorded_claim().or(row.predicted_claim()).is_some()
@@ -264,7 +274,7 @@ impl Stack {
                     return ResourceCoverage::LeftOut;
                 }
                 (Support::NoRules, _) => {
-                    // Terraform 0.12 recorded `provider.aws` in place of a source.
+                    // Terraform 0.12 recorded `provider.aws` instead of a source address.
                     let is_legacy = !source.contains('/')
                         && ProviderRules::for_type(resource_type).has_identities();
                     let reason = if is_legacy {
@@ -288,7 +298,8 @@ impl Stack {
             };
         }
         let gap = match row.extras.uncertainty.as_ref().map(Uncertainty::gap) {
-            // A value would not help a resource that lacks an id or a key.
+            // Prefer the earlier reason, since supplying a value wouldn't help a resource that has
+            // no ID or key.
             Some(GapReason::UnknownValue) => gap.or(Some(GapReason::UnknownValue)),
             Some(unread) => Some(unread),
             None => gap.or_else(|| *self.key_gaps.by_row.get(&id)?),
@@ -300,7 +311,8 @@ impl Stack {
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }
 
-    /// The gap of a new row that no key compares.
+    /// Explains why a new resource instance with no identity or usable key isn't compared. Returns
+    /// `None` if it needs no comparison.
     fn explain_new_row(&self, row: &ResolvedRow) -> Option<GapReason> {
         let instances = row.resource_id.and_then(|id| self.find_unidentified(id));
         let reason = instances.map_or(GapReason::NoRule, |it| it.gap.reason);
@@ -314,13 +326,15 @@ impl Stack {
         Some(&self.unidentified[position.ok()?])
     }
 
-    /// Whether an import counts as a gap, because it may not read an argument of its block. Without
-    /// a state, the import is probably applied, and the stack has a gap anyway.
+    /// Whether an import is reported as not checked because it may fail to read an argument that
+    /// its block sets. Without state this is false: the import has probably been applied already,
+    /// and the missing state is reported anyway.
     fn is_unconfirmed(&self, import: &PendingImport) -> bool {
         !import.risks.unconfirmed.is_empty() && self.knows_all_rows()
     }
 
-    /// The coverage of the new instances of a block that have no row.
+    /// Returns the coverage of a block's new instances that have no row because their identity is
+    /// unknown.
     pub fn block_coverage(&self, id: ResourceId, registry: &IdentityRegistry) -> ResourceCoverage {
         let instances = match self.find_unidentified(id) {
             Some(instances) if !self.is_ignored(Some(id)) && !instances.are_opted_out => instances,
@@ -339,7 +353,7 @@ impl Stack {
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }
 
-    /// Why some instance of a block isn't compared.
+    /// Returns the reason that some instance of a block isn't compared, if there is one.
     pub fn find_block_gap(
         &self,
         block: ResourceId,
@@ -350,7 +364,8 @@ impl Stack {
         of_new_instances.or_else(|| rows.find_map(|row| self.row_coverage(row, registry).gap()))
     }
 
-    /// Whether a resource type manages anything outside of its state, unlike `null_resource`.
+    /// Whether a resource type manages anything outside the state, which `null_resource`, for
+    /// example, doesn't.
     pub fn has_objects(&self, resource_type: &str, registry: &IdentityRegistry) -> bool {
         let source = self.provider_source(None, resource_type);
         !matches!(
@@ -371,7 +386,8 @@ impl Stack {
         self.resource(id).base().block().label().unwrap_or_default()
     }
 
-    /// The provider of a new resource. If its block does not show it, the type does.
+    /// Returns a new resource's provider source address. If the configuration doesn't determine it,
+    /// it is inferred from the resource type.
     fn provider_source(&self, block: Option<ResourceId>, resource_type: &str) -> ArcStr {
         let configured = block.and_then(|id| {
             let module = &self.tree.as_ref()?.nodes()[id.module_node].module;
@@ -388,19 +404,20 @@ impl Stack {
     }
 }
 
-/// Whether a second resource of this type with the same arguments does no harm.
+/// Whether it is harmless to declare a second resource of this type with the same arguments.
 fn has_harmless_second(resource_type: &str) -> bool {
     ResourceType::find(resource_type).second_resource.is_some()
 }
 
-/// Returns the gap of a new resource, if it has one. A new resource needs no rule if a second one
-/// would do no harm.
+/// Returns `reason`, unless it is `NoRule` for a type whose duplicates are harmless and which
+/// therefore needs no rule.
 fn unless_harmless(reason: GapReason, resource_type: &str) -> Option<GapReason> {
     (reason != GapReason::NoRule || !has_harmless_second(resource_type)).then_some(reason)
 }
 
-/// Finds the files of a module that have syntax errors. Parsing a whole downloaded module is slow,
-/// so only its data sources are checked here. A broken resource has its own gap.
+/// Finds the files in a module that are incomplete or have syntax errors. Fully parsing a
+/// downloaded module is slow, so only its data source bodies are checked here. A broken resource
+/// block is reported separately.
 fn find_broken_files(module: &Module) -> impl Iterator<Item = &Arc<ConfigFile>> {
     let files = module.files.iter().filter(|file| {
         !file.is_complete() || is_editable(&file.path) && !file.syntax_errors().is_empty()
@@ -409,7 +426,8 @@ fn find_broken_files(module: &Module) -> impl Iterator<Item = &Arc<ConfigFile>> 
     files.chain(readers.map(|(_, block)| &block.base().file))
 }
 
-/// Why a row has no identity, now or after the next apply.
+/// Returns the reason that a resource instance has no identity, either after the next apply or in
+/// the state.
 fn refusal(row: &ResolvedRow) -> Option<&NoIdentity> {
     match (&row.change.identity_after, &row.claim) {
         (IdentityAfter::Changed(Err(reason)), _) | (_, Some(Err(reason))) => Some(reason),
@@ -417,7 +435,7 @@ fn refusal(row: &ResolvedRow) -> Option<&NoIdentity> {
     }
 }
 
-/// The usual name of the provider of a type.
+/// Returns a resource type's prefix, which is usually the provider name: `aws` for `aws_vpc`.
 fn first_word(resource_type: &str) -> &str {
     resource_type.split('_').next().unwrap_or_default()
 }

@@ -1,6 +1,7 @@
-//! Answers a user's questions about the values in a stack. They need no plan.
+//! Evaluates individual expressions in a stack, for features that show values to the user.
 //!
-//! For example, a hover over `local.name` evaluates that local, and predicts no change.
+//! For example, hovering over `local.name` only requires evaluating that local value. These queries
+//! don't predict any resource changes, so a `LazyStack` can answer them without being planned.
 
 use gantrycd_identity::ModulePath;
 use gantrycd_inputs::config::ConfigFile;
@@ -14,13 +15,14 @@ use crate::evaluation::{BlockInstances, Evaluation, InspectedExpression, Inspect
 use super::lazy_stack::LazyStack;
 
 impl LazyStack {
-    /// Whether one of its blocks reads the outputs of a state.
+    /// Whether the stack has a block that reads another state's outputs, such as
+    /// `terraform_remote_state`.
     pub fn has_state_readers(&self) -> bool {
         self.evaluation_context().state_readers().next().is_some()
     }
 
-    /// The values of an expression in the first `limit` instances of a module node. `unit_inputs`
-    /// have the marks of the secrets that Terragrunt passes.
+    /// Evaluates an expression in the first `limit` instances of the module `node`. `unit_inputs`
+    /// holds the Terragrunt inputs, with their secrets marked.
     pub fn inspect(
         &self,
         node: NodeId,
@@ -36,8 +38,9 @@ impl LazyStack {
             .unwrap_or_default()
     }
 
-    /// Makes the value of an expression of the stack's unit agree with its module: adds the outputs
-    /// of its dependencies, and hides the inputs that the module passes on as secrets.
+    /// Completes the value of an expression in the stack's Terragrunt unit, so that it matches what
+    /// the module sees. Fills in dependency outputs, and redacts inputs that the module passes on
+    /// as secrets.
     pub fn complete_unit_value(
         &self,
         (file, expression): (&ConfigFile, &Expression),
@@ -58,8 +61,8 @@ impl LazyStack {
         value.hidden_by_content(&list_marked_texts(&inputs))
     }
 
-    /// The instances of a call in the module of `caller`, even if the called module was not read.
-    /// `None` if they are unknown.
+    /// Returns the path of every instance of the module call `name` in module `caller`, or `None`
+    /// if the instances are unknown. This works even if the called module wasn't loaded.
     pub fn call_instances(&self, caller: NodeId, name: &str) -> Option<Vec<ModulePath>> {
         let context = self.evaluation_context();
         let evaluation = Evaluation::new(self.tree.as_ref()?, &self.input_variables, &context);

@@ -1,15 +1,17 @@
-//! A stack that is planned when it is first needed.
+//! Defers planning a stack (working out what its next apply does) until the plan is needed, which
+//! keeps large workspaces fast.
 //!
-//! If the files and the state of `network` are the same as in the last `check`, the cache has its
-//! results. It is planned only if, for example, a finding must describe its VPC.
+//! If the files and state of `network` haven't changed since the last `check`, its results come
+//! from the cache. It is only planned if, for example, a finding has to describe its VPC.
 //!
-//! Each version of a stack is analysed once. Only these reasons plan an unedited one again, and
-//! `check --stats` counts each plan:
+//! Each version of a stack is analyzed once. An unedited stack is only planned again for the
+//! following reasons, and `check --stats` counts every plan:
 //!
-//! - A finding or a fix describes it.
-//! - An apply removes an id that it has.
-//! - An output or a parameter that it reads gets another value.
-//! - It shares its state address with another stack, or names another stack's object by a short id.
+//! - A finding or a fix describes the stack.
+//! - An apply removes an object whose ID the stack refers to.
+//! - An output or parameter that the stack reads changes its value.
+//! - The stack shares its state address with another stack, or refers to another stack's object by
+//!   a short ID.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -25,44 +27,47 @@ use crate::model::{DataFiles, ProviderLogin, QueryCache, ScopeKey, Stack, StackC
 use super::outline::StackOutline;
 use super::planning::plan_in_context;
 
-/// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned
-/// until a query needs its rows.
+/// A stack's inputs and outline, plus a plan that is computed on demand. If the outline was cached,
+/// the stack stays unplanned until a query needs its resource instances.
 #[derive(Clone)]
 pub struct LazyStack {
     input: StackInput,
     pub outline: StackOutline,
-    /// Stands for everything that its plan and its summary read. `None` if its results cannot be
-    /// cached.
+    /// A hash of everything that the stack's plan and summary depend on. `None` if its results
+    /// can't be cached.
     pub digest: Option<Digest>,
-    /// The number of read paths that the digest covers.
+    /// How many paths in the read log `digest` covers.
     digested_paths: usize,
     planning: Planning,
-    /// The results of slow queries. The cache can have them without a plan.
+    /// Memoized results of slow queries. They can be loaded from the cache without planning the
+    /// stack.
     pub query_cache: Arc<QueryCache>,
 }
 
 #[derive(Clone)]
 enum Planning {
     Done(Arc<Stack>),
-    /// It keeps all that the plan has read from the disk. So a later plan has the same result.
+    /// The stack is planned on first use. Whatever its cached plan read from disk is kept here, so
+    /// that planning it later produces the same result.
     Deferred {
         registry: Arc<IdentityRegistry>,
-        /// `None` if no earlier plan has read it.
+        /// The Terraform or OpenTofu and provider versions that the cached plan used. `None` if
+        /// there is no cached plan.
         toolchain: Option<Toolchain>,
         files: PinnedFiles,
         stack: OnceLock<Arc<Stack>>,
     },
 }
 
-/// The files that the cached plan of a stack has read, as they were then.
+/// The files that a stack's cached plan read, with the contents they had at the time.
 #[derive(Clone, Default)]
 pub struct PinnedFiles {
-    /// `None` if its expressions have read no file.
+    /// The files that the stack's expressions read, or `None` if there were none.
     pub overlay: Option<Overlay>,
     pub data_files: DataFiles,
 }
 
-/// The fields of the input can be used without a plan.
+/// Exposes the input's fields, which are available without planning the stack.
 impl Deref for LazyStack {
     type Target = StackInput;
 
@@ -94,7 +99,8 @@ impl LazyStack {
         Self::new(input, outline, Some(digest), planning)
     }
 
-    /// A stack that was never planned with these inputs. `outline` belongs to an earlier version.
+    /// Creates a stack that has never been planned with these inputs. `outline` comes from an
+    /// earlier version of the stack.
     pub fn unplanned(
         input: StackInput,
         outline: StackOutline,
@@ -125,7 +131,7 @@ impl LazyStack {
         }
     }
 
-    /// Plans the stack if that has not happened yet.
+    /// Returns the planned stack, planning it first if necessary.
     pub fn force(&self) -> &Arc<Stack> {
         match &self.planning {
             Planning::Done(stack) => stack,
@@ -146,7 +152,7 @@ impl LazyStack {
         }
     }
 
-    /// Its inputs, with the files as its plan has read them.
+    /// Returns the stack's inputs, with files pinned to the contents that its cached plan saw.
     pub fn pinned_input(&self) -> StackInput {
         let mut input = self.input.clone();
         if let Planning::Deferred { files, .. } = &self.planning
@@ -164,7 +170,7 @@ impl LazyStack {
         }
     }
 
-    /// The same stack without its unpacked rows.
+    /// Packs the planned stack's rows into their compact encoding to save memory.
     pub fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
         if let Planning::Done(stack) = self.planning {
             let stack = Arc::unwrap_or_clone(stack).into_packed(registry);
@@ -173,7 +179,8 @@ impl LazyStack {
         self
     }
 
-    /// The same plan with the date of the latest fetch. `input` must equal its own.
+    /// Returns the same stack with the state fetch time from `input`, without planning it again.
+    /// `input` must otherwise equal the stack's own input.
     pub fn with_date_of(self: &Arc<Self>, input: &StackInput) -> Arc<Self> {
         if self.copied_at() == input.copied_at() {
             return self.clone();
@@ -184,7 +191,8 @@ impl LazyStack {
         })
     }
 
-    /// The same plan for inputs with the same content.
+    /// Returns a copy that uses `input` but keeps the existing plan. The old and new inputs must
+    /// have the same contents.
     pub fn with_input(&self, mut input: StackInput) -> Arc<Self> {
         input.read_log = self.read_log.clone();
         let mut renewed = Self {
@@ -202,38 +210,39 @@ impl LazyStack {
         renewed.into()
     }
 
-    /// Drops the parsed bodies of its root module, unless the user is editing the stack.
+    /// Frees the parsed block bodies of the root module, unless the user is editing the stack.
     pub fn drop_inactive_bodies(&self) {
         if self.if_planned().is_none_or(|stack| stack.rows.is_packed()) {
             self.drop_root_bodies();
         }
     }
 
-    /// The number of its rows that are in memory.
+    /// The number of rows that are currently unpacked in memory.
     pub fn unpacked_row_count(&self) -> usize {
         let of_state = self.state.as_ref().map(|it| it.file.rows.unpacked_count());
         let of_stack = self.if_planned().map(|it| it.unpacked_row_count());
         of_state.max(of_stack).unwrap_or(0)
     }
 
-    /// Whether both versions of a stack lose, move and doubt the same rows.
+    /// Whether two versions of a stack have the same state, and agree on which resource instances
+    /// are removed, moved or uncertain.
     pub fn has_same_changes(&self, other: &Self) -> bool {
         self.has_same_state(other) && self.outline.changes == other.outline.changes
     }
 
-    /// Whether planning with these inputs would give the same result.
+    /// Whether planning the stack with `other` would produce the same result.
     pub fn has_same_inputs(&self, other: &StackInput) -> bool {
         self.input == *other && self.file_dependencies_unchanged()
     }
 
-    /// Sets the digest under which the results of the stack are cached. The digest must cover all
-    /// files that the stack has read so far.
+    /// Sets the digest under which the stack's results are cached. It must cover every file that
+    /// the stack has read so far.
     pub fn set_digest(&mut self, digest: Option<Digest>) {
         self.digest = digest;
         self.digested_paths = self.read_log.path_count();
     }
 
-    /// Whether a query has read a file that the digest does not cover.
+    /// Whether a query has read a file that `digest` doesn't cover.
     pub(crate) fn has_read_further_files(&self) -> bool {
         self.read_log.path_count() > self.digested_paths
     }
@@ -248,7 +257,8 @@ impl LazyStack {
         has_same_toolchain && self.read_log.is_unchanged()
     }
 
-    /// The files outside of the configuration in which its findings can be located.
+    /// Returns the data files, such as decoded YAML, in which the stack's findings can be located.
+    /// `None` if there are none.
     pub fn data_files(&self) -> Option<&DataFiles> {
         let files = match &self.planning {
             Planning::Done(stack) => &stack.footprint.data_files,
@@ -257,17 +267,20 @@ impl LazyStack {
         (!files.is_empty()).then_some(files)
     }
 
-    /// The context with the facts from its state. It needs no plan.
+    /// Builds the stack's context, including the facts derived from its state, without planning the
+    /// stack.
     pub fn context(&self) -> StackContext {
         StackContext::new(self.pinned_input(), self.if_planned().map(|it| &it.context))
     }
 
-    /// The context for an evaluation that needs no plan.
+    /// Builds a cheaper context for evaluating expressions, which skips the facts derived from the
+    /// state.
     pub fn evaluation_context(&self) -> StackContext {
         StackContext::without_observed_types(self.pinned_input())
     }
 
-    /// How the provider configurations of its root module log in. It needs no plan.
+    /// Returns the credential settings of the root module's provider configurations, without
+    /// planning the stack.
     pub fn logins(&self) -> &[ProviderLogin] {
         self.query_cache.get_or_init::<Box<[ProviderLogin]>>(|| {
             let Some(tree) = &self.input.tree else {
@@ -278,8 +291,9 @@ impl LazyStack {
         })
     }
 
-    /// The login of the provider configuration that a block uses. Without an address, as for the
-    /// input of an unread module, that is the default configuration.
+    /// Returns the credential settings of the provider configuration that the block at `address`
+    /// uses. Without an address, as for the input of a module that wasn't loaded, the default
+    /// configuration is used.
     pub fn find_login(&self, provider: &str, address: Option<&Address>) -> Option<&ProviderLogin> {
         let mut logins = self
             .logins()
@@ -302,8 +316,8 @@ impl LazyStack {
         logins.find(|it| it.key == key)
     }
 
-    /// The digest of the stack for the key of a cached result. `None` if a result that depends on
-    /// this stack must not be cached.
+    /// Returns the stack's digest for use in a cache key, or `None` if results that depend on this
+    /// stack must not be cached.
     pub fn cacheable_digest(&self) -> Option<Digest> {
         if self.has_read_further_files() {
             None

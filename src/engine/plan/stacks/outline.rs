@@ -1,6 +1,7 @@
-//! The few results of a stack that queries about the whole workspace need.
+//! Condenses a stack's plan into a few cached counts and flags, so that workspace-wide queries can
+//! rule out most stacks without planning them.
 //!
-//! For example, a search for destroyed databases can skip each stack whose outline says that its
+//! For example, the check for destroyed databases can skip every stack whose outline says that its
 //! next apply loses no data.
 
 use std::collections::BTreeSet;
@@ -15,35 +16,35 @@ use crate::moves::MoveFingerprints;
 
 use super::coverage::StackCoverage;
 
-/// The counts and flags that sum up the plan of a stack. They are cached, so a query that reads
-/// them plans no stack.
+/// Counts and flags that summarize a stack's plan. They are cached, so reading them doesn't require
+/// planning the stack.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct StackOutline {
-    /// All realms of its rows after the next apply.
+    /// The realms that the stack's resource instances will have after the next apply.
     pub realms: BTreeSet<Realm>,
     /// See [`Stack::realms_without_row`].
     pub realms_without_row: BTreeSet<Box<str>>,
-    /// The managed resources of supported providers that have neither an identity nor a slot, and
-    /// do not opt out.
+    /// The number of managed resource instances that have neither an identity nor a slot (such as a
+    /// bucket's only policy) to compare. Excludes unsupported providers and instances that opt out.
     pub rows_not_compared: usize,
-    /// The number of recorded rows with an identity.
+    /// The number of resource instances in the state that have an identity.
     pub recorded_claims: usize,
-    /// Whether a resource in its state has no identity because of a malformed realm.
+    /// Whether a malformed realm leaves some resource in the state without an identity.
     pub has_malformed_realms: bool,
-    /// Whether the next apply keeps the object of a recorded resource.
+    /// Whether the next apply keeps at least one object that is in the state.
     pub keeps_objects: bool,
-    /// Whether the next apply removes the object of a row.
+    /// Whether the next apply removes at least one object.
     pub removes_objects: bool,
-    /// Whether an edited argument replaces one of them.
+    /// Whether a changed argument forces some object to be replaced.
     pub has_replacements: bool,
-    /// Whether one of these objects has contents.
+    /// Whether the next apply destroys or replaces an object that holds data.
     pub loses_data: bool,
-    /// Whether no new object replaces one of those.
+    /// Whether the next apply destroys an object that holds data, without creating a replacement.
     pub destroys_data: bool,
-    /// Whether the next apply imports an object, and replaces it or overwrites its secret.
+    /// Whether the next apply imports an object and then replaces it or overwrites its secret.
     pub has_harmful_imports: bool,
-    /// Stands for the losses, the new addresses and the doubts of its rows. If an edit leaves it
-    /// equal, the comparison with the older revision needs no plan of that.
+    /// A hash of which resource instances are removed, moved or uncertain. If an edit leaves it
+    /// unchanged, the base revision can be compared with this one without being planned.
     pub changes: Option<Digest>,
     pub move_fingerprints: MoveFingerprints,
     pub coverage: StackCoverage,
@@ -130,7 +131,7 @@ fn digest_changes(stack: &Stack) -> Digest {
             builder.add((id, &row.address, has_block, change));
         }
     }
-    // A row can also lose a name or a key, and keep its object.
+    // A resource can also lose a name or an overlap key while its object remains.
     builder.add(stack.losing_rows().collect::<Vec<_>>());
     builder.build()
 }

@@ -1,4 +1,5 @@
-//! Finds the rows of a reader whose results need a part of an output that may change.
+//! Finds the resource instances in a downstream stack whose predictions depend on an upstream
+//! output that may change.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket_policy" "logs" {
@@ -6,8 +7,9 @@
 //! }
 //! ```
 //!
-//! The bucket of this new policy is known only from the state of `storage`, whose next apply may
-//! change the output. A second plan without that value shows which results rest on it.
+//! This new policy's bucket is only known from the state of `storage`, whose next apply may change
+//! the output. To see which predictions rely on that value, the stack is planned again without it
+//! and the two plans are compared.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +22,8 @@ use crate::model::{Stack, overlap_uses_of_row};
 use super::planning::plan_stack;
 
 impl Stack {
-    /// The rows that would lose a planned id, key or removal if the stack knew only `states`.
+    /// Returns the resource instances whose predicted identity, lookup, overlap key or removal
+    /// would no longer be known if the stack could only read `states`.
     pub fn find_rows_that_need_outputs(
         &self,
         states: ReadableStates,
@@ -46,7 +49,8 @@ impl Stack {
     }
 }
 
-/// Whether a row has all results of the `wanted` row that can conflict with another stack.
+/// Whether the first row has every prediction of the `wanted` row that could conflict with another
+/// stack.
 fn has_results_of((stack, id): (&Stack, RowId), (wanted, wanted_id): (&Stack, RowId)) -> bool {
     let row = &stack.rows[id];
     let wanted_row = &wanted.rows[wanted_id];

@@ -1,7 +1,9 @@
-//! Plans a stack: its rows, its reads and its outputs.
+//! The entry point for planning a stack: works out what its next apply does to each row (a resource
+//! instance) and output, and what it reads from other stacks.
 //!
-//! The change of each resource comes from a saved plan of Terraform if the user passes one, and
-//! otherwise from the prediction. A state without `.tf` files keeps its recorded identities.
+//! The changes come from a saved Terraform plan if the user supplies one, and are otherwise
+//! predicted from the configuration and the state. A stack with state but no `.tf` files keeps the
+//! identities in its state.
 
 use gantrycd_base::work::Work;
 use gantrycd_identity::IdentityRegistry;
@@ -17,7 +19,7 @@ use crate::predict::{Planner, with_planner};
 use crate::real_plan::{resolve_outputs, resolve_rows};
 use crate::uses::{find_ended_names, find_new_reads};
 
-/// Plans a stack. `before` is the same stack before an edit.
+/// Plans a stack. `before` is its previous version, whose state-derived facts can be reused.
 pub fn plan_stack(input: StackInput, registry: &IdentityRegistry, before: Option<&Stack>) -> Stack {
     let context = StackContext::new(input, before.map(|stack| &stack.context));
     plan_in_context(context, registry)
@@ -26,7 +28,8 @@ pub fn plan_stack(input: StackInput, registry: &IdentityRegistry, before: Option
 pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) -> Stack {
     Work::Plans.add(1);
     if stack.tree.as_ref().is_some_and(|tree| tree.has_tofu_files) {
-        // The tree depends on the tool, so a change of the tool must be noticed.
+        // Which files are in the module tree depends on whether Terraform or OpenTofu is used.
+        // Reading the tool records that dependency.
         stack.tool();
     }
     let mut plan = with_planner(&stack, registry, |it| plan_configuration(it, registry))
@@ -57,7 +60,8 @@ fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> Stac
     plan_remote_states(evaluations, &mut plan);
     plan.provider_configs.extend(planner.provider_configs());
     plan.footprint = evaluations.take_footprint();
-    // An unknown value in these leaves no resource out, so it must not become a gap.
+    // These come after `take_footprint` because an unknown value here doesn't stop any resource
+    // from being compared, and so must not be reported as not checked.
     plan.provider_places = evaluations.list_provider_places();
     plan.read_parameters = evaluations.with_defaults.list_read_parameters();
     plan.ended_names = find_ended_names(evaluations, &plan);
@@ -90,7 +94,7 @@ fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> Stac
     let mut finder = OverlapFinder::new(stack, registry, None);
     for (id, record) in stack.records_enumerated() {
         let mut row = ResolvedRow::recorded(registry, record, None, record.is_ignored_by_comment());
-        // Only a stack with a directory is expected to have a configuration.
+        // External and state-only stacks aren't expected to have a configuration.
         if !matches!(
             stack.origin,
             StackOrigin::External { .. } | StackOrigin::StateOnly(_)

@@ -1,8 +1,8 @@
-//! Finds every state that a data source may read. Unlike a dependency, this also counts blocks that
-//! opt out or have no instance.
+//! Finds every state that a data source such as `terraform_remote_state` might read. Unlike the
+//! dependency analysis, this includes blocks that opt out or have no instances.
 //!
-//! For example, a `terraform_remote_state` block with `count = 0` reads nothing, but the references
-//! to it still name the outputs of one state.
+//! For example, a `terraform_remote_state` block with `count = 0` reads nothing, but references to
+//! it still name the outputs of a particular state.
 
 use gantrycd_identity::InstanceKey;
 use gantrycd_inputs::config::MergedBlock;
@@ -14,16 +14,17 @@ use crate::evaluation::{
 
 use super::lazy_stack::LazyStack;
 
-/// The state of one instance of a data source.
+/// What is known about the state that one data source instance reads.
 pub enum PossibleState {
     Known(StateAddress),
-    /// The address has `*` for each unknown part.
+    /// The address is only partly known, with `*` for each unknown part.
     Matching(StateAddress),
     Any,
 }
 
 impl LazyStack {
-    /// The state for each key of a block in the module of `node`. `None` stands for all keys.
+    /// Returns the state that each instance of `block` in the module `node` may read, by instance
+    /// key. A key of `None` applies to all instances.
     pub fn possible_states(
         &self,
         node: NodeId,

@@ -1,15 +1,16 @@
-//! Hides the ids that reveal a sensitive name. A state or a plan marks the name, but not the ARN
-//! that contains it.
+//! Redacts IDs that would reveal a sensitive name. State files and plans mark the name as
+//! sensitive, but not the ARN that contains it.
 //!
 //! ```hcl
 //! variable "customer" { sensitive = true }
 //! resource "aws_s3_bucket" "export" { bucket = "export-${var.customer}" }
 //! ```
 //!
-//! A finding about `arn:aws:s3:::export-acme` would write the customer into the log of a pipeline.
+//! A finding about `arn:aws:s3:::export-acme` would leak the customer's name into the CI log.
 //!
-//! The analysis needs these ids to find the harm. So both programs remove them from their finished
-//! output, which covers every check and every format. Code that shortens an id must hide it first.
+//! The analysis needs these IDs to find breaking changes, so the CLI and the language server remove
+//! them from their final output, which covers every check and format. Code that shortens an ID must
+//! redact it first, or it will no longer match.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -27,16 +28,16 @@ use crate::model::Stack;
 use super::lazy_stack::LazyStack;
 use super::stack_list::Stacks;
 
-/// The characters that the id of a Terraform identity encodes in its values.
+/// The characters that are percent-encoded in the values of an ID built from a Terraform identity.
 const ENCODED_IN_IDS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'&').add(b'=');
 
-/// The recorded ids of one stack that have a sensitive name.
+/// The IDs in one stack's state that belong to objects with a sensitive name.
 #[derive(Serialize, Deserialize)]
 pub(super) struct SensitiveIds(Box<[ArcStr]>);
 
 impl SensitiveIds {
     pub(super) fn find(stack: &Stack) -> Self {
-        // Most states have none, and their rows can stay packed.
+        // Most states have no sensitive names, so avoid unpacking their rows.
         if !has_sensitive_names(stack) {
             return Self(Box::default());
         }
@@ -46,8 +47,8 @@ impl SensitiveIds {
             let identities = row.objects().into_iter().flatten();
             let discovered = identities.filter(|it| it.origin != IdOrigin::Declared);
             let attributes = &record.row.attributes;
-            // `explain` also shows the ids that no rule has accepted. A bare one may be an ordinary
-            // word.
+            // `explain` also shows IDs that no identity rule accepted. Only take those with a
+            // slash, since a bare ID may be an ordinary word.
             let further = ["id", "self_link"]
                 .into_iter()
                 .filter_map(|name| attributes.text(name));
@@ -70,7 +71,8 @@ pub(super) fn has_sensitive_names(stack: &StackInput) -> bool {
 }
 
 impl LazyStack {
-    /// The recorded ids with a sensitive name. They are a part of the summary.
+    /// Returns the IDs in the state whose objects have a sensitive name. They are cached as part of
+    /// the `StackSummary`.
     pub fn sensitive_ids(&self) -> &[ArcStr] {
         if !has_sensitive_names(self) {
             return &[];
@@ -87,7 +89,8 @@ impl Stacks {
         if let Some(known) = self.redaction.get() {
             return known;
         }
-        // Planning can run other tasks on this thread, so it must not hold the lock.
+        // Compute this outside `get_or_init`: planning may run other tasks on this thread, so it
+        // must not hold the lock.
         let recorded = self.iter_lazy().flat_map(|stack| stack.sensitive_ids());
         let ids = recorded
             .map(|id| id.as_str().into())
@@ -96,8 +99,8 @@ impl Stacks {
         self.redaction.get_or_init(|| redaction)
     }
 
-    /// Finds the ids that contain a sensitive name of a real plan. A real plan marks bare names.
-    /// These can be ordinary words, so only the ids around them are hidden.
+    /// Finds the IDs that contain a name which a saved plan marks as sensitive. The names
+    /// themselves may be ordinary words, so only the IDs containing them are redacted.
     fn find_ids_with_planned_names(&self) -> Vec<Cow<'_, str>> {
         let plans = self.iter_lazy().filter_map(|stack| stack.saved_plan());
         let names = plans.flat_map(|plan| &plan.sensitive_names).cloned();
@@ -115,7 +118,8 @@ impl Stacks {
     }
 }
 
-/// Finds the texts to hide. `None` if there are none. Cheap to clone.
+/// Finds and replaces sensitive IDs in output. Holds `None` if there is nothing to redact. Cheap to
+/// clone.
 #[derive(Clone)]
 pub struct Redaction(Option<AhoCorasick>);
 
@@ -124,7 +128,7 @@ impl Redaction {
         if texts.is_empty() {
             return Self(None);
         }
-        // Azure writes one id in several cases.
+        // Azure spells the same ID with different capitalization.
         let finder = AhoCorasick::builder()
             .ascii_case_insensitive(true)
             .match_kind(MatchKind::LeftmostLongest)
@@ -136,12 +140,12 @@ impl Redaction {
         self.0.is_none()
     }
 
-    /// Whether a text has a sensitive id.
+    /// Whether `text` contains a sensitive ID.
     pub fn matches(&self, text: &str) -> bool {
         self.0.as_ref().is_some_and(|finder| finder.is_match(text))
     }
 
-    /// Replaces each sensitive id in a text with a placeholder.
+    /// Replaces each sensitive ID in `text` with a placeholder.
     pub fn apply(&self, text: String) -> String {
         let Some(finder) = &self.0 else {
             return text;
@@ -156,8 +160,8 @@ impl Redaction {
     }
 }
 
-/// Skips the characters that continue an id at the start of a text. Another id can continue a
-/// sensitive one. Its end, such as `-dlq`, would show how the two names differ.
+/// Skips any characters at the start of `text` that continue an ID. A sensitive ID may be the
+/// prefix of another ID, and leaving a suffix such as `-dlq` would reveal how the two names differ.
 fn skip_rest_of_id(mut text: &str) -> &str {
     let is_in_word = |c: char| c.is_alphanumeric();
     loop {
@@ -169,7 +173,8 @@ fn skip_rest_of_id(mut text: &str) -> &str {
     }
 }
 
-/// The ids of all rows, and the recorded attributes that `explain` shows.
+/// Returns the IDs of all the stack's resource instances, plus the state attributes that `explain`
+/// shows.
 fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
     let identities = stack
         .rows
@@ -184,7 +189,8 @@ fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
             .iter()
             .map(|(_, text)| text)
             .chain(attributes.full_id().map(ArcStr::as_str));
-        // A bare name may also be a word of the output, so it is found only with its key.
+        // A bare name could also be an ordinary word in the output, so only match it together with
+        // its key.
         let pairs = attributes
             .terraform_identity
             .iter()
@@ -197,7 +203,8 @@ fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
         .chain(attributes)
 }
 
-/// An id as messages write it, in text, JSON, XML and the commands of GitHub workflows.
+/// Returns the ways an ID may be escaped in plain text, JSON, XML and GitHub Actions workflow
+/// commands.
 fn spellings(id: &str) -> impl Iterator<Item = String> + use<> {
     let in_messages = [
         id.to_owned(),

@@ -1,7 +1,8 @@
-//! Plans a consumer with other values than the ones that states have recorded.
+//! Plans a downstream stack again with given values for the outputs and parameters (such as SSM
+//! parameters) that it reads from other stacks.
 //!
-//! Cached state keeps no output or parameter values, so this is the only way to see what a changed
-//! value does to the stacks that read it.
+//! Cached state doesn't keep these values, so this is how we find out what changing one of them
+//! does to the stacks that read it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,13 +14,13 @@ use gantrycd_language::eval::Value;
 use super::{LazyStack, plan_stack};
 use crate::model::Stack;
 
-/// The values that a consumer reads from other stacks. They can be secrets, so they are never
-/// stored or shown.
+/// The values that a downstream stack should read from other stacks. They may be secrets, so they
+/// are never stored or shown.
 #[derive(Clone, Default, PartialEq)]
 pub struct GivenValues {
-    /// The owner of each state, and an object with its outputs.
+    /// For each state, the stack that owns it and an object containing its outputs.
     pub outputs: BTreeMap<StateAddress, (StackId, Value)>,
-    /// The result of each data source that reads a parameter.
+    /// The result of each data source that reads a parameter, by address.
     pub parameters: BTreeMap<Address, Value>,
 }
 

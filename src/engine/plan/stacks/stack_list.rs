@@ -1,7 +1,8 @@
-//! The stacks of a workspace, by id.
+//! The list of all stacks in a workspace, with lookup by ID. Each entry is a `LazyStack`, which is
+//! only planned once a caller needs its resources.
 //!
-//! A root module with the Terraform workspaces `test` and `prod` has two states, and so two
-//! entries.
+//! There is one entry per state. A root module with the Terraform workspaces `test` and `prod`
+//! therefore has two.
 
 use std::sync::{Arc, OnceLock};
 
@@ -14,10 +15,10 @@ use crate::model::Stack;
 use super::lazy_stack::LazyStack;
 use super::redaction::{Redaction, has_sensitive_names};
 
-/// Stacks, sorted by name. Cheap to clone.
+/// The stacks of a workspace, sorted by name. Cheap to clone.
 ///
-/// Every access to a [`Stack`] plans it if the cache had its results. Code that runs for all stacks
-/// at each start should use [`Self::lazy`] and [`Self::iter_lazy`].
+/// Accessing a [`Stack`] plans it, if so far only its cached results were loaded. Code that visits
+/// every stack at startup should use [`Self::lazy`] and [`Self::iter_lazy`] instead.
 #[derive(Clone, Default)]
 pub struct Stacks {
     sorted: Arc<[Arc<LazyStack>]>,
@@ -39,7 +40,7 @@ impl Stacks {
         }
     }
 
-    /// The same list with new versions of some stacks.
+    /// Returns a copy of the list with some stacks replaced by new versions.
     pub fn with_versions(&self, versions: impl IntoIterator<Item = Arc<LazyStack>>) -> Self {
         let mut stacks = self.clone();
         stacks.temporary = None;
@@ -56,7 +57,8 @@ impl Stacks {
         stacks
     }
 
-    /// The same list, in which the id of a stack gives a [temporary copy](Stack::temporary).
+    /// Returns a copy of the list in which planning `id` yields a [temporary
+    /// copy](Stack::temporary) of that stack.
     pub fn with_temporary(&self, id: StackId) -> Self {
         Self {
             temporary: self.try_plan(id).map(|stack| stack.temporary().into()),
@@ -76,15 +78,16 @@ impl Stacks {
         self.sorted.is_empty()
     }
 
-    /// Returns a stack with its rows. That plans it, unless it is planned already.
+    /// Returns a stack with its resource instances, planning it first if necessary.
     ///
     /// # Panics
-    /// If the list lacks the stack.
+    ///
+    /// If the stack isn't in the list.
     pub fn plan(&self, id: StackId) -> &Arc<Stack> {
         self.try_plan(id).expect("the stack is in this list")
     }
 
-    /// Like [`Self::plan`], but returns `None` if the list lacks the stack.
+    /// Like [`Self::plan`], but returns `None` if the stack isn't in the list.
     pub fn try_plan(&self, id: StackId) -> Option<&Arc<Stack>> {
         match &self.temporary {
             Some(stack) if stack.id == id => Some(stack),
@@ -92,7 +95,7 @@ impl Stacks {
         }
     }
 
-    /// Like [`Self::plan`], for a position in the order of names.
+    /// Returns the stack at an index in the sorted list, planning it first if necessary.
     pub fn plan_at(&self, position: usize) -> &Arc<Stack> {
         self.sorted[position].force()
     }
@@ -109,9 +112,10 @@ impl Stacks {
         self.sorted.iter()
     }
 
-    /// Plans all stacks that the cache left unplanned, and returns all.
+    /// Returns all stacks, planning any that haven't been planned yet.
     pub fn plan_all(&self) -> impl DoubleEndedIterator<Item = &Arc<Stack>> + Clone {
-        // A worker that waits for others runs further tasks, which could wait for its own result.
+        // Only parallelize from outside the thread pool. A waiting worker runs other tasks, and one
+        // of them could deadlock waiting for that worker's own result.
         if rayon::current_thread_index().is_none()
             && self.iter_lazy().any(|stack| stack.if_planned().is_none())
         {
@@ -124,7 +128,7 @@ impl Stacks {
         self.sorted.par_iter().map(|stack| stack.force())
     }
 
-    /// The position of a stack in the order of names.
+    /// Returns a stack's index in the sorted list.
     pub fn position(&self, id: StackId) -> usize {
         self.positions[&id]
     }

@@ -1,10 +1,12 @@
-//! The results of a stack that the searches between stacks need, besides its facts and its outline.
+//! Caches the per-stack results that cross-stack checks need in addition to `StackFacts` and
+//! `StackOutline`.
 //!
-//! One example is the id in `vpc_id = "vpc-0a1b2c3d"`, which matters when another stack destroys
-//! that VPC. Others are the filters of data sources, and the outputs that change.
+//! One example is the ID in `vpc_id = "vpc-0a1b2c3d"`, which matters when another stack destroys
+//! that VPC. Others are data source filters and the outputs that will change.
 //!
-//! They need all rows and all arguments. So they are found before the stack is packed, and the
-//! cache keeps them. While the user edits a stack, each part waits for its first use.
+//! Computing these results requires every resource instance and argument, so it is done before the
+//! stack is packed into its compact form. For a stack that the user is editing, each part is
+//! instead computed on first use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,6 +31,7 @@ use crate::uses::{
 use super::LazyStack;
 use super::redaction::SensitiveIds;
 
+/// The expensive query results of one stack, cached so that later runs don't have to plan it.
 #[derive(Serialize, Deserialize)]
 pub struct StackSummary {
     argument_ids: ArgumentIds,
@@ -90,13 +93,14 @@ impl LazyStack {
             .get_or_init(|| self.search(find_passed_values))
     }
 
-    /// The searches of its data sources, as the code writes them. No summary has them, but they
-    /// need no plan either.
+    /// Returns the stack's data source lookups as written in the configuration. They aren't part of
+    /// the summary, but don't require planning either.
     pub fn written_searches(&self) -> &[WrittenSearch] {
         self.evaluate_once::<Vec<_>>(list_written_searches)
     }
 
-    /// The objects in its code that a search can find. They need no plan.
+    /// Returns the objects in the configuration that a data source lookup can find. Doesn't require
+    /// planning.
     pub fn written_objects(&self) -> &[WrittenObject] {
         self.evaluate_once::<Vec<_>>(list_written_objects)
     }
@@ -105,33 +109,34 @@ impl LazyStack {
         self.evaluate_once::<Vec<_>>(list_written_names)
     }
 
-    /// The recorded objects that get another name if the defaults count.
-    /// See [`list_likely_renamed`].
+    /// Lists the objects in the state that will be renamed, assuming that variables take their
+    /// defaults. See [`list_likely_renamed`].
     pub fn list_likely_renamed(&self) -> Vec<Address> {
         with_evaluations(&self.evaluation_context(), list_likely_renamed).unwrap_or_default()
     }
 
-    /// The arguments that get an id or a name from a data source.
-    /// See [`find_result_references`].
+    /// Returns the arguments that take an ID or a name from a data source. See
+    /// [`find_result_references`].
     pub fn result_references(&self) -> &[Reference<FoundAttribute>] {
         self.query_cache
             .get_or_init::<Vec<_>>(|| self.search(find_result_references))
     }
 
-    /// The reads of named outputs, also from a state whose address is only partly known.
-    /// See [`guess_output_reads`].
+    /// Returns the stack's reads of named outputs, even from states whose address is only partly
+    /// known. See [`guess_output_reads`].
     pub fn guessed_reads(&self) -> &[GuessedRead] {
         self.evaluate_once::<Vec<_>>(guess_output_reads)
     }
 
-    /// Whether the configuration has a resource or a data source of a type. This needs no evaluation.
+    /// Whether the configuration declares a resource or data source of this type. Doesn't evaluate
+    /// anything.
     pub fn declares_type(&self, wanted: &str) -> bool {
         let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
         let mut blocks = modules.flat_map(|module| module.resources());
         blocks.any(|it| it.base().block().label() == Some(wanted))
     }
 
-    /// Runs a query that needs the configuration but no plan, and keeps its result.
+    /// Runs a query that needs the configuration but no plan, and memoizes the result.
     fn evaluate_once<T: Default + Send + Sync + 'static>(
         &self,
         find: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
@@ -143,13 +148,15 @@ impl LazyStack {
         })
     }
 
-    /// The scopes that its provider blocks or its state show.
+    /// Returns the scope (account, project or subscription) of each provider configuration whose
+    /// block or state reveals it.
     pub fn login_scopes(&self) -> &[(ScopeKey, Arc<str>)] {
         self.query_cache
             .get_or_init::<Vec<_>>(|| list_login_scopes(&self.evaluation_context()))
     }
 
-    /// The scope that the block or the state shows for one of its [logins](Self::logins).
+    /// Returns the scope that the provider block or the state reveals for one of the stack's
+    /// [provider configurations](Self::logins).
     pub fn login_scope(&self, key: &ScopeKey) -> Option<&Arc<str>> {
         self.login_scopes()
             .iter()
@@ -157,8 +164,8 @@ impl LazyStack {
             .map(|(_, scope)| scope)
     }
 
-    /// The outputs of the stack after its next apply. See [`NextOutputs::new`]. No summary has
-    /// their values, but they need no plan either.
+    /// Returns the stack's outputs after its next apply. See [`NextOutputs::new`]. The values
+    /// aren't part of the summary, but evaluating them doesn't require planning either.
     pub fn next_outputs(&self, names: &BTreeSet<&ArcStr>) -> NextOutputs {
         let changes = self.output_changes();
         let planned = self
@@ -167,10 +174,11 @@ impl LazyStack {
         NextOutputs::new(self, changes, planned, names)
     }
 
-    /// Plans the stack if necessary, and runs a query on a copy that frees its rows afterwards.
+    /// Runs a query on the planned stack, planning it first if necessary. The query sees a
+    /// temporary copy, so any rows it unpacks are freed afterwards.
     pub(crate) fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
         let found = find(&self.force().temporary());
-        // The parsed bodies of all stacks would need too much memory.
+        // Keeping every stack's parsed block bodies would use too much memory.
         self.drop_inactive_bodies();
         found
     }

@@ -1,10 +1,13 @@
-//! Lists the resources that no check can compare, with whatever is known about their names.
+//! Lists the resource blocks that can't be compared because their identity is unknown, along with
+//! whatever is known about their names. A partly known name is often enough to rule out a
+//! duplicate.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
 //! ```
 //!
-//! A new queue `jobs-prod` in another stack may be a duplicate of this one, but `orders` can't be.
+//! A new queue named `jobs-prod` in another stack may duplicate this one, but one named `orders`
+//! can't.
 
 use gantrycd_identity::{Address, IdentityRegistry};
 use gantrycd_inputs::project::ResourceId;
@@ -18,7 +21,7 @@ use crate::predict::{is_plain_name, name_argument, with_evaluations};
 pub struct UncomparedBlock {
     pub block: ResourceId,
     pub gap: GapReason,
-    /// `None` if no argument names the object.
+    /// The known parts of the object's name. `None` if no argument names the object.
     name: Option<TextPattern>,
 }
 
@@ -42,7 +45,7 @@ impl LazyStack {
 }
 
 impl Stack {
-    /// The name that the configuration gives a resource's object, if it is known.
+    /// Returns the name that the configuration sets for a resource's object, if it is fully known.
     pub fn find_object_name(&self, address: &Address) -> Option<String> {
         let name = with_evaluations(self, |evaluations| {
             let evaluation = evaluations.likely();

@@ -1,7 +1,7 @@
-//! Decides whether a stack uses a path. It needs no plan.
+//! Decides whether a changed file can affect a stack, without planning the stack.
 //!
-//! An edit of `modules/vpc/main.tf` affects each stack that calls this module. An edit of a
-//! `.tfvars` file, or of a template for `templatefile`, affects the stacks that read it.
+//! Editing `modules/vpc/main.tf` affects every stack that calls that module. Editing a `.tfvars`
+//! file, or a template passed to `templatefile`, affects the stacks that read it.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -18,12 +18,13 @@ use crate::evaluation::find_read_files;
 use super::lazy_stack::LazyStack;
 
 impl LazyStack {
-    /// The paths whose change can affect the stack, also through links. They may be deleted.
+    /// Returns those of `paths` whose change can affect the stack, directly or through a symbolic
+    /// link. The paths don't have to exist anymore.
     pub fn used_paths<'a>(&self, paths: &'a BTreeSet<PathBuf>) -> Vec<&'a PathBuf> {
         let Some(tree) = &self.tree else {
             return Vec::new();
         };
-        // The calls also name the modules that were deleted.
+        // Follow the module calls as well, since they still name modules that were deleted.
         let mut directories = BTreeSet::new();
         for module in tree.distinct_modules() {
             directories.insert(module.directory.to_path_buf());
@@ -55,28 +56,32 @@ impl LazyStack {
             .collect()
     }
 
-    /// Whether the stack is known to get variables or backend arguments from a file.
+    /// Whether the stack is known to read variables or backend arguments from `path`.
     pub fn takes_values_from(&self, path: &Path) -> bool {
         self.is_passed(path)
             || is_loaded_automatically(path) && path.parent() == Some(&self.directory)
             || self.unit.as_ref().is_some_and(|unit| unit.depends_on(path))
     }
 
-    /// Whether an expression may have another value with the files of an overlay.
+    /// Whether an expression may evaluate differently if the files in `overlay` replace those on
+    /// disk.
     pub fn reads_from(&self, overlay: &Overlay) -> bool {
-        // Most changes have only module files, and then no stack is searched.
+        // Most changes only touch module files, in which case no stack has to be searched for file
+        // reads.
         let mut data_files = overlay.paths().filter(|path| !is_module_file(path));
         self.read_log.stamps().keys().any(|it| overlay.affects(it))
             || data_files.any(self.read_test())
     }
 
-    /// The files and directories that its expressions, and those of its unit, have read so far.
+    /// Returns the files and directories that the stack's expressions and its Terragrunt unit have
+    /// read so far.
     pub fn read_paths(&self) -> impl Iterator<Item = Arc<Path>> {
         let of_unit = self.unit.iter().flat_map(|unit| unit.read_files());
         self.read_log.stamps().into_keys().chain(of_unit.cloned())
     }
 
-    /// Tests whether an expression has read a path, or may read it when it is evaluated.
+    /// Returns a predicate for whether an expression has read a path, or may read it once
+    /// evaluated.
     fn read_test(&self) -> impl Fn(&Path) -> bool {
         let recorded: BTreeSet<_> = self
             .read_log

@@ -1,12 +1,13 @@
-//! Lists the names and objects in an argument that does not show a recorded id.
+//! Decides whether an argument still refers to another stack's object when the state holds the
+//! object's ID but the configuration doesn't contain it.
 //!
 //! ```hcl
 //! # app: the state has the whole path of the network, which another stack manages.
 //! resource "google_compute_firewall" "web" { network = "shared" }
 //! ```
 //!
-//! The argument lacks the recorded id, but the name still means that network. So the use has not
-//! ended, and a deletion of the network would harm `app`.
+//! The argument doesn't contain the ID from the state, but its short name refers to the same
+//! network. So `app` still uses the network, and deleting it would break `app`.
 
 use std::sync::Arc;
 
@@ -24,35 +25,40 @@ use crate::predict::{asks_for_other_object, has_predictable_id, name_argument};
 use super::found_ids::{find_ids_in, has_source_hash};
 use super::future_uses::FutureUse;
 
-/// The objects that an argument may name. A user's state has only the hash of an id, so the owner
-/// must supply the type and the name to compare them with.
+/// The names and objects that an argument may refer to. The consumer's cached state only holds a
+/// hash of the ID, so the owning stack has to supply the type and ID to compare them with.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct ArgumentContent {
-    /// Its known texts, each after the innermost key or argument above it.
+    /// The known strings in the argument, each paired with its innermost key or argument name.
     pub(crate) texts: Vec<(Arc<str>, Arc<str>)>,
-    /// Whether it is a plain name, or a list of them. The provider may record the id of a name.
+    /// Whether the argument holds plain names rather than IDs. The provider may resolve such a name
+    /// and record the ID in the state.
     pub(crate) has_only_names: bool,
-    /// Set if a part of it is unknown.
+    /// Set if part of the argument is unknown.
     pub(crate) uncertainty: Option<Uncertainty>,
-    /// The objects whose ids are its unknown parts. Empty if it has other unknown parts.
+    /// The objects whose IDs make up the argument's unknown parts. Empty if any unknown part has
+    /// another source.
     pub(crate) objects: Vec<SuppliedObject>,
 }
 
+/// An object whose ID reaches an argument through a reference such as `data.aws_vpc.main.id`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct SuppliedObject {
     pub resource_type: ArcStr,
-    /// The name by which a data source asks for it. `None` if it certainly lacks the recorded id.
+    /// The name by which a data source looks up the object. `None` if the object certainly doesn't
+    /// have the ID in the state.
     pub name: Option<Arc<str>>,
 }
 
 impl ArgumentContent {
-    /// Whether the argument still names an object. `id` is empty if the owner has no full id.
+    /// Decides whether the argument still refers to the object with this type and ID. `id` is empty
+    /// if the owning stack doesn't know the full ID.
     pub fn decide(&self, resource_type: &str, id: &str) -> FutureUse {
         let is_its_name = |text: &str| {
             id_segments(text).any(|it| !it.is_empty() && it.eq_ignore_ascii_case(last_name(id)))
         };
         let is_path = id.contains('/') && !id.contains(':');
-        // In `{ network = "apps", subnetwork = "web" }`, only the first text can name a network.
+        // In `{ network = "apps", subnetwork = "web" }`, only the first string can name a network.
         let mut texts: Vec<_> = self
             .texts
             .iter()
@@ -67,7 +73,8 @@ impl ArgumentContent {
             return FutureUse::Stays;
         }
         if let Some(uncertainty) = &self.uncertainty {
-            // An object of another type proves nothing: the state can have the key of an alias.
+            // An object of another type proves nothing. For example, the argument may name a key
+            // alias while the state records the key.
             let has_successor = self
                 .objects
                 .iter()
@@ -82,7 +89,8 @@ impl ArgumentContent {
         }
         let shows_name =
             is_path || !id.is_empty() && ResourceType::find(resource_type).has_predictable_id();
-        // No provider records the id of an object for the name of a host or for an address.
+        // A string with a dot is taken to be a host name or an address, which providers don't
+        // resolve to an object's ID.
         let has_plain_name = self.texts.iter().any(|(_, text)| !text.contains('.'));
         if self.has_only_names && has_plain_name && !shows_name {
             FutureUse::Stays
@@ -92,8 +100,8 @@ impl ArgumentContent {
     }
 }
 
-/// Collects the texts and objects in the argument of a mention. `value` is the value of that
-/// argument without the defaults of variables.
+/// Collects the strings and objects in the argument in which the state records `mention`. `value`
+/// is that argument's value, evaluated without variable defaults.
 pub(super) fn read_content(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -125,7 +133,8 @@ fn find_supplied_objects(
 ) -> Option<Vec<SuppliedObject>> {
     let evaluation = evaluations.without_defaults;
     let sources = evaluation.find_sources(&evaluation.resource_at(address)?, &mention.attribute);
-    // One unknown element hides all known ones in the result of most functions.
+    // Check the sources too, because a single unknown element makes the whole result of most
+    // functions unknown.
     let has_id = sources
         .known
         .iter()
@@ -140,8 +149,8 @@ fn find_supplied_objects(
         .collect()
 }
 
-/// Finds the object whose id a reference such as `data.aws_vpc.main.id` supplies. Returns `None` if
-/// the attribute may have any id.
+/// Finds the object whose ID is supplied by a reference such as `data.aws_vpc.main.id`. Returns
+/// `None` if the attribute could hold any ID.
 fn find_supplied_object(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -158,13 +167,14 @@ fn find_supplied_object(
         name: None,
     };
     if address.mode == Mode::Managed {
-        // The id belongs to another stack, so only an import can give it to an own resource.
+        // The ID belongs to another stack, so a resource in this stack could only acquire it
+        // through an import.
         return stack.imports_of(address).is_empty().then_some(object);
     }
     let mut rows = stack.rows_of_resource(evaluations.find_resource(address)?);
     if let Some(at) = rows.find(|at| stack.rows[*at].planned_address() == address)
         && let Some(record) = stack.record(at)
-        // The row of a data source has the ids of its object, but not the unique names.
+        // A data source's state entry records its object's IDs, but not its unique names.
         && !source.may_be_unique_name()
     {
         let row = &stack.rows[at];
@@ -172,7 +182,7 @@ fn find_supplied_object(
         let lacks_id = if found.mentions.iter().any(|mention| mention.id == id) {
             asks_for_other_object(evaluations, row)
         } else {
-            // A real plan has just read its data sources.
+            // A saved plan has just read its data sources, so their results are current.
             found.mentioned_ids().next().is_some()
                 && (stack.plan.is_some()
                     || row.has_certain_lookup() && !asks_for_other_object(evaluations, row))

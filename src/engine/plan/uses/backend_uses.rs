@@ -1,4 +1,5 @@
-//! Finds the objects that a backend needs: its bucket, its lock table, its key and its role.
+//! Finds the objects that a stack's backend depends on, such as its bucket, lock table, encryption
+//! key and role.
 //!
 //! ```hcl
 //! terraform {
@@ -9,8 +10,8 @@
 //! }
 //! ```
 //!
-//! No resource in the state shows these uses. But if another stack destroys the bucket or the
-//! table, Terraform cannot plan this stack.
+//! No resource in the state reveals these dependencies, but if another stack destroys the bucket or
+//! the table, Terraform can no longer plan this stack.
 
 use std::sync::Arc;
 
@@ -26,7 +27,7 @@ use super::found_ids::{find_ids_in_json, to_mentions};
 use super::id_arguments::IdArgument;
 
 pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec<IdArgument> {
-    // The backend of an example is never used.
+    // Skip stacks that aren't deployed, such as examples, since their backend is never used.
     let (Some(backend), true) = (&stack.backend, stack.completeness.is_deployed()) else {
         return Vec::new();
     };
@@ -50,7 +51,7 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
     for (name, value) in &backend.arguments {
         let found = find_ids_in_json(value.clone().unwrap_or(Json::Null));
         let mut mentions = to_mentions(&found, &rules, name);
-        // Its other texts are paths and logins.
+        // The backend's other strings are paths and credentials, not names of objects.
         mentions.retain(|it| {
             can_mention("", name) && it.target_types.is_none_or(TargetTypes::is_complete)
         });

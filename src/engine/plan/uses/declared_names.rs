@@ -1,4 +1,4 @@
-//! Finds the names and ids that a configuration gives to objects which no state has.
+//! Finds the names and IDs that a configuration declares for objects that aren't in the state.
 //!
 //! ```hcl
 //! # iam: not applied yet, or its state was not fetched.
@@ -8,8 +8,8 @@
 //! resource "aws_iam_instance_profile" "worker" { role = "shop-worker" }
 //! ```
 //!
-//! Only the block in `iam` shows which stack owns `shop-worker`. With its name, the two stacks are
-//! linked also in a fresh clone.
+//! Only the block in `iam` shows which stack owns `shop-worker`. Reading the name from the
+//! configuration lets us link the two stacks even in a fresh clone.
 
 use std::sync::Arc;
 
@@ -29,10 +29,11 @@ use crate::model::{Action, Place, Stack};
 use super::object_names::{ObjectName, RecordedPlaces, complete_by_plan, list_recorded_names};
 use super::using_blocks::{UsingBlock, UsingInstance};
 
-/// The only argument of an unread module that counts as the name of its objects.
+/// If a module couldn't be loaded, this is the only input that is taken as the name of its objects.
 pub(super) const CALL_NAME: &str = "name";
 
-/// A name or an id that an object has only after the next apply. Without a state, these are all.
+/// A name or ID that an object will only have after the next apply. Without state, that applies to
+/// all of them.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DeclaredName {
     pub name: ObjectName,
@@ -40,10 +41,11 @@ pub struct DeclaredName {
     pub block: Arc<LinkedBlock>,
 }
 
-/// One instance of a block at an end of a link.
+/// The block instance at either end of a link, which is a reference from one stack to another
+/// stack's object.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct LinkedBlock {
-    /// As Terraform would print it.
+    /// The instance's address, as Terraform would print it.
     pub address: ArcStr,
     pub location: Option<Location>,
 }
@@ -59,7 +61,7 @@ pub(super) fn link_block(evaluations: &Evaluations, address: &Address) -> Arc<Li
     })
 }
 
-/// The search in one stack.
+/// Finds the declared names in one stack.
 pub(super) struct NameSearch<'a, 's> {
     pub evaluations: &'s Evaluations<'a>,
     pub guesses: &'s Guesses<'a>,
@@ -67,7 +69,8 @@ pub(super) struct NameSearch<'a, 's> {
 }
 
 impl NameSearch<'_, '_> {
-    /// The names of a resource, unless its state has them all.
+    /// Returns the names and predicted IDs that a resource instance declares. Returns nothing if it
+    /// is in the state and keeps its names.
     pub(super) fn find_in_resource(
         &self,
         block: &UsingBlock,
@@ -113,7 +116,8 @@ impl NameSearch<'_, '_> {
             .collect()
     }
 
-    /// The names that the call of an unread module probably gives to its objects, of any type.
+    /// Guesses the names of the objects in a module that wasn't loaded, based on the call's `name`
+    /// input. Their resource type is unknown.
     pub(super) fn find_in_call(
         &self,
         block: &UsingBlock,
@@ -127,9 +131,9 @@ impl NameSearch<'_, '_> {
                     return (Vec::new(), true);
                 };
                 let (mut names, is_complete) = evaluation.read_names(&call, &[CALL_NAME]);
-                // Nothing shows the type of the object, so a single word says too little.
+                // Without a resource type, a single word is too likely to match by chance.
                 names.retain(|name| name.form == NameForm::Compound);
-                // Modules for networks put their name into this tag.
+                // Network modules put their `name` input in the `Name` tag.
                 if let Some(text) = evaluation.argument(&call, CALL_NAME).to_visible_text() {
                     let tag = PlainName::for_name_tag(TextHash::new(&text));
                     names.push(OwnName::given(tag, ArcStr::new()));
@@ -144,8 +148,8 @@ impl NameSearch<'_, '_> {
     }
 }
 
-/// Predicts the ids of a new object. They include the ids with any account, for users whose account
-/// is unknown.
+/// Predicts the IDs of a new object. The result also contains guessed variants, including ones with
+/// a placeholder account, to match consumers whose account is unknown.
 pub(crate) fn predict_ids(
     evaluations: &Evaluations,
     guesses: &Guesses,
@@ -197,7 +201,7 @@ pub(crate) fn predict_ids(
     names
 }
 
-/// The names that a real plan gives to objects.
+/// Lists the names that a saved plan assigns to new, replaced or renamed objects.
 pub(super) fn list_planned_names(stack: &Stack) -> Vec<DeclaredName> {
     let Some(plan) = stack.saved_plan() else {
         return Vec::new();
@@ -219,7 +223,7 @@ pub(super) fn list_planned_names(stack: &Stack) -> Vec<DeclaredName> {
             let old = list_recorded_names(&before.row, place);
             names.retain(|name| old.iter().all(|it| it.id != name.id));
         }
-        // A plan shows an old generated name until the apply.
+        // A plan keeps showing the old generated name until the apply.
         names.retain(|name| name.form != NameForm::Generated);
         declared.extend(names.into_iter().map(|name| DeclaredName {
             name,

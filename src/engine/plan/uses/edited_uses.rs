@@ -1,4 +1,5 @@
-//! Decides whether an edit ends a recorded use, although a part of the argument is unknown.
+//! Decides whether an edit stops a resource from using another stack's object, even though part of
+//! the argument is unknown.
 //!
 //! ```hcl
 //! resource "aws_lb" "web" {
@@ -7,8 +8,9 @@
 //! }
 //! ```
 //!
-//! A state does not show which part of the argument had the id, so the unknown variable could still
-//! have it. The older revision shows that the id came from the deleted part, so the use ends.
+//! The state doesn't say which part of the argument supplied the subnet ID, so the unknown variable
+//! could still contain it. Comparing with the base revision shows that the ID came from the deleted
+//! part, so the resource stops using the subnet.
 
 use std::collections::BTreeSet;
 
@@ -23,27 +25,31 @@ use crate::predict::{name_argument, with_evaluations};
 use super::found_ids::{has_hash, has_source_hash};
 use super::mentioned_ids::RowMention;
 
+/// How an edit to a partly unknown argument affects its use of an ID.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum UseEdit {
-    /// The part that had the id is gone, and no unknown part is new.
+    /// The part that supplied the ID was removed, and no unknown part was added.
     Ends,
-    /// An unknown part is gone, which may have had the id.
+    /// An unknown part was removed, and it may have supplied the ID.
     MayEnd,
 }
 
-/// The parts of an argument in one revision.
+/// The parts that make up an argument's value in one revision.
 #[derive(Default)]
 struct ArgumentParts {
-    /// Whether a known part has the id.
+    /// Whether a known part contains the ID.
     has_id: bool,
-    /// The kind and the description of each unknown part that may have the id.
+    /// The unknown parts that may contain the ID, each as a data source type (empty for other
+    /// references) and a description.
     unknown: BTreeSet<(ArcStr, String)>,
-    /// Those of them whose recorded result has the id.
+    /// The subset of `unknown` whose result in the state contains the ID.
     suppliers: BTreeSet<(ArcStr, String)>,
 }
 
-/// Compares the argument of a mention before and after an edit, to see whether the edit ends the
-/// use. `versions` are the older and the current version of a stack, with the same state.
+/// Compares the argument that mentions an ID before and after an edit, to see whether the edit
+/// removes the ID. `old` and `new` are two versions of one stack with the same state.
+///
+/// Returns `None` if there is no evidence that it does.
 pub fn find_use_edit(old: &Stack, new: &Stack, used: &RowMention) -> Option<UseEdit> {
     let [old, new] =
         [old, new].map(|stack| with_evaluations(stack, |it| read_parts(it, stack, used))?);
@@ -55,7 +61,8 @@ pub fn find_use_edit(old: &Stack, new: &Stack, used: &RowMention) -> Option<UseE
     if (old.has_id || !old.suppliers.is_empty()) && new.unknown.is_subset(&old.unknown) {
         return Some(UseEdit::Ends);
     }
-    // An output in place of a parameter is mostly another way to the same id. So is a renamed variable.
+    // Switching to another kind of source, such as from a parameter to an output, usually just
+    // fetches the same ID another way. So does renaming a variable.
     let mut added = new.unknown.difference(&old.unknown);
     let has_old_kinds =
         added.all(|(kind, _)| !kind.is_empty() && old.unknown.iter().any(|(old, _)| old == kind));
@@ -84,7 +91,8 @@ fn read_parts(
         return None;
     }
     parts.has_id |= sources.known.iter().any(|part| has_source_hash(part, id));
-    // The id belongs to another stack, so no own resource has it.
+    // Only data sources matter: the ID belongs to another stack, so none of this stack's resources
+    // can supply it.
     for source in sources
         .attributes
         .iter()
@@ -109,8 +117,8 @@ fn read_parts(
     Some(parts)
 }
 
-/// Describes the question of a data source, so that two revisions can be compared. Its label does
-/// not count.
+/// Describes what a data source looks up, in a form that can be compared between revisions. The
+/// block's own name is ignored.
 fn describe_read(evaluation: &Evaluation, source: &SourceAttribute) -> Option<String> {
     let data = evaluation.resource_at(&source.address)?;
     let question = match name_argument(evaluation, &data) {
@@ -122,6 +130,7 @@ fn describe_read(evaluation: &Evaluation, source: &SourceAttribute) -> Option<St
             .map(|name| value_to_json(&evaluation.argument_or_blocks(&data, name)))
             .collect::<Vec<_>>(),
     };
-    // `value` and `insecure_value` are one answer, but two outputs of a state are not.
+    // Skip the attribute name but keep the keys below it: `value` and `insecure_value` are the same
+    // result, but two outputs of one state aren't.
     Some(format!("{question:?} {:?}", source.path.get(1..)))
 }

@@ -1,12 +1,14 @@
-//! Finds the names that an object gives up although its block stays.
+//! Finds the names that an object loses in the next apply even though its block remains. The code
+//! calls these *ended* names.
 //!
 //! ```hcl
 //! # Before the edit, the name was "shop-web".
 //! resource "pagerduty_service" "shop" { name = "shop-frontend" }
 //! ```
 //!
-//! A stack that has the old name finds no service afterwards. It does not matter whether the
-//! provider renames or replaces the object. So this needs no rule, and works for each provider.
+//! After the apply, a stack that still uses the old name finds no service. It doesn't matter
+//! whether the provider renames or replaces the object, so this needs no per-type rule and works
+//! for any provider.
 
 use std::borrow::Cow;
 use std::cell::LazyCell;
@@ -23,8 +25,8 @@ use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange};
 use crate::evaluation::{BlockInstance, Evaluations, Guesses};
 use crate::model::{Action, PlanReason, ResolvedRow, StackPlan};
 
-/// Lists the names that the next apply ends, sorted by row. The list is empty for a real plan,
-/// which has them in its changes.
+/// Lists the names that objects lose in the next apply, sorted by row. Returns nothing for a saved
+/// plan, whose changes are checked by [`ends_name`] instead.
 pub(crate) fn find_ended_names(
     evaluations: &Evaluations,
     plan: &StackPlan,
@@ -77,7 +79,7 @@ pub(crate) fn find_ended_names(
         {
             continue;
         }
-        // The provider builds its other names from the given ones.
+        // The provider derives its other names from the configured ones, so those may be lost too.
         let is_renamed = lost.iter().any(|name| name.form != NameForm::Generated);
         if is_renamed || is_replaced {
             let follows = |name: &&OwnName| match name.form {
@@ -95,7 +97,8 @@ pub(crate) fn find_ended_names(
     ended
 }
 
-/// The recorded objects that get another name if the defaults count.
+/// Lists the objects in the state that will be renamed, assuming that variables take their
+/// defaults.
 pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
     let guesses = Guesses::new(evaluations);
     let mut renamed = Vec::new();
@@ -104,7 +107,7 @@ pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
         let names = list_written_names(&record.row);
         if address.mode == Mode::Managed
             && names.iter().any(|name| name.form != NameForm::Generated)
-            // The plan shows its doubt about a name in an id.
+            // If the name is part of the ID, the plan already reports its uncertainty.
             && ResourceType::find(&address.resource_type).recorded_names(&record.row).is_empty()
             && let Some(id) = evaluations.find_resource(address)
         {
@@ -117,32 +120,34 @@ pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
     renamed
 }
 
-/// Whether a block now writes other names in the place of an old one.
+/// Whether the block sets a different name at the path of `old`, and no longer sets `old` anywhere.
 fn has_other_text(old: &OwnName, new: &[OwnName]) -> bool {
     let is_guess = |name: &OwnName| matches!(name.form, NameForm::Guessed(_));
     let mut in_place = new.iter().filter(|name| name.path == old.path).peekable();
     in_place.peek().is_some()
         && new.iter().all(|name| name.id != old.id)
-        // An unknown value may give the known name again.
+        // A guessed name stands for an unknown value, which may turn out to be the old name.
         && (is_guess(old) || !in_place.any(is_guess))
 }
 
-/// Whether the provider builds the name of the new object from a prefix.
+/// Whether the object is replaced because the matching `_prefix` argument changed, so that the
+/// provider generates a new name.
 fn gets_prefix(row: &ResolvedRow, old: &OwnName) -> bool {
     matches!(row.change.reason(), Some(PlanReason::Replaced(changed)) if changed.strip_suffix("_prefix") == Some(&*old.path))
 }
 
-/// Whether the name `id` stays while another name changes. Without a digit, a generated id has the
-/// form of a given name.
+/// Whether the name in the `id` attribute stays the same when another name changes. This needs
+/// checking because a generated ID without digits looks like a configured name.
 fn outlasts_rename(row: &ResolvedRow, id: &OwnName) -> bool {
-    // A single word contains no other name, and the tables of a cloud show each edit that ends an id.
+    // A single word can't contain another name. If the provider has a replacement table, that table
+    // already detects every edit that changes an ID.
     !row.change.action.removes_object()
         && (id.form == NameForm::Word
             || ReplacementTable::for_type(&row.address.resource_type).is_some())
 }
 
-/// The names of a row, each with the path at which an edit shows. If the `name` of a DNS record
-/// equals its `fqdn`, the row has only the second one.
+/// Returns a resource instance's names, each with the path at which an edit would change it. If a
+/// DNS record's `name` equals its `fqdn`, only `fqdn` was stored, so its path is changed to `name`.
 fn list_written_names(recorded: &StateRow) -> Cow<'_, [OwnName]> {
     let mut names = recorded.own_names();
     if ResourceType::find(&recorded.address.resource_type).is_dns_record
@@ -154,7 +159,8 @@ fn list_written_names(recorded: &StateRow) -> Cow<'_, [OwnName]> {
     names
 }
 
-/// Whether a DNS record now has only the start of its recorded name. The provider adds the zone.
+/// Whether a DNS record's new name is its recorded name without the trailing labels. That needn't
+/// be a rename, because the provider appends the zone.
 fn may_omit_zone(recorded: &StateRow, new_name: Option<&str>) -> bool {
     let old_name = OverlapType::recorded_reference(&recorded.attributes, "name");
     ResourceType::find(&recorded.address.resource_type).is_dns_record
@@ -168,8 +174,8 @@ fn is_argument(block: &MergedBlock, name: &OwnName) -> bool {
     block.attribute(argument).is_some() || block.has_blocks(&[argument])
 }
 
-/// Whether a row may get other names. If its object stays, the names in its id do not count: the
-/// planner has compared them, and found them equal.
+/// Whether a resource instance's names may change. If the object is kept, names that are part of
+/// its ID can be skipped, since the planner has already found them unchanged.
 fn may_change_names(row: &ResolvedRow, recorded: &StateRow, is_assumed: bool) -> bool {
     match row.change.action {
         Action::Replace | Action::Rename => true,
@@ -187,6 +193,7 @@ fn may_change_names(row: &ResolvedRow, recorded: &StateRow, is_assumed: bool) ->
     }
 }
 
+/// Whether the configuration proves that the object loses `name` in the next apply.
 fn is_ended(
     evaluations: &Evaluations,
     (row, recorded): (&ResolvedRow, &StateRow),
@@ -221,7 +228,8 @@ fn is_ended(
     }
     let is_replaced = row.change.action == Action::Replace;
     if !is_argument(resource.block, name) {
-        // The provider has built it from a prefix, and gives the new object another one.
+        // The block doesn't set this name, so the provider generated it (from a prefix, for
+        // example) and will generate another for the replacement.
         let rules = ReferringType::new(Mode::Managed, &row.address.resource_type);
         return is_replaced && rules.is_usual_name(argument);
     }
@@ -234,7 +242,7 @@ fn is_ended(
     new.is_some_and(|new| new.id != name.id) && !resource.block.may_ignore_path(&name.path)
 }
 
-/// Whether an update or replacement ends a name of its object.
+/// Whether an update or replacement in a saved plan makes the object lose `name`.
 pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
     let Some(after) = &change.after else {
         return false;
@@ -248,7 +256,8 @@ pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
         return false;
     }
     let mut unknown = after.unknown_attributes.iter();
-    // A plan names the remaining parts, although their other attributes are unknown.
+    // A plan lists the names of the object's remaining parts even if their other attributes are
+    // unknown.
     let mut parts = ResourceType::find(&change.address.resource_type)
         .parts
         .iter();
@@ -262,7 +271,7 @@ pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
     if !lists_parts && unknown.any(|it| **it == *split_path(&name.path).0) {
         return change.action == ResourceAction::Replace;
     }
-    // A plan repeats the old name in `id`, although the apply changes both.
+    // A plan still shows the old name in `id`, even though the apply changes both.
     let is_outdated = |new: &OwnName| new.path == "id" && name.path != "id";
     after
         .row

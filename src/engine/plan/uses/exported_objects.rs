@@ -1,13 +1,15 @@
-//! Finds the objects whose id or name an output or a parameter passes on to other stacks.
+//! Finds the objects whose ID or name a stack exports to other stacks through an output or a
+//! parameter (such as an SSM parameter).
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! output "worker_env" { value = "QUEUE=${aws_sqs_queue.jobs.url}" }
 //! ```
 //!
-//! The output *carries* the queue: a resource of another stack that gets this value needs the
-//! queue. The code shows such objects, whatever surrounds the id. The state adds those that an edit
-//! has taken out.
+//! The output exports the queue, so any resource in another stack that receives this value depends
+//! on the queue. Following references in the configuration finds such objects no matter what
+//! surrounds the ID. The state adds objects that were exported by the last apply but have since
+//! been edited out.
 
 use std::sync::Arc;
 
@@ -33,23 +35,27 @@ use super::declared_names::{LinkedBlock, link_block};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Export {
     pub state: StateAddress,
-    /// The name of an output, then the keys in the value.
+    /// The output's name (omitted for a parameter), followed by the keys that lead into the value.
     pub path: Vec<KeyHash>,
 }
 
+/// An object whose ID or name is part of an [`Export`].
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ExportedObject {
     pub export: Export,
     pub block: Arc<LinkedBlock>,
-    /// Empty for a whole resource, and if only the state shows the object.
+    /// The exported attribute. Empty if the whole resource is exported, or if the export was found
+    /// in the state.
     attribute: ArcStr,
-    /// `None` if no state has the object, or no id of it is known.
+    /// The object's row and exported ID. `None` if the object isn't in the state or has no known
+    /// ID.
     pub recorded: Option<(RowId, ExportedId)>,
-    /// Whether both the state and the code have it there.
+    /// Whether the object is exported according to both the state and the configuration.
     pub is_unchanged: bool,
 }
 
-/// The id or the name that the readers get. A new object can have the name of the old one.
+/// The ID or name that downstream stacks receive. The distinction matters because a new object can
+/// reuse the old one's name.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ExportedId {
     pub id: IdHash,
@@ -74,7 +80,7 @@ impl Export {
         .join(keys)
     }
 
-    /// Whether one of the two is a part of the other.
+    /// Whether the two exports are the same, or one contains the other.
     pub fn overlaps(&self, other: &Self) -> bool {
         self.path
             .iter()
@@ -94,8 +100,8 @@ impl Export {
 }
 
 impl ExportedObject {
-    /// Finds this object of an older revision in the current version of its stack, if that version
-    /// destroys it.
+    /// Given an object exported in the base revision, finds it in the current version of its stack.
+    /// Returns `None` unless that version destroys it.
     pub fn find_destroyed(&self, stack: &Stack) -> Option<Self> {
         let (row, _) = stack.records_enumerated().find(|(row, record)| {
             stack.rows.change(*row).action == Action::Destroy
@@ -124,7 +130,7 @@ pub(super) fn find_exported_objects(
     let applied = state.and_then(|state| state.outputs.as_ref());
     let own_state = StateIdentity::new(stack, stack.state_address.clone());
     for (name, block) in evaluations.tree.root_module().outputs.iter() {
-        // No reader has got the value of an output that is not applied yet.
+        // An output that hasn't been applied yet can't have been read by another stack.
         if applied.is_some_and(|names| names.iter().all(|it| it != name)) {
             continue;
         }
@@ -166,8 +172,8 @@ pub(super) fn find_exported_objects(
     found
 }
 
-/// The objects of one output or parameter, from the sources of its value and from its recorded
-/// shape.
+/// Lists the objects that one output or parameter exports, based on the references in its
+/// expression and on its `shape` in the state.
 fn list_objects(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -184,7 +190,8 @@ fn list_objects(
             continue;
         };
         let address = stack.rows[row].planned_address();
-        // The text `prod` can equal the name of an object by chance.
+        // A string such as `prod` can equal an object's name by chance, so a plain name must be
+        // backed by a reference to that resource type.
         if text.is_none_or(|text| hash_id(text).is_some())
             || sources
                 .iter()
@@ -206,7 +213,7 @@ fn list_objects(
         let block = link_block(evaluations, &source.address);
         let export = export.join(source.flow.position());
         let is_one_of_several = source.flow.selection.is_some() && sources.len() > 1;
-        // The state knows the keys that a loop gives.
+        // Prefer an entry from the state, which knows the keys that a `for` expression produces.
         if !is_one_of_several
             && !found
                 .iter()
@@ -232,7 +239,8 @@ fn list_objects(
     found
 }
 
-/// Whether a source is a whole resource, or an attribute that leads to its object, unlike a port.
+/// Whether a reference identifies an object, either as a whole resource or through an ID or name
+/// attribute. A port number, for example, doesn't.
 pub(super) fn is_object(source: &SourceAttribute) -> bool {
     let resource_type = &source.address.resource_type;
     let attribute = source.attribute();
@@ -253,8 +261,11 @@ fn find_row(evaluations: &Evaluations, stack: &Stack, address: &Address) -> Opti
         })
 }
 
-/// The name that an attribute or a text is, or else the id of the object. If the row has no id, a
-/// name that ends together with the attribute stands for it.
+/// Chooses the hash that represents an exported object. This is the name at `attribute` or in
+/// `text` if there is one, and otherwise the object's ID.
+///
+/// If there is no usable ID, a name that changes whenever the attribute does serves as a
+/// placeholder.
 pub(super) fn choose_id(
     stack: &Stack,
     at: RowId,
@@ -270,7 +281,7 @@ pub(super) fn choose_id(
     {
         return Some(name.into());
     }
-    // Its other ids can be those of parts, which an update removes.
+    // Prefer the full ID. The others may belong to parts of the object, which an update can remove.
     let full_id = row.attributes.full_id().and_then(|id| hash_id(id));
     let resource_type = &row.address.resource_type;
     let is_opaque = stack.assumed.is_some() && full_id.is_none();
@@ -284,14 +295,16 @@ pub(super) fn choose_id(
         .iter()
         .find(is_source)
         .or(names.iter().find(|name| name.path == "id"));
-    // A state lacks the name `id` if that repeats another name. And a removal ends all names.
+    // Any name will do with real state, which omits the name in `id` if it repeats another, and for
+    // a removal, which loses every name.
     if stack.assumed.is_none() || stack.rows.change(at).action.removes_object() {
         return placeholder.or(names.first()).map(ExportedId::from);
     }
     placeholder.map(ExportedId::from)
 }
 
-/// Whether each new object gets another value of an attribute. A new object can have the old name.
+/// Whether a replacement object always has a different value for `attribute`. That isn't true of a
+/// name, which the new object can reuse.
 fn is_generated(row: &StateRow, attribute: &str) -> bool {
     let resource_type = &row.address.resource_type;
     let mut names = row.attributes.names.iter();
@@ -301,7 +314,7 @@ fn is_generated(row: &StateRow, attribute: &str) -> bool {
         && !names.any(|name| repeats(resource_type, attribute, &name.path))
 }
 
-/// Whether a computed attribute is a copy of an argument.
+/// Whether a computed attribute is a copy of `argument`.
 fn repeats(resource_type: &str, attribute: &str, argument: &str) -> bool {
     let mut repeated = OverlapType::find(resource_type)
         .into_iter()
@@ -310,12 +323,12 @@ fn repeats(resource_type: &str, attribute: &str, argument: &str) -> bool {
         || attribute == "id" && ResourceType::find(resource_type).is_imported_by(argument)
 }
 
-/// Whether a computed attribute gets another value if the name in an argument does.
+/// Whether a computed attribute changes whenever the name in `argument` does.
 fn changes_with(resource_type: &str, attribute: &str, argument: &str) -> bool {
     let is_id =
         attribute.is_empty() || ID_ATTRIBUTES.contains(&attribute) || attribute.ends_with("_id");
     if !is_id && ReplacementTable::for_type(resource_type).is_none() {
-        // The provider builds its other names from the given ones, such as the `slug` of a team.
+        // The provider derives its other names from the configured ones, as with a team's `slug`.
         return true;
     }
     let mut compared = ComparedArgument::list(Mode::Managed, resource_type).iter();
@@ -324,7 +337,8 @@ fn changes_with(resource_type: &str, attribute: &str, argument: &str) -> bool {
     }) || repeats(resource_type, attribute, argument)
 }
 
-/// The names of a whole resource, each at the key by which a reader selects it.
+/// For a resource that is exported whole, lists each of its names as a separate export under the
+/// key that a downstream stack would select.
 fn list_named_parts(stack: &Stack, row: RowId, whole: &ExportedObject) -> Vec<ExportedObject> {
     let rules = ReferringType::new(Mode::Managed, &stack.address(row).resource_type);
     let names = stack

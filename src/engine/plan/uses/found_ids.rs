@@ -1,7 +1,8 @@
-//! Finds the ids and names in a value, by the rules for states.
+//! Extracts IDs and names from evaluated values, using the same rules as the state reader, so that
+//! an argument can be compared with an attribute in the state.
 //!
-//! For example, `jsonencode({ Resource = "arn:aws:s3:::acme-logs" })` gives the same hash as that
-//! ARN in a state, so an argument can be compared with a recorded attribute.
+//! For example, `jsonencode({ Resource = "arn:aws:s3:::acme-logs" })` yields the same hash as that
+//! ARN does in a state file. An ID or name that may refer to an object is called a *mention*.
 
 use gantrycd_identity::mention::{FoundId, IdFinder, ReferringType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
@@ -12,15 +13,16 @@ use serde_json::Value as Json;
 
 use crate::evaluation::{BlockInstance, Evaluation, SourceValue};
 
-/// The ids in the value of an argument that [bind](MentionKind::Binding) its resource.
+/// Returns the IDs in an argument's value that [bind](MentionKind::Binding) the resource to one
+/// particular object.
 pub fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec<IdHash> {
     let mut found = find_ids_in(value);
     found.retain(|it| it.kind_in(&address.resource_type, argument) == Some(MentionKind::Binding));
     found.iter().map(|it| it.id).collect()
 }
 
-/// The ids and names in the known parts of a value. A sensitive text is no name, because the cache
-/// keeps the results.
+/// Finds the IDs and names in the known parts of a value. Names are not taken from sensitive
+/// strings, because the results are cached.
 pub(super) fn find_ids_in(value: &Value) -> Vec<FoundId> {
     let mut found = find_ids_in_json(known_texts(value, true));
     if value.all_marks().is_sensitive() {
@@ -31,7 +33,7 @@ pub(super) fn find_ids_in(value: &Value) -> Vec<FoundId> {
     found
 }
 
-/// Whether a value has an id or a name, also in a sensitive part.
+/// Whether a value contains the ID or name with this hash, even in a sensitive part.
 pub(super) fn has_hash(value: &Value, id: IdHash) -> bool {
     let found = find_ids_in_json(known_texts(value, true));
     found.iter().any(|found| found.id == id)
@@ -39,7 +41,7 @@ pub(super) fn has_hash(value: &Value, id: IdHash) -> bool {
 
 pub(super) fn find_ids_in_json(json: Json) -> Vec<FoundId> {
     let mut found = Vec::new();
-    // The finder accepts any value.
+    // This can't fail, because the finder accepts any JSON value.
     _ = IdFinder::new(&mut found).deserialize(json);
     found
 }
@@ -68,7 +70,8 @@ fn known_texts(value: &Value, shows_sensitive: bool) -> Json {
     }
 }
 
-/// The ids and names that count as mentions in an argument of a type. Sorted, each once.
+/// Keeps the IDs and names that can refer to an object from this argument, and returns them as
+/// sorted, deduplicated mentions.
 pub(super) fn to_mentions(
     found: &[FoundId],
     rules: &ReferringType,
@@ -90,8 +93,8 @@ pub(super) fn to_mentions(
     mentions
 }
 
-/// The ids in the known sources of an argument. Its value may have any of them. A name does not
-/// count, because a source can be only a part of it.
+/// Finds the IDs in the known values that an argument is computed from, any of which may end up in
+/// its value. Names are ignored, because a source may be just a fragment of the final name.
 pub(super) fn find_source_ids(
     evaluation: &Evaluation,
     instance: &BlockInstance,
@@ -116,7 +119,7 @@ fn list_ids(source: &SourceValue) -> &[FoundId] {
     })
 }
 
-/// Whether a known source of an argument has an id or a name. It is [`has_hash`] with a cache.
+/// A memoized [`has_hash`] for one of the known values that an argument is computed from.
 pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
     let hashes = source.query_cache.get_or_init(|| {
         let found = find_ids_in_json(known_texts(&source.value, true));
@@ -125,8 +128,8 @@ pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
     hashes.contains(&id)
 }
 
-/// The ids in the blocks of a data source that builds a policy. They count as in the JSON of a
-/// policy.
+/// Finds the IDs in the `statement` blocks of a policy document data source. The blocks are
+/// converted to policy JSON first, so that the same rules apply to both.
 pub(super) fn find_document_mentions(
     rules: &ReferringType,
     name: &str,

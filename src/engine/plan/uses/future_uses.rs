@@ -1,4 +1,4 @@
-//! Decides whether a resource still has a recorded id after its next apply.
+//! Decides whether a resource will still refer to another stack's object after its next apply.
 //!
 //! ```hcl
 //! # The state has the subnet subnet-0a1b2c3d4e5f60718 for all three.
@@ -7,9 +7,9 @@
 //! resource "aws_lb" "may_stay" { subnets = var.unknown_subnets }
 //! ```
 //!
-//! An id or a name in an attribute is a *mention*. The state proves it, so it lasts until the
-//! configuration or a real plan proves its end. If it ends, the stack that deletes the subnet only
-//! has to wait for this apply.
+//! An ID or name in an attribute is called a *mention*. A mention in the state is assumed to remain
+//! until the configuration or a saved plan proves otherwise. If it does go away, the stack that
+//! deletes the subnet merely has to be applied after this one.
 
 use gantrycd_identity::mention::{has_objects, is_found_object, is_hint};
 use gantrycd_identity::{Mention, Mode, is_echo, is_kept_if_unset};
@@ -28,34 +28,36 @@ use super::mentioned_ids::{RowMention, StackIds};
 use super::questions::{Question, find_unchanged_question};
 use super::using_blocks::find_argument;
 
-/// A recorded row that mentions an id.
+/// A resource instance in the state, together with one of its mentions.
 struct UsingRow<'a> {
     row: &'a ResolvedRow,
     record: &'a RecordedRow,
     mention: &'a Mention,
 }
 
-/// The result of a stack's next apply for a recorded mention, as far as its configuration shows.
+/// What a stack's next apply does to a mention in its state, as far as the configuration or a saved
+/// plan shows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FutureUse {
     Stays,
     MayStay(Uncertainty),
     Ends,
-    /// The argument does not show the id, but may still name its object.
+    /// The argument doesn't contain the ID, but may still refer to the object by name.
     DependsOnObject(Box<ArgumentContent>),
-    /// `ignore_changes` covers the argument, so the state can be outdated.
+    /// `ignore_changes` may cover the argument, so the state may be outdated.
     Ignored,
-    /// The attribute only repeats other resources.
+    /// The block doesn't set the attribute. Its value is a default, or merely mirrors other
+    /// resources.
     Echo,
-    /// A data source has found the object, and asks the same question again.
+    /// A data source found the object, and will repeat the same lookup.
     Found(Question),
 }
 
-/// The future of each recorded mention, with the location of its argument.
+/// The outcome of each mention in the state, with the location of its argument.
 pub(crate) type FutureUses = FxHashMap<(RowId, Mention), (FutureUse, Option<Location>)>;
 
-/// Whether a recorded mention lasts, and the location of its argument. `None` without
-/// configuration.
+/// Returns what the next apply does to a mention in the state, and the location of its argument.
+/// Returns `None` if the stack has no configuration.
 pub fn future_use<'a>(
     stack: &'a Stack,
     used: &RowMention,
@@ -87,7 +89,8 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
         uses.insert((row, mention), (future, location));
     }
     if evaluations.has_truncated_values() {
-        // A value that a limit has hidden looks like one that no longer has the id.
+        // A value that was truncated by a limit is indistinguishable from one that no longer
+        // contains the ID.
         for ((row, mention), (future, _)) in &mut uses {
             if matches!(future, FutureUse::Ends | FutureUse::DependsOnObject(_)) {
                 let argument = format!(
@@ -102,7 +105,7 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
     uses
 }
 
-/// Decides whether one recorded mention lasts, by its block or by a real plan.
+/// Decides whether one mention in the state remains, based on its block or on a saved plan.
 fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUse {
     let row = used.row;
     let name = &*used.mention.attribute;
@@ -116,7 +119,8 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
     }
     let instance = evaluations.without_defaults.resource_at(address);
     let value = instance.map(|it| evaluations.without_defaults.argument_or_blocks(&it, name));
-    // A name that the block does not set is a default, or a copy from another object.
+    // If the block doesn't set a name, the value in the state is a default or was copied from
+    // another object.
     let is_copy = is_echo(&address.resource_type, name)
         || !used.mention.is_id() && !is_kept_if_unset(&address.resource_type, name);
     if is_hint(&address.resource_type, name)
@@ -137,15 +141,15 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
         (None, _) if evaluations.is_excluded_by_default(row) && evaluations.accepts(false) => {
             FutureUse::Ends
         }
-        // A forgotten object goes on using the id.
+        // An object that is only removed from the state keeps using the ID.
         (None, None) => FutureUse::Stays,
         (None, Some(_)) if row.change.identity_after == IdentityAfter::Gone => FutureUse::Stays,
         (None, Some(value)) => decide_by_argument(evaluations, stack, used, &value),
     }
 }
 
-/// Decides whether a data source keeps its result. The state proves that result until the block
-/// asks another question.
+/// Decides whether a data source keeps its result. The result in the state is trusted until the
+/// block looks up something else.
 fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
     match evaluations.find_unread_block(used.row) {
         Some(_) if evaluations.is_module_excluded(used.row.planned_address()) => FutureUse::Ends,
@@ -157,8 +161,8 @@ fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
     }
 }
 
-/// Decides by a real plan whether a mention lasts. If the planned attribute is known and lacks the
-/// id, the plan has ended the mention already.
+/// Uses a saved plan to decide whether a mention remains. If the planned attribute is known and
+/// lacks the ID, `StackIds` has already marked the mention as removed.
 fn decide_by_plan(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -182,8 +186,8 @@ fn decide_by_plan(
     }
 }
 
-/// Decides by the block whether a mention lasts. `value` is the value of its argument without the
-/// defaults of variables.
+/// Uses the resource's block to decide whether a mention remains. `value` is the argument's value,
+/// evaluated without variable defaults.
 fn decide_by_argument(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -193,7 +197,8 @@ fn decide_by_argument(
     let address = used.row.planned_address();
     let mention = used.mention;
     let recorded = used.record.row.attributes.mentions.iter();
-    // Providers repeat an argument in a second attribute.
+    // Providers often copy an argument into a second attribute, so check every attribute that holds
+    // this ID.
     let mut names = recorded.filter(|other| other.id == mention.id);
     if names.any(|other| has_id(evaluations.with_defaults, used, &other.attribute)) {
         return if evaluations.is_declared(address) || evaluations.accepts(false) {

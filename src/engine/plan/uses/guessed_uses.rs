@@ -1,4 +1,5 @@
-//! Finds the mentions of a block that no state has, and that hold only under a [`Guess`].
+//! Finds references to other stacks' objects that only hold under an assumption (a [`Guess`]), for
+//! blocks whose state isn't available.
 //!
 //! ```hcl
 //! # iam
@@ -8,8 +9,9 @@
 //! resource "aws_iam_instance_profile" "worker" { role = "worker-${var.env}" }
 //! ```
 //!
-//! A *mention* is an id or a name in an argument. Here `app` mentions the role only if the unknown
-//! `var.env` has the same value in both stacks, so the link is only possible.
+//! An ID or name in an argument is called a *mention*. Here, `app` only mentions the role if the
+//! unknown `var.env` has the same value in both stacks, so the dependency is rated as possible
+//! rather than proven.
 
 use gantrycd_identity::mention::{Guess, PlainName, TargetTypes, replace_accounts};
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
@@ -20,7 +22,8 @@ use crate::evaluation::{ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Gue
 
 use super::using_blocks::UsingBlock;
 
-/// Finds the mentions of an argument that need a guess. `proven` has the ids that need none.
+/// Finds the mentions in an argument that depend on a guess, each with the safest guess that
+/// produces it. `proven` lists the IDs that were found without guessing.
 pub(super) fn find_guessed_mentions(
     guesses: &Guesses,
     is_unknown: bool,
@@ -37,7 +40,8 @@ pub(super) fn find_guessed_mentions(
         let mut mentions = find(&value);
         let has_account = |text: &&str| replace_accounts(text, ANY_ACCOUNT).is_some();
         if guess == Guess::EqualInputs && value.list_texts().iter().any(has_account) {
-            // The owner of an id may not know its own account.
+            // The stack that owns the object may not know its own account, so also try a
+            // placeholder account.
             mentions.extend(find(&value.map_all(&mut to_any_account)));
         }
         for mention in mentions {
@@ -59,7 +63,8 @@ fn to_any_account(value: Value) -> Value {
     }
 }
 
-/// The tag that says most about the object of a new search: `Name`, or else the first one.
+/// Picks the tag that best identifies the object that a new data source looks up: `Name` if
+/// present, otherwise the first tag. Also returns the guess that the match depends on, if any.
 pub(super) fn find_wanted_tag(
     evaluations: &Evaluations,
     guesses: &Guesses,
@@ -100,7 +105,7 @@ pub(super) fn find_wanted_tag(
 struct WantedTag {
     argument: &'static str,
     key: String,
-    /// `None` if it is unknown.
+    /// A hash of the tag's value, or `None` if the value is unknown.
     value: Option<TextHash>,
 }
 

@@ -1,4 +1,5 @@
-//! Finds the ids and names in the arguments of a stack. They count also if no state has them.
+//! Finds the IDs and names in a stack's arguments that aren't in its state yet, so that new
+//! dependencies on other stacks are detected too.
 //!
 //! ```hcl
 //! # app: this block is new, and another stack deletes the topic.
@@ -7,14 +8,16 @@
 //! }
 //! ```
 //!
-//! Only the configuration shows that the alarm needs the topic. Such an id or name is a *mention*.
+//! Only the configuration shows that the alarm needs the topic. Such an ID or name is called a
+//! *mention*.
 //!
-//! One pass gives each argument its known ids, and says whether it may have further ones. So no
-//! argument is left to another pass.
+//! A single pass determines both the known IDs of each argument and whether it may contain unknown
+//! ones, so that no argument falls between two passes.
 //!
-//! No search in the text rules out an id: such a filter must follow each function, and one `file(`
-//! defeats it. So the first analysis evaluates all arguments, and the cache keeps the few ids that
-//! no state has. Otherwise the first deletion would plan all stacks again.
+//! Arguments can't be filtered by searching the source text first: the filter would have to follow
+//! every function, and a single `file(` would defeat it. Instead, the first analysis evaluates all
+//! arguments and caches the few IDs that aren't in the state. Without that cache, the first
+//! deletion would cause every stack to be planned again.
 
 use std::cell::{LazyCell, OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -46,56 +49,56 @@ use super::using_blocks::{
     BlockKind, UsingBlock, UsingInstance, asks_by_name_or_id, find_argument, list_using_blocks,
 };
 
-/// The ids and names that only the configuration of a stack shows.
+/// The IDs and names that appear in a stack's configuration but can't be learned from its state.
 #[derive(Default, Serialize, Deserialize)]
 pub struct ArgumentIds {
-    /// The ids and names that the stack mentions.
+    /// The known IDs and names that the stack's arguments mention.
     pub known: Arc<[IdArgument]>,
     pub unknown: Vec<UnknownId>,
-    /// The ids and names that the stack gives to objects.
+    /// The IDs and names that the stack declares for its own objects.
     pub declared: Arc<[DeclaredName]>,
-    /// The objects that its outputs and parameters pass on.
+    /// The objects that the stack exports through outputs and parameters.
     pub exported: Vec<ExportedObject>,
-    /// Its arguments that read an output or a parameter.
+    /// The stack's arguments that read an output or a parameter.
     pub references: Vec<Reference>,
     pub limits: ExceededLimits,
 }
 
 impl ArgumentIds {
-    /// The hashes of all ids and names that the stack mentions or declares.
+    /// Returns the hashes of all IDs and names that the stack mentions or declares.
     pub fn hashes(&self) -> impl Iterator<Item = IdHash> {
         let mentioned = self.known.iter().map(|it| it.mention.id);
         mentioned.chain(self.declared.iter().map(|it| it.name.id))
     }
 }
 
-/// An argument has an id or a name that the state does not have there.
+/// An ID or name in an argument that the state doesn't record for that argument.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct IdArgument {
     pub mention: Mention,
-    /// `None` unless the block is a resource with a row.
+    /// The instance's row, if the block is a managed resource that has one.
     pub row: Option<RowId>,
     pub block: Arc<LinkedBlock>,
     pub place: Place,
-    /// Whether no state has the block.
+    /// Whether the block instance isn't in the state. Always false for a provider block.
     pub is_new: bool,
-    /// Whether the block is a data source, which fails without the object.
+    /// Whether the block is a data source or backend, which fails if the object is missing.
     pub is_read: bool,
-    /// Whether its last apply got the id through an output or a parameter.
+    /// Whether the last apply received the ID through an output or a parameter.
     pub is_exported: bool,
-    /// Whether it is an input of a module that was not read.
+    /// Whether the argument is an input to a module that wasn't loaded.
     pub is_input: bool,
-    /// The reason why the block may not exist, or may get another value.
+    /// Why the block may not exist, or the argument may have a different value.
     pub uncertainty: Option<Uncertainty>,
     pub guess: Option<Guess>,
     pub location: Option<Location>,
-    /// Set if it is only one of the values that the argument may get. That gives no finding, but a
-    /// gap with this name of the argument.
+    /// Set if the ID is just one of the values that the argument might take. That isn't enough for
+    /// a finding, so the argument is reported as not checked, under this name.
     pub gap: Option<String>,
 }
 
 impl IdArgument {
-    /// The name of the argument. Without a row, the address of the block comes first.
+    /// Returns the argument's name, prefixed with the block's address if there is no row.
     pub fn part(&self) -> ArcStr {
         match self.row {
             Some(_) => self.mention.attribute.clone(),
@@ -104,17 +107,18 @@ impl IdArgument {
     }
 }
 
-/// The evidence that an argument has an id.
+/// How strong the evidence is that an argument contains an ID.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Evidence {
     Used,
-    /// A pipeline may override a default in it.
+    /// The ID depends on a variable default, which a pipeline may override.
     Doubtful,
     /// See [`IdArgument::gap`].
     Possible,
 }
 
-/// Evaluates all arguments of a stack. Its plan needs only few of them.
+/// Evaluates all of a stack's arguments and collects their IDs and names. Planning evaluates only a
+/// few arguments, so this is a separate pass.
 pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
     let found = with_evaluations(stack, |evaluations| {
         let guesses = Guesses::new(evaluations);
@@ -157,18 +161,19 @@ struct IdSearch<'a, 's> {
     without_outputs: Option<Evaluation<'a>>,
     own_ids: FxHashSet<IdHash>,
     known: Vec<IdArgument>,
-    /// The arguments with unknown ids. `None` if no gap would show them.
+    /// The arguments that may contain unknown IDs. `None` if this stack wouldn't report them.
     unknown: Option<Vec<UnknownId>>,
     declared: Vec<DeclaredName>,
 }
 
-/// One instance of a block, while its arguments are searched.
+/// A block instance whose arguments are being searched for IDs.
 struct SearchedBlock<'b> {
     block: &'b UsingBlock<'b>,
     instance: &'b UsingInstance,
     rules: &'b ReferringType<'b>,
     is_recorded: bool,
-    /// The block as an end of a link, and its place. Most blocks have no result, and need neither.
+    /// The block's address, location and place (account and region). Computed lazily, because most
+    /// blocks yield nothing.
     end: OnceCell<(Arc<LinkedBlock>, Place)>,
 }
 
@@ -189,7 +194,8 @@ impl IdSearch<'_, '_> {
     fn add_block(&mut self, block: &UsingBlock) {
         let evaluations = self.evaluations;
         let stack = self.stack;
-        // A real plan has the values of all resources, also of those in unread modules.
+        // A saved plan already has the values of all resources, even those in modules that weren't
+        // loaded.
         let is_planned = stack.plan.is_some() && block.manages_objects();
         if is_planned || block.is_unused_alias(evaluations, stack) {
             return;
@@ -203,11 +209,13 @@ impl IdSearch<'_, '_> {
                 is_recorded: instance.row.is_some_and(|row| stack.record(row).is_some()),
                 end: OnceCell::new(),
             };
-            // Only its state shows that a stack such as an example is ever applied.
+            // For a stack that doesn't look deployed, such as an example, only the state can prove
+            // that a block is ever applied.
             if !stack.completeness.is_deployed() && !searched.is_recorded {
                 continue;
             }
-            // The state of the resource that takes a document has its ids.
+            // A policy document's IDs are already in the state of the resource that uses the
+            // document.
             if block.is_document() && searched.is_recorded {
                 continue;
             }
@@ -226,7 +234,9 @@ impl IdSearch<'_, '_> {
         }
     }
 
-    /// Corrects the names of a data source that a rule knows. They begin at `start`.
+    /// For a data source type that is known to look up by name, drops the names that don't apply
+    /// and fills in the account from its predicted ID. The block's entries in `known` begin at
+    /// `start`.
     fn apply_rule_for_reads(&mut self, searched: &SearchedBlock, start: usize) {
         let block = searched.block;
         let address = &searched.instance.address;
@@ -239,7 +249,8 @@ impl IdSearch<'_, '_> {
             .iter()
             .any(|name| block.block.attribute(name).is_some());
         let mut added = self.known.split_off(start);
-        // Without a new id, a recorded block asks for its recorded object, or searches.
+        // Without a new ID, a data source in the state either repeats its previous lookup or
+        // searches by filters.
         added.retain(|it| {
             it.mention.is_id() || !asks_other_owner && (id.is_some() || !searched.is_recorded)
         });
@@ -279,8 +290,8 @@ impl IdSearch<'_, '_> {
             }));
     }
 
-    /// Adds the tag that a new reader asks for, or else the doubt about its name. Its arguments
-    /// begin at `start`.
+    /// Records the tag that a new data source looks up and, if the object it names can't be
+    /// determined, an unknown ID. The block's entries in `known` begin at `start`.
     fn add_question(&mut self, searched: &SearchedBlock, start: usize) {
         let block = searched.block;
         let instance = searched.instance;
@@ -303,7 +314,7 @@ impl IdSearch<'_, '_> {
         else {
             return;
         };
-        // A short id needs no account to name its object.
+        // A short ID such as `vpc-0a1b2c3d` identifies its object even if the account is unknown.
         let mut found = self.known[start..].iter();
         if !found
             .any(|it| it.mention.is_id() && it.guess.is_none() && it.mention.attribute == *argument)
@@ -319,7 +330,7 @@ impl IdSearch<'_, '_> {
         }
     }
 
-    /// Adds the ids and names of one argument that the state lacks, each with its evidence.
+    /// Records the IDs and names in one argument that aren't in the state, each with its evidence.
     fn add_argument(&mut self, searched: &SearchedBlock, name: &str) {
         let evaluations = self.evaluations;
         let block = searched.block;
@@ -331,7 +342,8 @@ impl IdSearch<'_, '_> {
             Some(found) => evaluation.argument_or_blocks(&found, name),
             None => Value::unknown(),
         };
-        // The evaluations with and without defaults, and those that guess, mostly give one value.
+        // Remember the last result, since evaluating with defaults, without them and with guesses
+        // usually yields the same value.
         let last = RefCell::new((Value::unknown(), Vec::new()));
         let find = |value: &Value| {
             let (searched_value, mentions) = &mut *last.borrow_mut();
@@ -361,14 +373,17 @@ impl IdSearch<'_, '_> {
                 Evaluated::Unknown(_) => is_unknown = true,
             }
         }
-        // Both searches give only gaps, so they are needless if the stack shows none.
+        // Both searches can only mark something as not checked, so skip them if the stack doesn't
+        // report that.
         if is_unknown && let Some(unknown) = &mut self.unknown {
-            // For a recorded block, the state has the ids from outside, and `future_use` judges them.
+            // If the block is in the state, so are the IDs it received from outside, and
+            // `future_use` handles those.
             if !is_recorded {
                 unknown.extend(find_unknown_ids(evaluations, block, address, name));
             }
             for mention in list_possible_mentions(evaluations.with_defaults, searched, name) {
-                // A source lacks the key above it, so it does not show the kind of a mention.
+                // Compare IDs only. A source value lacks its enclosing key, so the kind of its
+                // mention isn't reliable.
                 let mut known = ids.keys().chain(recorded.iter().copied());
                 if mention.is_id() && !known.any(|it| it.id == mention.id) {
                     ids.insert(mention, Evidence::Possible);
@@ -382,7 +397,8 @@ impl IdSearch<'_, '_> {
             };
             !self.own_ids.contains(&mention.id) && !recorded.iter().any(is_same)
         });
-        // The apply that removes an object also changes the output with its id.
+        // Ignore IDs that come from another stack's output, because the apply that removes the
+        // object also updates that output.
         if let Some(evaluation) = &self.without_outputs
             && !ids.is_empty()
         {
@@ -390,7 +406,8 @@ impl IdSearch<'_, '_> {
             let own: FxHashSet<_> = own.iter().map(|mention| mention.id).collect();
             ids.retain(|mention, _| own.contains(&mention.id));
         }
-        // An assumed row has no mentions.
+        // Guess only where state is missing. That includes assumed state, whose rows have no
+        // mentions.
         if !self.stack.knows_all_rows() && (!is_recorded || self.stack.assumed.is_some()) {
             let proven = ids
                 .iter()
@@ -419,7 +436,8 @@ impl IdSearch<'_, '_> {
         let name = &*mention.attribute;
         let is_gap = evidence == Evidence::Possible || instance.is_off_by_default;
         let is_read = block.kind == BlockKind::Reader && !block.is_document();
-        // A guess says too little about a block that is probably off, or that only passes an input on.
+        // A guess is too weak if the ID is merely possible, the block is probably disabled, or the
+        // name is just an input passed through unchanged.
         if guess.is_some() && (is_gap || !is_read && self.guesses.is_bare_input(mention.id)) {
             return;
         }
@@ -440,7 +458,7 @@ impl IdSearch<'_, '_> {
             },
             block: linked,
             place,
-            // No state shows whether a provider block is new.
+            // Provider blocks aren't in the state, so there is no telling whether one is new.
             is_new: !searched.is_recorded && block.kind != BlockKind::Provider,
             is_read,
             is_exported: false,
@@ -455,7 +473,7 @@ impl IdSearch<'_, '_> {
     }
 }
 
-/// The mentions by which the state already shows the uses of an argument.
+/// Returns the mentions that the state already records for an argument.
 fn list_recorded_mentions<'a>(
     stack: &'a Stack,
     block: &UsingBlock,
@@ -502,7 +520,7 @@ fn list_possible_mentions(
     };
     let value = evaluation.argument_or_blocks(&instance, name);
     let mut mentions = block.find_mentions(searched.rules, name, &value);
-    // The statements of a document decide which of its ids count.
+    // Skip policy documents, where an ID only matters in the context of its statement.
     if !value.is_wholly_known() && !block.is_document() {
         let found = find_source_ids(evaluation, &instance, name);
         mentions.extend(to_mentions(&found, searched.rules, name));
@@ -510,7 +528,8 @@ fn list_possible_mentions(
     mentions
 }
 
-/// The evidence for an id that needs a default. `recorded` is `None` for a new block.
+/// Rates the evidence for an ID that depends on a variable default. `recorded` holds the argument's
+/// mentions in the state, or `None` for a new block.
 fn judge_default(
     block: &UsingBlock,
     mention: &Mention,
@@ -523,7 +542,7 @@ fn judge_default(
     let has_id = |id| {
         parts.iter().any(|part| match part {
             Evaluated::Certain(mention) | Evaluated::ByDefault(mention) => mention.id == id,
-            // Any recorded id can come from the unknown part.
+            // The unknown part could supply any ID in the state.
             Evaluated::Unknown(_) => true,
         })
     };
@@ -531,7 +550,8 @@ fn judge_default(
         .iter()
         .filter(|it| it.target_types == mention.target_types);
     if block.kind == BlockKind::Resource && !alike.all(|it| has_id(it.id)) {
-        // The state has other ids there, so the pipeline has probably overridden the default.
+        // The state has different IDs for this argument, so the pipeline probably overrides the
+        // default.
         return Evidence::Possible;
     }
     Evidence::Doubtful

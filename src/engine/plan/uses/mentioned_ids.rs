@@ -1,4 +1,6 @@
-//! Collects the ids and names that the rows of a planned stack own, mention and lose.
+//! Collects the IDs and names that a stack owns, mentions (has in its attributes) and loses in its
+//! next apply. If one stack loses an ID that another mentions, applying the first can break the
+//! second.
 //!
 //! ```hcl
 //! # keys: owns the ARN of this key, and loses it if the user deletes the block.
@@ -8,9 +10,8 @@
 //! resource "aws_ebs_volume" "db" { kms_key_id = var.key_arn }
 //! ```
 //!
-//! A *row* is one resource instance in a state. The ids come from the state or a real plan, so the
-//! variable can be unknown. If one stack loses an id that another one mentions, its apply can break
-//! that stack.
+//! The IDs are read from each row (a resource instance) in the state or a saved plan, so this works
+//! even if the variable's value is unknown.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,62 +39,65 @@ use super::object_names::{
     ObjectName, OwnNames, RecordedPlaces, complete_by_plan, list_recorded_names,
 };
 
-/// The ids that a stack owns, mentions and loses.
+/// The IDs and names that a stack owns, mentions and loses.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StackIds {
     pub owned: Arc<OwnedIds>,
-    /// The mentions of objects that the stack does not manage, sorted by row.
+    /// Mentions of objects that the stack doesn't manage itself, sorted by row.
     pub mentions: Box<[RowMention]>,
-    /// Sorted by row.
+    /// The IDs and names that the next apply removes, sorted by row.
     pub lost: Box<[LostIds]>,
-    /// The realms of these ids, for a stack of another repository. Its objects are mostly unknown.
+    /// For a stack in another repository, the realms of its published IDs. They can't be taken from
+    /// its objects, which are mostly unknown.
     pub published_realms: Box<[Option<Realm>]>,
     /// See [`Place::completed_by`].
     pub provider_places: Box<[Place]>,
 }
 
-/// The ids of the objects in one state.
+/// The IDs and names of the objects in one state.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OwnedIds {
     /// Sorted by row.
     pub ids: Box<[(RowId, IdHash)]>,
     /// Sorted by row.
     pub names: Box<[(RowId, ObjectName)]>,
-    /// The accounts, and the regions, that the ids of the state show.
+    /// The distinct accounts and the distinct regions that occur in the state, in that order.
     pub placements: [Vec<ArcStr>; 2],
 }
 
-/// The part of [`StackIds`] that follows from the state alone, so that an edit leaves it valid.
+/// The part of [`StackIds`] that depends only on the state, and so remains valid across edits.
 #[derive(Debug)]
 pub(crate) struct RecordedIds {
     pub owned: Arc<OwnedIds>,
-    /// Each element is a row, a position in its mentions, and its place. Leaves out the objects of
-    /// the same state.
+    /// Mentions of objects outside this state, each as the row, an index into that row's mentions,
+    /// and the account and region in which it applies.
     pub foreign_mentions: Box<[(RowId, u32, Place)]>,
 }
 
-/// A row mentions an id or a name.
+/// An ID or name in one of a resource instance's attributes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RowMention {
     pub row: RowId,
     pub mention: Mention,
-    /// `Create` or `Destroy` if the next apply starts or ends the mention, otherwise `Keep`. Only a
-    /// real plan shows an edited argument here. See [`FutureUse`].
+    /// `Create` or `Destroy` if the next apply adds or removes the mention, and `Keep` otherwise.
+    /// Edits to an argument only show up here with a saved plan; for predictions, see
+    /// [`FutureUse`].
     pub action: Action,
     pub place: Place,
-    /// Whether the row is a data source.
+    /// Whether the mention is in a data source.
     pub is_read: bool,
     /// See [`is_hint`].
     pub is_hint: bool,
 }
 
-/// The ids that name no object after the next apply of a row, unless a new object gets them.
+/// The IDs and names that a resource instance loses in the next apply. They will no longer refer to
+/// any object, unless a new one takes them over.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LostIds {
     pub row: RowId,
     pub ids: Box<[IdHash]>,
     pub names: Box<[IdHash]>,
-    /// The text of its full id, if the state has one.
+    /// The object's full ID as a string, if it is in the state.
     pub full_id: Option<ArcStr>,
 }
 
@@ -104,7 +108,7 @@ impl LostIds {
 }
 
 impl StackIds {
-    /// The names of a row, each with all that is known of its place.
+    /// Returns a row's names, filling in an unknown account from the provider configuration.
     pub fn names_of_row(&self, row: RowId) -> impl Iterator<Item = ObjectName> {
         self.owned.names_of_row(row).map(|name| ObjectName {
             place: name.place.completed_by(&self.provider_places),
@@ -136,7 +140,8 @@ impl OwnedIds {
         own.map(|(_, name)| name)
     }
 
-    /// Whether two states certainly have no account or no region in common.
+    /// Whether two states are known to use entirely different accounts or entirely different
+    /// regions.
     pub fn is_apart_from(&self, other: &Self) -> bool {
         self.placements
             .iter()
@@ -235,10 +240,12 @@ fn read_state(stack: &Stack) -> RecordedIds {
             place.parent = row.find_parent().map(Into::into).unwrap_or_default();
         }
         for (position, mention) in (0..).zip(&row.attributes.mentions) {
-            // A resource that adopts an object needs the stack whose object has created it.
+            // A resource that merely adopts an object doesn't own it, and still depends on the
+            // stack that caused it to be created.
             let is_own =
                 own.contains(&mention.id) || adopted.get(&mention.id).is_some_and(|row| *row != id);
-            // A machine has an address as its name, and may still get it from another stack.
+            // A machine's address is one of its own generated names, but may still have been
+            // supplied by another stack.
             let is_own_name = row
                 .attributes
                 .names
@@ -268,8 +275,9 @@ fn read_state(stack: &Stack) -> RecordedIds {
     }
 }
 
-/// Whether the ids of a row are compared with other stacks. A row needs no identity for that. But
-/// the user can opt it out, and emulators repeat ids.
+/// Whether a resource instance's IDs are compared with those of other stacks. This doesn't require
+/// an identity, but excludes instances that are opted out or have invalid gantrycd tags. Objects in
+/// an emulator, whose IDs aren't unique, are only compared if they have a realm.
 fn is_compared(recorded: &StateRow, row: &ResolvedRow) -> bool {
     match &row.claim {
         Some(Err(
@@ -284,7 +292,7 @@ fn is_compared(recorded: &StateRow, row: &ResolvedRow) -> bool {
     }
 }
 
-/// The entries of a real plan.
+/// The changes in a saved plan, by row.
 type Changes<'a> = FxHashMap<RowId, &'a ResourceChange>;
 
 fn changes_by_row(stack: &Stack) -> Changes<'_> {
@@ -304,7 +312,7 @@ fn changes_by_row(stack: &Stack) -> Changes<'_> {
     entries.collect()
 }
 
-/// Whether an attribute certainly lacks the id after a change.
+/// Whether a saved plan proves that the attribute no longer contains the mentioned ID.
 fn ends(change: &ResourceChange, mention: &Mention) -> bool {
     change.after.as_ref().is_some_and(|after| {
         let mut unknown = after.unknown_attributes.iter();
@@ -313,7 +321,7 @@ fn ends(change: &ResourceChange, mention: &Mention) -> bool {
     })
 }
 
-/// The mentions that a real plan adds.
+/// Finds the mentions that a saved plan adds.
 fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> Vec<RowMention> {
     let own: FxHashSet<_> = owned.ids.iter().map(|(_, id)| *id).collect();
     let places = RecordedPlaces::new(stack.records().map(|record| &record.row));
@@ -339,8 +347,9 @@ fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> 
     mentions
 }
 
-/// Whether a mention counts. It does not if its row has an ignore comment, or if its attribute only
-/// repeats other objects.
+/// Whether a mention is evidence of a dependency. It isn't if the resource has an ignore comment,
+/// if the attribute merely mirrors other resources, or if a more specific rule handles the data
+/// source.
 fn counts(stack: &Stack, used: &RowMention) -> bool {
     let row = &stack.rows[used.row];
     let attribute = &*used.mention.attribute;
@@ -351,7 +360,7 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
         return false;
     }
     if !used.is_read {
-        // A block that cannot be read may set the attribute.
+        // A block that couldn't be loaded may set the attribute.
         return used.action == Action::Create
             || !is_echo(resource_type, attribute)
             || is_set()
@@ -359,18 +368,19 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
     }
     let known = ResourceType::find(resource_type);
     let search = SearchType::find(resource_type);
-    // A lookup by name and a search have their own rules, which know more.
+    // Lookups by name and by filter are handled by their own, more precise rules.
     let has_rule = row.extras.lookup_name.is_some()
         || match search {
             Some(search) => !search.has_further_arguments,
             None => known.is_read_by_name(),
         };
-    // No rule sees that an object keeps its id, and gets another name.
+    // Those rules don't notice when an object keeps its ID but changes its name.
     let asks_for_name = row.extras.lookup_name.is_some() && !known.has_predictable_id();
     let is_decided = is_found_object(attribute)
         || known.is_read_by_name()
         || row.lookup.is_some() && !asks_for_name;
-    // No stack may manage the found object, yet it goes with its parent.
+    // Keep mentions of the parent: even if no stack manages the object that was found, it is
+    // deleted along with its parent.
     let is_parent = || {
         ReferringType::new(Mode::Managed, resource_type)
             .list_parent_arguments()
@@ -387,8 +397,8 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
         || (block.is_none() || row.has_unread_block()) && rules().find_listed(attribute).is_some()
 }
 
-/// Whether an attribute is only a hint of a use. A state still lists a policy after its attachment
-/// is destroyed, until the next refresh.
+/// Whether an attribute merely hints at a dependency. For example, the state keeps listing a policy
+/// after its attachment is destroyed, until the next refresh.
 fn is_weak(row: &ResolvedRow, attribute: &str) -> bool {
     let resource_type = &row.address.resource_type;
     is_hint(resource_type, attribute)
@@ -410,7 +420,7 @@ fn is_ignored(stack: &Stack, row: &ResolvedRow) -> bool {
         || matches!(row.claim, Some(Err(NoIdentity::OptedOutByComment)))
 }
 
-/// Finds the ids and names that the next apply takes from the object of a row.
+/// Finds the IDs and names that a resource instance's object loses in the next apply.
 fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) -> Option<LostIds> {
     let row = &stack.rows[at];
     let change = changes.get(&at);
@@ -419,7 +429,8 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     let keeps_id = (row.recorded_claim().zip(row.planned_claim()))
         .is_some_and(|(recorded, planned)| recorded.id == planned.id);
     let listed = match (row.change.action, change) {
-        // A plan can show the old ids for the new object. The index knows whom that object serves.
+        // A plan may show the old IDs for the replacement. Treat them all as lost, and let
+        // `ClaimIndex` decide which consumers can use the new object.
         (Action::Replace, Some(_)) if keeps_id => None,
         (Action::Update | Action::Replace, Some(change)) => Some(&change.lost_ids[..]),
         (action, _) if action.removes_object() => None,
@@ -429,7 +440,8 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     if is_ignored(stack, row) && !row.extras.is_ignored_removal {
         return None;
     }
-    // The rules of a provider without identities know when a destruction leaves the object.
+    // For a provider without identities, the overlap rules know when destroying a resource leaves
+    // its object in place.
     let mut uses = overlap_uses_of_row(&stack.overlap_uses, at).iter();
     if row.change.action == Action::Destroy
         && uses.any(|used| used.role() == OverlapRole::Parent && used.action == Action::Forget)
@@ -446,7 +458,8 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
         _ if row.change.action == Action::Destroy => true,
         (Some(name), Some(change)) => ends_name(change, name),
         (Some(_), None) => ended.contains(&(at, *id)),
-        // The block of the new object shows whether that has the tag too.
+        // This name is a `Name` tag. Whether the replacement has it too is determined from its
+        // block.
         (None, _) => row.change.action == Action::Replace,
     };
     let names: Box<[_]> = owned
@@ -465,8 +478,8 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     })
 }
 
-/// Takes the names out of `lost` that another row of the state keeps, as the successor of a deposed
-/// object does.
+/// Removes from `lost` any name that another instance in the state keeps, as when a deposed object
+/// and its replacement share a name.
 fn drop_kept_names(lost: &mut Vec<LostIds>, owned: &OwnedIds) {
     if lost.iter().all(|it| it.names.is_empty()) {
         return;

@@ -1,12 +1,13 @@
-//! Finds the `data` and `ephemeral` blocks that ask for an object which no row of theirs records.
+//! Finds the `data` and `ephemeral` blocks that look up an object by name when the state has no
+//! result for that lookup.
 //!
 //! ```hcl
 //! # app: this block is new, or had another name in its last apply.
 //! data "aws_sns_topic" "sales" { name = "sales" }
 //! ```
 //!
-//! The state has no result (no *row*) for this name, so the ARN is predicted from the name, the
-//! account and the region. If another stack deletes that topic, the next plan of `app` fails.
+//! Since the state has no row (a recorded instance) for this name, the ARN is predicted from the
+//! name, account and region. If another stack deletes that topic, the next plan of `app` fails.
 
 use std::cell::LazyCell;
 use std::rc::Rc;
@@ -26,10 +27,10 @@ use crate::evaluation::{
 use crate::model::{IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan, Uncertainty};
 use crate::predict::{name_argument, searches};
 
-/// Finds a part of the placement that neither a provider block nor its resources show.
+/// Looks up an account or region that neither the provider block nor its resources reveal.
 type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
 
-/// Lists the blocks that ask for an unrecorded object by a known name, sorted by address.
+/// Lists the blocks that look up a known name whose result isn't in the state, sorted by address.
 pub(crate) fn find_new_reads(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
@@ -75,7 +76,7 @@ pub(crate) fn find_new_reads(
             }
         }
     }
-    // The rows of a block also stand for its unknown instances.
+    // If a block's instances are unknown, assume that its existing rows cover them.
     let staying = rows
         .values()
         .filter(|(_, row)| row.change.identity_after != IdentityAfter::Gone);
@@ -83,7 +84,8 @@ pub(crate) fn find_new_reads(
     for block in list_reading_blocks(evaluations) {
         let data_source = block.data_source();
         let declared = block.find(evaluations.stack);
-        // Nothing shows that a pipeline turns it on. If one may, `ArgumentIds` gives a gap.
+        // There is no evidence that a pipeline enables this block. If one might, `ArgumentIds`
+        // reports it as not checked.
         if evaluations.is_off_by_default(block.node(), declared) {
             continue;
         }
@@ -121,7 +123,7 @@ pub(crate) fn find_new_reads(
     reads
 }
 
-/// The blocks of the types whose names show their object.
+/// Lists the `data` and `ephemeral` blocks whose type identifies its object by name.
 fn list_reading_blocks(evaluations: &Evaluations) -> impl Iterator<Item = ReadingBlock> {
     let blocks = evaluations.tree.current_nodes().flat_map(|(id, node)| {
         let data = node
@@ -138,8 +140,8 @@ fn list_reading_blocks(evaluations: &Evaluations) -> impl Iterator<Item = Readin
     })
 }
 
-/// Evaluates the name that a block asks for, and predicts the id of that object. Returns `None` if
-/// the block does not ask for one known name.
+/// Evaluates the name that a block looks up and predicts that object's ID. Returns `None` unless
+/// the block looks up a single known name.
 fn new_read(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
@@ -164,7 +166,8 @@ fn new_read(
     );
     let name = match name {
         Evaluated::Certain(name) | Evaluated::ByDefault(name) => name,
-        // `ArgumentIds` has this block, and gives a gap while an object of its type is removed.
+        // `ArgumentIds` covers this block, and reports it as not checked when an object of its type
+        // is removed.
         Evaluated::Unknown(_) => return None,
     };
     let id = evaluations.prove(Option::is_some, |evaluation| {
@@ -219,8 +222,8 @@ fn predict_read_id(
     Some(registry.look_up(&row, false).ok()?.id)
 }
 
-/// The placements in which data sources have found an object by nothing but its name. A stack
-/// that only reads has no other evidence of its account.
+/// Collects the accounts and regions in which data sources found an object by its name alone. For a
+/// stack that only reads, this may be the only evidence of its account.
 fn find_read_placements(
     evaluations: &Evaluations,
     plan: &StackPlan,
@@ -240,7 +243,7 @@ fn find_read_placements(
             let known = ResourceType::find(&row.address.resource_type);
             let [account, region] = [PlacementPart::Account, PlacementPart::Region]
                 .map(|part| Some((part, known.find_placement(&object.id, part)?)));
-            // The policies and parameters of AWS itself belong to no account.
+            // AWS-managed policies and public parameters don't belong to any account.
             let account = account.filter(|(_, id)| provider.rules.behavior.is_scope_id(id));
             found.extend(
                 account
@@ -275,7 +278,7 @@ fn find_name(evaluation: &Evaluation, address: &Address, block: &MergedBlock) ->
         .to_visible_text()
 }
 
-/// The argument by which a block asks for its object, with its value.
+/// Returns the argument that names the object a block looks up, along with its value.
 pub(super) fn find_name_argument(
     evaluation: &Evaluation,
     address: &Address,

@@ -1,7 +1,9 @@
-//! The names by which other stacks can know the objects of a state, and the places of its rows.
+//! Describes the names by which other stacks can refer to the objects in a state, and decides when
+//! two equal names mean the same object.
 //!
-//! A *place* has the provider, the account and the region of a resource. For example,
-//! `role = "shop-worker"` does not mean the role with this name in another account.
+//! That depends on the object's *place*: its provider, account and region. For example,
+//! `role = "shop-worker"` doesn't refer to a role of that name in another account. This module
+//! therefore also infers the place of each row (a resource instance in the state).
 
 use std::cell::LazyCell;
 
@@ -17,13 +19,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Place, PlaceMatch, PlaceScope, Stack, planned_argument};
 
-/// A name of an object, with everything that decides whether an equal text means this object.
+/// An object's name, plus everything needed to decide whether an equal string refers to this
+/// object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct ObjectName {
     pub id: IdHash,
     /// See [`OwnName::parent`].
     pub parent: Option<IdHash>,
-    /// Whether it is unique only within a parent that its block does not show.
+    /// Whether the name is only unique within a parent that can't be determined from the block.
     pub has_unknown_parent: bool,
     pub form: NameForm,
     pub words: TypeWords,
@@ -44,7 +47,7 @@ impl ObjectName {
         }
     }
 
-    /// Whether a user of this name would find the object of the other one just as well.
+    /// Whether a consumer that uses this name would find `other`'s object just as well.
     pub fn is_served_by(&self, other: &Self) -> bool {
         self.id == other.id
             && (self.form == NameForm::Generated
@@ -53,7 +56,8 @@ impl ObjectName {
                     && !self.is_apart_from(other.place, other.parent))
     }
 
-    /// Whether an equal name certainly means another object in this place and parent.
+    /// Whether the same name, used in the given place and parent, certainly refers to a different
+    /// object.
     pub fn is_apart_from(&self, place: Place, parent: Option<IdHash>) -> bool {
         self.parent
             .zip(parent)
@@ -62,7 +66,7 @@ impl ObjectName {
     }
 }
 
-/// Some names of one stack, sorted by their hash.
+/// A set of one stack's names, sorted by hash.
 pub(super) struct OwnNames<'a>(Vec<&'a ObjectName>);
 
 impl<'a> OwnNames<'a> {
@@ -81,8 +85,8 @@ impl<'a> OwnNames<'a> {
         self.with_id(lost.id).any(|name| lost.is_served_by(name))
     }
 
-    /// Whether a mention certainly means one of these names, so that no other stack needs to be
-    /// compared.
+    /// Whether a mention refers to one of the stack's own objects, so that it needn't be compared
+    /// with other stacks.
     pub(super) fn has_meant_object(&self, mention: &Mention, place: Place) -> bool {
         let Some(target_types) = mention.target_types else {
             return false;
@@ -95,9 +99,11 @@ impl<'a> OwnNames<'a> {
     }
 }
 
-/// The names of a managed row. Its tag `Name` is one too, because a new search may ask for it.
+/// Lists the names of a managed resource instance. Its `Name` tag is included, because a new data
+/// source may look it up by that tag.
 pub(super) fn list_recorded_names(row: &StateRow, place: Place) -> Vec<ObjectName> {
-    // Only its rules know which of these objects the name means.
+    // Several objects of this type can share a name, and only the type's own rules can tell which
+    // one is meant.
     if ResourceType::find(&row.address.resource_type).shares_name {
         return Vec::new();
     }
@@ -124,10 +130,11 @@ pub(super) fn list_recorded_names(row: &StateRow, place: Place) -> Vec<ObjectNam
         .collect()
 }
 
-/// The places that the rows of a state show. Many rows show none, such as a bucket or an
-/// attachment.
+/// Infers the account and region of the resource instances in a state. Many, such as buckets and
+/// attachments, don't record their own, so they inherit them from others that use the same provider
+/// block.
 pub(super) struct RecordedPlaces<'a> {
-    /// For each provider block: the parts on which all its rows agree.
+    /// For each provider and alias, whether its instances agree on an account and on a region.
     common: FxHashMap<(WordHash, WordHash), [Agreement<'a>; 2]>,
 }
 
@@ -176,11 +183,11 @@ impl<'a> RecordedPlaces<'a> {
         }
     }
 
-    /// The place of the names of a row.
+    /// Returns the place in which a resource instance's own names are valid.
     pub(super) fn find_for_own_names(&self, row: &StateRow) -> Place {
         let mut place = self.find(row);
         let [scope, region] = read_parts(row);
-        // An id with an account and no region belongs to all regions.
+        // An ID with an account but no region is global.
         if row.attributes.full_id().is_some() && scope.is_some() && region.is_none() {
             place.region = WordHash::default();
         }
@@ -188,8 +195,8 @@ impl<'a> RecordedPlaces<'a> {
     }
 }
 
-/// Completes the place of an object from a real plan. A new object has no id that shows its place,
-/// and a plan names no provider block in its rows.
+/// Fills in the place of an object in a saved plan. A new object has no ID to read it from, and the
+/// plan's entries don't name their provider block.
 pub(super) fn complete_by_plan(mut place: Place, stack: &Stack, object: &ChangedObject) -> Place {
     let address = &object.row.address;
     if let Some(scope) = stack.planned_scopes.get(address) {
@@ -208,7 +215,8 @@ pub(super) fn complete_by_plan(mut place: Place, stack: &Stack, object: &Changed
 }
 
 fn find_unknown_place(row: &StateRow) -> Place {
-    // The block of a called module has a path before it, so it equals no block of the root module.
+    // A provider block in a child module keeps its module path as a prefix, so it never equals one
+    // in the root module.
     let block = row.provider_block.as_deref().unwrap_or_default();
     let alias = match block.split_once("].") {
         Some((_, alias)) if block.starts_with("provider[") => alias,
@@ -220,7 +228,7 @@ fn find_unknown_place(row: &StateRow) -> Place {
     }
 }
 
-/// The scope and the region that a row shows itself.
+/// Returns the scope and region that a resource instance records in its own attributes.
 fn read_parts(row: &StateRow) -> [Option<&str>; 2] {
     let behavior = ProviderRules::behavior_for(&row.provider);
     let in_attribute = || {

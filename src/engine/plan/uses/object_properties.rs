@@ -1,7 +1,9 @@
-//! The tags and attributes by which a search finds an object.
+//! Models the tags and attributes by which a data source can look up an object, so that we can tell
+//! whether the lookup still matches after an apply.
 //!
-//! For example, `data "aws_vpc"` can ask for the tag `Name` or for `cidr_block`. Each of them is a
-//! *property* of the VPC, and comes from a state, a real plan or a block.
+//! For example, `data "aws_vpc"` can filter on the `Name` tag or on `cidr_block`. Each of these is
+//! a *property* of the VPC. Properties come from the state, a saved plan or the configuration, and
+//! are compared as hashes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,22 +15,23 @@ use gantrycd_identity::{StateRow, TagScheme};
 use gantrycd_inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange};
 use serde::{Deserialize, Serialize};
 
-/// The properties of an object, as far as they are known.
+/// The tags and attributes by which a data source can find an object, as far as they are known.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct ObjectProperties {
-    /// `None` is an unknown value.
+    /// Maps the hash of each property's name to the hash of its value, or to `None` if the value is
+    /// unknown.
     pub(crate) values: BTreeMap<TextHash, Option<TextHash>>,
-    /// The tags that the configuration or a plan shows. A wildcard needs their texts, which are
-    /// never stored.
+    /// The plain-text tag values from the configuration or a saved plan. They are needed to match
+    /// wildcards, and are never stored.
     #[serde(skip)]
     pub(crate) texts: BTreeMap<TextHash, Arc<str>>,
-    /// Whether the object certainly has no further tags.
+    /// Whether the object is known to have no other tags.
     pub(crate) is_complete: bool,
 }
 
 impl ObjectProperties {
-    /// Reads the properties of a row from its state. Nothing is known about a row whose state hides
-    /// its properties.
+    /// Reads a resource instance's properties from the state. If the state hides them, the result
+    /// is empty and incomplete.
     pub fn recorded(row: &StateRow) -> Self {
         let properties = row.attributes.properties.as_deref();
         let values = properties.into_iter().flatten();
@@ -39,8 +42,11 @@ impl ObjectProperties {
         }
     }
 
-    /// The properties after an update. The state is the best evidence for an unknown value.
-    /// `is_kept` says whether the apply leaves a property alone although it differs.
+    /// Combines the planned properties in `self` with the `recorded` ones to get the properties
+    /// after an update. An unknown value is assumed to stay as it is in the state.
+    ///
+    /// `is_kept` reports whether the apply leaves a property alone even though the planned value
+    /// differs.
     pub(crate) fn updating(
         mut self,
         recorded: &[Property],
@@ -62,21 +68,21 @@ impl ObjectProperties {
         self
     }
 
-    /// Whether one of the recorded properties is gone, or has another value.
+    /// Whether any of the `recorded` properties is missing or has a different value.
     pub(crate) fn loses_any(&self, recorded: &[Property]) -> bool {
         recorded
             .iter()
             .any(|it| self.values.get(&it.name) != Some(&Some(it.value)))
     }
 
-    /// Gives a new object an id that no search asks for yet.
+    /// Assigns a new object a placeholder ID, which no existing lookup can match.
     pub(crate) fn generate_id(&mut self) {
         let id = Some(TextHash::new(""));
         self.values.insert(TextHash::new(GENERATED_ATTRIBUTE), id);
     }
 }
 
-/// The properties of an object that the plan updates or imports.
+/// Returns the properties of an object that a saved plan updates or imports.
 pub(crate) fn properties_after_update(change: &ResourceChange) -> Option<ObjectProperties> {
     let recorded = change
         .before
@@ -93,7 +99,8 @@ pub(crate) fn properties_after_update(change: &ResourceChange) -> Option<ObjectP
     Some(planned.updating(recorded, |_| false))
 }
 
-/// The properties of an object that the plan adds to the stack.
+/// Returns the properties of an object that a saved plan adds to the stack, by creating or
+/// importing it.
 pub(crate) fn new_properties(change: &ResourceChange) -> Option<ObjectProperties> {
     if matches!(change.action, ResourceAction::Keep | ResourceAction::Update) {
         if !change.is_import {
@@ -115,7 +122,8 @@ fn planned_properties(object: &ChangedObject) -> Option<ObjectProperties> {
     let has_tags = known.iter().any(|it| it.kind != PropertyKind::Attribute);
     let mut properties = ObjectProperties::recorded(&object.row);
     properties.texts.clone_from(&object.tag_texts);
-    // The provider plans the map of all tags as unknown if it is empty.
+    // The provider plans `tags_all` as unknown when it is empty, so that alone doesn't mean that
+    // tags are missing.
     properties.is_complete = !(is_unknown(scheme.own) || has_tags && is_unknown(scheme.sent));
     for name in search_type.attributes().filter(|name| is_unknown(name)) {
         properties.values.insert(TextHash::new(name), None);

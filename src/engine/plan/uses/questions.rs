@@ -1,15 +1,17 @@
-//! Decides whether a data source without a rule still finds an object.
+//! Decides whether a data source that we have no specific rule for will still find an object after
+//! its current result is deleted.
 //!
 //! ```hcl
 //! # app
 //! data "pagerduty_service" "shop" { name = "shop-web" }
 //! ```
 //!
-//! The names in the arguments are the *question* of the data source. If the owner deletes the found
-//! object, the data source fails, unless the owner keeps or creates another one that fits.
+//! The names in the arguments form the data source's *question*. If the owning stack deletes the
+//! object that was found, the data source fails, unless that stack keeps or creates another
+//! matching object.
 //!
-//! Nothing is known about the meaning of its arguments. So an object fits if it has each name that
-//! the data source asks for, and that its old object had too.
+//! Since we don't know what the arguments mean, an object matches if it has every name that the
+//! data source asks for and that the old object also had.
 
 use gantrycd_identity::mention::ReferringType;
 use gantrycd_identity::naming::id_has_name;
@@ -24,12 +26,13 @@ use crate::predict::with_evaluations;
 use super::found_ids::{find_ids_in, to_mentions};
 use super::object_names::RecordedPlaces;
 
-/// The names in the top-level arguments of a data source, and the place in which it asks.
+/// What a data source looks up: the names in its top-level arguments, and the account and region it
+/// searches.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Question(Box<[IdHash]>, Place);
 
-/// Finds the question that a recorded data source asks again. Returns `None` if the block is gone,
-/// or has a name that its last apply did not have.
+/// Returns the lookup that a data source in the state will repeat. Returns `None` if the block was
+/// removed, or if it uses a name that it didn't use in the last apply.
 pub(crate) fn find_unchanged_question(
     evaluations: &Evaluations,
     row: &ResolvedRow,
@@ -37,7 +40,8 @@ pub(crate) fn find_unchanged_question(
 ) -> Option<Question> {
     let rules = ReferringType::new(Mode::Data, &row.address.resource_type);
     let recorded = &recorded.attributes.mentions;
-    // The state shows whether a default holds, so a different one proves no edit.
+    // Ignore variable defaults: one that differs from the state may just have been overridden, so
+    // it doesn't prove an edit.
     let evaluation = evaluations.without_defaults;
     let data = evaluation.resource_at(row.planned_address())?;
     let mut asked = Vec::new();
@@ -48,7 +52,8 @@ pub(crate) fn find_unchanged_question(
         let known: Vec<_> = known.map(|mention| mention.id).collect();
         let mut found = find_ids_in(&evaluation.argument(&data, &name));
         found.retain(|it| it.key.is_empty() && !it.is_id() && rules.may_store(&name, it));
-        // Without a recorded name, the state hides the attribute, or an older release has stored it.
+        // If no name was recorded, there is nothing to compare: the attribute is hidden in the
+        // state, or an older release cached it.
         if can_mention("", &name) && !known.is_empty() {
             let written = to_mentions(&found, &rules, &name);
             if written.iter().any(|it| !known.contains(&it.id)) {
@@ -62,7 +67,8 @@ pub(crate) fn find_unchanged_question(
 }
 
 impl Question {
-    /// Whether the stack of a removed object has another one that fits, after its next apply.
+    /// Whether `owner` will have another object that matches this lookup after its next apply
+    /// removes `removed`.
     pub fn finds_other_object(&self, owner: &Stack, removed: RowId) -> bool {
         let owner = &owner.temporary();
         let Some(old) = owner.record(removed).map(|record| &record.row) else {
@@ -83,7 +89,8 @@ impl Question {
                 && !row.change.action.removes_object()
                 && is_in_reach(places.find(&record.row))
         });
-        // Without a name, the data source would have found a kept object before.
+        // If no name is asked for, a kept object can't be a match, or the data source would already
+        // have found it.
         if !asked.is_empty() && kept.any(|(_, record)| fits(&list_recorded_texts(&record.row))) {
             return true;
         }
@@ -101,7 +108,8 @@ fn list_recorded_texts(row: &StateRow) -> FxHashSet<IdHash> {
         .collect()
 }
 
-/// The names in the block of each object of a type that the next apply creates.
+/// For each object of type `wanted` that the next apply creates, returns the IDs and names in its
+/// block.
 fn list_new_objects(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -146,7 +154,7 @@ fn list_written_texts(evaluation: &Evaluation, resource: &BlockInstance) -> FxHa
     texts
 }
 
-/// Whether an argument selects an object from the list of a data source by its name, as
+/// Whether the stack selects the object `id` by name from the results of the data source `list`, as
 /// `local.settings["/shop/db"]` and `local.settings.db` do.
 pub fn selects_entry(stack: &Stack, list: RowId, id: &str) -> bool {
     let SelectedKeys(keys) = stack.query_cache.get_or_init(|| {
@@ -158,8 +166,8 @@ pub fn selects_entry(stack: &Stack, list: RowId, id: &str) -> bool {
     })
 }
 
-/// The keys that select from a value which is built from a data source, each after that data
-/// source.
+/// The keys used to index into values built from data sources, each paired with the data source's
+/// address.
 struct SelectedKeys(Vec<(Address, InstanceKey)>);
 
 fn list_selected_keys(evaluations: &Evaluations) -> Vec<(Address, InstanceKey)> {

@@ -1,5 +1,6 @@
-//! Finds the arguments that read an output, a parameter or a data source. They use the objects that
-//! it carries, also inside of a script or an encoding, where no state shows the id.
+//! Finds the arguments that read another stack's output, a parameter or a data source. Such an
+//! argument depends on the objects exported there, even if the ID ends up inside a script or an
+//! encoded string where the state doesn't reveal it.
 //!
 //! ```hcl
 //! resource "aws_instance" "worker" {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The output is the *carrier* of the queue. If `jobs` replaces the queue under another name, the
-//! running instance still has the old URL.
+//! The output exports the queue. If `jobs` replaces the queue with one that has a different name,
+//! the running instance keeps the old URL.
 
 use std::sync::Arc;
 
@@ -31,13 +32,14 @@ use super::declared_names::LinkedBlock;
 use super::exported_objects::{Export, choose_id, is_object};
 use super::using_blocks::{UsingBlock, UsingInstance, find_argument, list_using_blocks};
 
-/// An argument of an applied resource gets the value of an output or a parameter.
+/// An argument of an applied resource that takes its value from an output or a parameter or, if
+/// `Source` is [`FoundAttribute`], from a data source's result.
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 pub struct Reference<Source = Export> {
     pub export: Source,
-    /// Whether it takes only a part of the value, by keys that are not known.
+    /// Whether the argument may use only part of the value, through indexing or a template file.
     pub is_selection: bool,
-    /// Whether it may take another value instead.
+    /// Whether the argument may take a different value instead.
     pub is_uncertain: bool,
     pub kind: MentionKind,
     pub row: Option<RowId>,
@@ -47,7 +49,7 @@ pub struct Reference<Source = Export> {
     pub uncertainty: Option<Uncertainty>,
 }
 
-/// The id or the name of the object that a data source has found.
+/// A data source attribute that holds the ID or name of the object it found.
 #[derive(PartialEq)]
 pub struct FoundAttribute {
     pub data_source: Address,
@@ -55,8 +57,8 @@ pub struct FoundAttribute {
 }
 
 impl FoundAttribute {
-    /// The value of the attribute, if the data source has asked for the object of a row. `None` if
-    /// the data source returns another type.
+    /// Returns the hash that the attribute would hold if the data source found the object at `row`
+    /// in `owner`. Returns `None` if the data source finds a different type of object.
     pub fn find_value(&self, owner: &Stack, row: RowId) -> Option<IdHash> {
         let [found, owned] = [&self.data_source, owner.address(row)].map(|it| {
             SearchType::find(&it.resource_type).map_or(&*it.resource_type, |search| search.finds)
@@ -66,7 +68,7 @@ impl FoundAttribute {
     }
 }
 
-/// Lists the arguments of applied resources that get the value of an output or a parameter.
+/// Lists the arguments of applied resources that take their value from an output or a parameter.
 pub(super) fn find_references(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -80,9 +82,9 @@ pub(super) fn find_references(
     })
 }
 
-/// Lists the arguments that get an id or a name from a data source, as in
-/// `vpc_id = data.aws_vpc.main.id`. Only a stack without a state needs them, because a state has
-/// the ids that the arguments have got.
+/// Lists the arguments that take an ID or name from a data source, as in
+/// `vpc_id = data.aws_vpc.main.id`. This is only needed for a stack without state, because state
+/// records the IDs that the arguments received.
 pub(crate) fn find_result_references(stack: &Stack) -> Vec<Reference<FoundAttribute>> {
     let found = with_evaluations(stack, |evaluations| {
         list_references(
@@ -108,7 +110,7 @@ fn to_found_attribute(mut source: SourceAttribute) -> Option<(FoundAttribute, Fl
         name if is_object(&source) && !name.is_empty() => name.into(),
         _ => return None,
     };
-    // It takes one entry of a list.
+    // If the argument takes a single entry from a list, it may not be this object.
     source.flow.is_uncertain |= source.path.len() > 1 || source.flow.selection.is_some();
     Some((
         FoundAttribute {
@@ -119,7 +121,7 @@ fn to_found_attribute(mut source: SourceAttribute) -> Option<(FoundAttribute, Fl
     ))
 }
 
-/// Picks the carriers among the sources of an argument.
+/// Picks the exports or data source results out of an argument's sources.
 type ExportFinder<Source> = fn(&ReferenceSearch, ValueSources) -> Vec<(Source, Flow)>;
 
 fn list_references<Source>(
@@ -140,10 +142,11 @@ fn list_references<Source>(
     for block in blocks.iter().filter(|block| block.manages_objects()) {
         let rules = block.find_rules(evaluations);
         let mut names: Vec<_> = block.arguments.iter().collect();
-        // An object that is only named after another one does not need it.
+        // An object that is merely named after another one doesn't depend on it.
         names.retain(|name| !rules.is_own_name(name) && !block.block.may_ignore_path(name));
         for instance in block.list_instances(evaluations, stack) {
-            // A new resource gets the value that the owner has after its apply.
+            // Skip new resources, which receive the value that the upstream stack has after its
+            // apply.
             let is_applied = instance.row.is_some_and(|row| stack.record(row).is_some())
                 || !stack.knows_all_rows()
                     && stack.completeness.is_deployed()
@@ -161,7 +164,8 @@ fn list_references<Source>(
 struct ReferenceSearch<'a> {
     evaluations: &'a Evaluations<'a>,
     stack: &'a Stack,
-    /// It knows no output, so each reference to one is a source.
+    /// An evaluation in which upstream outputs are unknown, so that every reference to one shows up
+    /// as a source.
     evaluation: &'a Evaluation<'a>,
 }
 
@@ -192,7 +196,8 @@ impl ReferenceSearch<'_> {
             if keys.clone().any(|key| KeyMeaning::find(key).is_ignored) {
                 continue;
             }
-            // Only the text of a policy shows whether a statement needs its object.
+            // Treat a use in a policy as a mere permission, because only the policy's text could
+            // show whether the statement needs the object.
             let is_policy = is_policy_key(name) || keys.any(is_policy_key);
             let location = find_argument(block.block, name);
             found.push(Reference {
@@ -227,9 +232,9 @@ impl ReferenceSearch<'_> {
         found
     }
 
-    /// Follows the id that a data source returns to the source of its `id` argument. A data source
-    /// that asks for an id returns that object. A state would show this, so a stack that knows all
-    /// its rows gets `None`.
+    /// Traces the ID that a data source returns back to the source of its `id` argument, since a
+    /// lookup by ID returns that same object. Returns `None` if the stack's state is known, because
+    /// the state already shows this.
     fn find_asked_id(&self, result: &SourceAttribute) -> Option<SourceAttribute> {
         if self.stack.knows_all_rows()
             || result.address.mode != Mode::Data
@@ -262,7 +267,7 @@ impl ReferenceSearch<'_> {
         source.find_state(self.stack, evaluation, data)
     }
 
-    /// The outputs that Terragrunt passes to a variable.
+    /// Finds the dependency outputs that Terragrunt passes to the variable in `reference`.
     fn find_unit_input(
         &self,
         reference: &[InstanceKey],
@@ -299,7 +304,7 @@ impl ReferenceSearch<'_> {
                         .find_selected_key(read.reference)
                         .map(|key| InstanceKey::Name(key.into())),
                 );
-                // The rest of the expression is not followed.
+                // The output is only part of the input's expression, and the rest isn't traced.
                 flow.is_uncertain |= !keys.is_empty();
                 flow.selection.get_or_insert_default();
             }

@@ -1,4 +1,5 @@
-//! Evaluates the criteria of a data source that searches, and compares them with its last apply.
+//! Evaluates the criteria of a search (a data source that finds objects by tags or attributes) and
+//! checks whether they have changed since the last apply.
 //!
 //! ```hcl
 //! data "aws_subnet" "jobs" {
@@ -7,8 +8,9 @@
 //! }
 //! ```
 //!
-//! The state supplies the unknown `vpc_id`. While the block asks for the recorded tag, it needs the
-//! subnet that it has found. After an edit of the tag, the recorded result does not count.
+//! The unknown `vpc_id` is taken from the state. As long as the block asks for the same tag as in
+//! the state, it depends on the subnet that it found. Once the tag is edited, the result in the
+//! state no longer applies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,48 +31,51 @@ use crate::predict::{is_instantiated, name_argument, searches, with_evaluations}
 use super::object_properties::ObjectProperties;
 use super::searchable_objects::has_all_keys;
 
-/// With this argument, a search takes the next older object when one is removed.
+/// A data source that sets this argument falls back to the next older object if its result is
+/// removed.
 pub(super) const MOST_RECENT: &str = "most_recent";
 
-/// The criteria in a block, by the hash of their name.
+/// The criteria in a data source block, keyed by the hash of their name.
 #[derive(Default)]
 struct ConfiguredSearch {
     criteria: BTreeMap<TextHash, ConfiguredCriterion>,
-    /// The argument that may have further criteria.
+    /// An argument that isn't fully known, and so may contain more criteria.
     unknown_argument: Option<&'static str>,
 }
 
 struct ConfiguredCriterion {
     label: Arc<str>,
-    /// `None` if a value is unknown.
+    /// The accepted values, or `None` if any of them is unknown.
     values: Option<Vec<Property>>,
-    /// The values of its `filter` blocks.
+    /// The plain-text values from the criterion's `filter` blocks.
     texts: Vec<Arc<str>>,
 }
 
-/// The criteria of a data source, which are the same as in its last apply.
+/// A data source lookup whose criteria aren't known to have changed since the last apply.
 #[derive(Debug)]
 pub struct Search {
     pub criteria: Vec<Criterion>,
-    /// The account and the region in which it searches next.
+    /// The account and region that the next lookup will search.
     pub scope: ObjectScope,
-    /// The reason why the data source may be gone, or may ask for something else.
+    /// Why the data source may no longer exist, or may look up something else.
     pub uncertainty: Option<Uncertainty>,
 }
 
-/// A property must have one of some values.
+/// One condition of a data source lookup: a tag or attribute must have one of the given values.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Criterion {
     pub(crate) name: TextHash,
-    /// The name as a filter or an argument spells it. `None` if only the state has the criterion.
+    /// The name as written in the filter or argument. `None` if the criterion is only known from
+    /// the state.
     pub label: Option<Arc<str>>,
-    /// `None` if any value may match.
+    /// The hashes of the accepted values. `None` if they are unknown or include a wildcard.
     pub values: Option<Vec<TextHash>>,
-    /// The wanted values, if one of them has a wildcard.
+    /// The accepted values in plain text, if one of them contains a wildcard.
     patterns: Vec<Arc<str>>,
 }
 
-/// The search of a recorded data source. `None` if it no longer counts.
+/// Returns the lookup of a data source in the state. Returns `None` if the data source only looks
+/// up by name, or if its recorded result no longer applies.
 pub fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
     let record = stack.record(row)?;
     let properties = record.row.attributes.properties.as_deref();
@@ -98,8 +103,9 @@ fn asks_only_by_name(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
         })
 }
 
-/// The criteria of a data source that no state has, and the properties that its row would have.
-/// `None` if it may ask for further tags, or takes the most recent object.
+/// Reads the criteria of a data source that isn't in the state, along with the properties that the
+/// state would record for it. Returns `None` if its tags or filters aren't fully known, or if it
+/// may set `most_recent`.
 pub(super) fn read_written_search(
     evaluation: &Evaluation,
     data: &BlockInstance,
@@ -125,8 +131,8 @@ fn takes_most_recent(evaluation: &Evaluation, data: &BlockInstance) -> bool {
     !value.is_null() && value.as_bool() != Some(false)
 }
 
-/// Reads the search of a recorded data source from its block and its state. Returns `None` if the
-/// data source is gone, takes the most recent object, or was edited.
+/// Reads a data source's lookup by combining its block with its entry in the state. Returns `None`
+/// if the data source was removed or edited, or may set `most_recent`.
 pub(super) fn read_search(
     evaluations: &Evaluations,
     row: &ResolvedRow,
@@ -139,7 +145,8 @@ pub(super) fn read_search(
         let is_gone = evaluations.is_module_excluded(address);
         return (!is_gone).then(|| Search::recorded(recorded, uncertainty));
     }
-    // The state confirms a default, or shows that the criteria differ.
+    // Defaults are safe to use here, since the state either confirms them or shows that the
+    // criteria differ.
     let evaluation = evaluations.likely();
     let instance = evaluation.resource_at(address)?;
     if takes_most_recent(evaluation, &instance) {
@@ -165,7 +172,7 @@ pub(super) fn read_search(
 }
 
 impl Search {
-    /// The search of a data source whose block cannot be read.
+    /// Builds a lookup from the state alone, for a data source whose block can't be read.
     pub(crate) fn recorded(properties: &[Property], uncertainty: Uncertainty) -> Self {
         Self {
             criteria: recorded_criteria(properties).collect(),
@@ -231,7 +238,7 @@ impl ConfiguredSearch {
         }
     }
 
-    /// Adds the criterion of a `filter` block. Returns `None` if the name of the filter is unknown.
+    /// Adds the criterion from a `filter` block. Returns `None` if the filter's name is unknown.
     fn add_filter(&mut self, filter: &Value, search_type: &SearchType) -> Option<()> {
         let name = filter.entry_value("name")?.to_visible_text()?;
         let values = filter.entry_value("values");
@@ -253,7 +260,8 @@ impl ConfiguredSearch {
         Some(())
     }
 
-    /// Adds a criterion. Several criteria with one name become one that accepts all their values.
+    /// Adds a criterion. Criteria with the same name are merged into one that accepts all their
+    /// values.
     fn add(&mut self, name: &str, values: Option<Vec<Property>>) {
         let criterion = self.criteria.entry(TextHash::new(name));
         let criterion = criterion.or_insert_with(|| ConfiguredCriterion {
@@ -265,8 +273,9 @@ impl ConfiguredSearch {
         criterion.values = both.map(|(known, new)| [known, new].concat());
     }
 
-    /// Names an unknown tag, or else the argument that may have further criteria. An unknown
-    /// attribute, such as the id of a network, is usual and no reason for doubt.
+    /// Describes a tag whose value is unknown or, failing that, an argument that may contain more
+    /// criteria. Unknown attributes, such as a network ID, are common and don't make the lookup
+    /// uncertain.
     fn find_unknown_part(&self) -> Option<String> {
         let mut unknown = self.criteria.values().filter(|it| it.values.is_none());
         let tag = unknown.find_map(|criterion| criterion.label.strip_prefix(TAG_FILTER));
@@ -274,7 +283,8 @@ impl ConfiguredSearch {
         tag.or(self.unknown_argument.map(|name| format!("`{name}`")))
     }
 
-    /// Takes the unknown values from the state. `None` if the state shows another search.
+    /// Checks the configured criteria against the state, and fills in unknown values from it.
+    /// Returns `None` if the state records a different lookup.
     fn confirm(self, recorded: &[Property]) -> Option<Vec<Criterion>> {
         let further = recorded_criteria(recorded);
         let further = further.filter(|criterion| !self.criteria.contains_key(&criterion.name));
@@ -308,7 +318,8 @@ impl ConfiguredSearch {
             if is_edited {
                 return None;
             }
-            // `?` and `\` are further special characters of a filter.
+            // Filters also treat `?` and `\` as special characters, which our patterns don't
+            // support.
             let has_all_texts = values.as_ref().is_some_and(|it| it.len() == texts.len())
                 && texts.iter().all(|it| !it.contains(['?', '\\']));
             let values = values.unwrap_or(if wanted.is_empty() { found } else { wanted });
@@ -329,7 +340,7 @@ impl Criterion {
             .is_some_and(|it| it.starts_with(TAG_FILTER))
     }
 
-    /// Whether an object meets the criterion. `None` if that is unknown.
+    /// Whether an object meets the criterion, or `None` if that can't be determined.
     pub fn matches(&self, object: &ObjectProperties) -> Option<bool> {
         if !self.patterns.is_empty()
             && let Some(text) = object.texts.get(&self.name)
@@ -347,16 +358,17 @@ impl Criterion {
         }
     }
 
-    /// Whether an object that the search has found certainly stops meeting the criterion.
+    /// Whether an object that the lookup found will certainly stop meeting the criterion.
     pub fn is_lost(&self, before: &ObjectProperties, after: &ObjectProperties) -> bool {
-        // A state has no text for a wildcard, so the edit of the tag is the evidence.
+        // Cached state only has hashes, which can't be matched against a wildcard, so use the
+        // change to the tag as evidence instead.
         let is_edited = !self.patterns.is_empty()
             && before.values.get(&self.name) != after.values.get(&self.name);
         (is_edited || self.matches(before) == Some(true)) && self.matches(after) == Some(false)
     }
 
-    /// Whether an object certainly meets the criterion after an edit of its tags. An unknown tag
-    /// has its recorded value in `after`, which proves nothing here.
+    /// Whether an object certainly still meets the criterion after its tags are edited. An unknown
+    /// tag keeps its recorded value in `after`, which isn't accepted as proof here.
     pub fn survives_new_tags(&self, record: &RecordedRow, after: &ObjectProperties) -> bool {
         let mut recorded = record
             .row
@@ -370,7 +382,7 @@ impl Criterion {
         (is_attribute || after.texts.contains_key(&self.name)) && self.matches(after) == Some(true)
     }
 
-    /// Whether the object has the property, but with another value.
+    /// Whether the object has this property, but with a value that doesn't match.
     pub fn is_contradicted_by(&self, object: &ObjectProperties) -> bool {
         object.values.contains_key(&self.name) && self.matches(object) == Some(false)
     }

@@ -1,4 +1,5 @@
-//! Predicts the tags and attributes by which searches find the objects of a stack.
+//! Predicts the properties (tags and attributes) by which data sources can find a stack's objects
+//! after its next apply.
 //!
 //! ```hcl
 //! # network: before the edit, the tag was "main".
@@ -8,8 +9,8 @@
 //! data "aws_vpc" "main" { tags = { Name = "main" } }
 //! ```
 //!
-//! The apply of `network` destroys nothing, but the data source fails afterwards, unless another
-//! VPC has or gets the old tag.
+//! Applying `network` destroys nothing, but the data source fails afterwards, unless another VPC
+//! has or receives the old tag.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,23 +33,24 @@ use super::object_properties::{ObjectProperties, new_properties, properties_afte
 
 const SCOPE_PARTS: [PlacementPart; 2] = [PlacementPart::Account, PlacementPart::Region];
 
-/// An object that exists after the next apply, and that a search can find.
+/// An object that will exist after the next apply and that a data source can find by its
+/// properties.
 #[derive(Debug)]
 pub struct SearchableObject {
-    /// `None` for an object that the apply creates.
+    /// The object's row in the state, or `None` if the apply adds the object.
     pub row: Option<RowId>,
-    /// The usual resource type of such objects.
+    /// The canonical resource type for this kind of object.
     pub object_type: &'static str,
     pub scope: ObjectScope,
     pub properties: ObjectProperties,
 }
 
-/// The objects of one stack that searches can find after its next apply.
+/// The objects in one stack that data sources can find after its next apply.
 #[derive(Debug)]
 pub struct SearchableObjects {
-    /// The recorded ones come first, sorted by row.
+    /// The objects in the state, sorted by row, followed by the new ones.
     pub all: Box<[SearchableObject]>,
-    /// The rows whose object is removed or loses a property. Sorted.
+    /// The sorted rows whose object is removed or loses a property.
     pub changed_rows: Arc<[RowId]>,
     pub limits: ExceededLimits,
 }
@@ -133,7 +135,7 @@ fn changes_in_plan(stack: &Stack) -> ObjectChanges {
     }
 }
 
-/// The effect of an apply on the objects that searches can find.
+/// How an apply affects the objects that data sources can find.
 #[derive(Default)]
 struct ObjectChanges {
     updated: FxHashMap<RowId, ObjectProperties>,
@@ -143,7 +145,7 @@ struct ObjectChanges {
 }
 
 impl ObjectChanges {
-    /// The changes of the recorded objects.
+    /// Collects the changes to objects that are in the state, leaving `new` empty.
     fn new(stack: &Stack, updated: FxHashMap<RowId, ObjectProperties>) -> Self {
         let changed = stack.records_enumerated().filter(|(id, record)| {
             let properties = updated
@@ -161,7 +163,8 @@ impl ObjectChanges {
     }
 }
 
-/// The properties of an object that stays. `None` if nothing shows that they change.
+/// Predicts the properties of an object that the apply keeps. Returns `None` if it isn't kept or no
+/// prediction is possible.
 fn updated_properties(
     evaluations: &Evaluations,
     row: &ResolvedRow,
@@ -176,9 +179,10 @@ fn updated_properties(
     let search_type = SearchType::find(&address.resource_type)?;
     let instance = evaluations.instance_without_defaults(address, row.resource_id?)?;
     let provider = find_provider_block(evaluations.without_defaults, &instance);
-    // A tool may generate the provider block, with its default tags.
+    // If no provider block is visible, another tool may generate one that sets the default tags.
     let has_provider_block = matches!(provider, ServingBlock::Known(_));
-    // The pipeline may override the default of a variable, so such a value is unknown.
+    // Treat values that depend on a variable default as unknown, since the pipeline may override
+    // it.
     let planned = configured_properties(evaluations.without_defaults, &instance, search_type);
     Some(planned.updating(recorded, |property| {
         property.kind == PropertyKind::DefaultTag && !has_provider_block
@@ -186,8 +190,8 @@ fn updated_properties(
     }))
 }
 
-/// The objects that the next apply may create. `changed` are the rows of the stack that searches
-/// may no longer find.
+/// Lists the objects that the next apply may create. `changed` holds the rows that data sources may
+/// no longer find.
 fn new_searchable_objects(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -211,7 +215,7 @@ fn new_searchable_objects(
     objects
 }
 
-/// The instances that may get a new object.
+/// Lists the instances of a block for which the apply may create a new object.
 fn new_instances<'a>(
     evaluations: &Evaluations<'a>,
     id: ResourceId,
@@ -309,7 +313,7 @@ pub(super) fn configured_properties(
         }
     }
     for name in search_type.attributes() {
-        // The cloud chooses the value of an argument that is null or empty.
+        // If an argument is null or empty, the cloud chooses its value, so it is unknown.
         let value = Some(evaluation.argument(instance, name));
         let value = value.filter(|value| value.as_text() != Some(""));
         let value =
@@ -319,7 +323,8 @@ pub(super) fn configured_properties(
     properties
 }
 
-/// The known properties after the apply of a block. `None` for a type without searches.
+/// Returns the known properties that an object would have once its block is applied, for use in
+/// assumed state. Returns `None` if data sources can't search for this type.
 pub(crate) fn assume_properties(
     evaluation: &Evaluation,
     address: &Address,
@@ -353,7 +358,7 @@ pub(crate) fn assume_properties(
     )
 }
 
-/// Whether a map of tags is null, or shows all its keys.
+/// Whether all keys of a tag map are known. A null map qualifies, but a sensitive one doesn't.
 pub(super) fn has_all_keys(tags: &Value) -> bool {
     match &tags.data {
         _ if tags.is_sensitive() => false,
@@ -363,7 +368,7 @@ pub(super) fn has_all_keys(tags: &Value) -> bool {
     }
 }
 
-/// Whether `ignore_changes` may cover a property.
+/// Whether `ignore_changes` may cover `property`.
 fn may_be_ignored(property: &Property, instance: &BlockInstance) -> bool {
     let scheme = instance.block.tag_scheme();
     instance.block.may_ignore_changes(&|name, part| match part {

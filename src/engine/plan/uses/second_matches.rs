@@ -1,5 +1,5 @@
-//! Finds the two sides of a search that gets a second result: the data sources that need exactly
-//! one object, and the objects that an apply gives new tags.
+//! Collects what is needed to detect that a data source lookup will match a second object: the data
+//! sources that require exactly one result, and the objects that an apply creates or retags.
 //!
 //! ```hcl
 //! # app: has found the VPC of the stack `network`.
@@ -9,7 +9,7 @@
 //! resource "aws_vpc" "copy" { tags = { Name = "main" } }
 //! ```
 //!
-//! After the apply of `sandbox`, two VPCs match, so each plan of `app` fails.
+//! Once `sandbox` is applied, two VPCs match, so every plan of `app` fails.
 
 use std::sync::Arc;
 
@@ -31,27 +31,29 @@ use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Instance, Planne
 use crate::model::{Action, IdentityAfter, Limited, ObjectScope, Stack};
 use crate::predict::search_stack;
 
-/// A recorded data source that fails with a second result, and whose criteria are all known.
+/// A data source in the state whose criteria are all known, and which fails if more than one object
+/// matches.
 #[derive(Serialize, Deserialize)]
 pub struct ExactSearch {
     pub row: RowId,
     pub object_type: ArcStr,
     pub scope: ObjectScope,
     pub(crate) criteria: Vec<Criterion>,
-    /// One for each of [`SearchType::switches`].
+    /// The data source's value for each of [`SearchType::switches`].
     switches: Vec<bool>,
 }
 
-/// An object that the next apply certainly creates, or gives other properties.
+/// An object that may start to match a lookup, because the next apply certainly creates it or
+/// changes its properties.
 #[derive(Serialize, Deserialize)]
 pub struct GainedObject {
     pub block: Arc<LinkedBlock>,
     pub object_type: ArcStr,
     pub scope: ObjectScope,
-    /// `None` for a new object.
+    /// The properties in the state, or `None` for a new object.
     pub(crate) before: Option<ObjectProperties>,
     pub(crate) after: ObjectProperties,
-    /// One for each of [`SearchType::switches`].
+    /// Whether the object has the nested block for each of [`SearchType::switches`].
     switches: Vec<bool>,
 }
 
@@ -62,7 +64,7 @@ impl ExactSearch {
             .all(|it| it.matches(object) == Some(true))
     }
 
-    /// Whether an object certainly starts to meet the criteria.
+    /// Whether `object` certainly meets the criteria after the apply, and didn't before.
     pub fn gains(&self, object: &GainedObject) -> bool {
         let fails = |old| {
             self.criteria
@@ -116,8 +118,8 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
     })
 }
 
-/// Whether all arguments of a data source are compared with the objects. A further argument, such
-/// as `default = true`, may exclude the second object.
+/// Whether we know how to compare every argument of a data source with an object. Any other
+/// argument, such as `default = true`, might exclude the second match.
 pub(super) fn has_only_compared_arguments(block: &MergedBlock, search_type: &SearchType) -> bool {
     let behavior = ProviderRules::for_type(search_type.finds).behavior;
     let tags = search_type.tags_argument.unwrap_or(block.tag_scheme().own);
@@ -133,7 +135,8 @@ pub(super) fn has_only_compared_arguments(block: &MergedBlock, search_type: &Sea
         .all(|name| is_compared(name))
 }
 
-/// The value that a data source has for each of [`SearchType::switches`].
+/// Reads a data source's value for each of [`SearchType::switches`]. Returns `None` if one is
+/// unknown.
 pub(super) fn read_switches(
     evaluation: &Evaluation,
     data: &BlockInstance,
@@ -146,10 +149,10 @@ pub(super) fn read_switches(
     search_type.switches.keys().map(read).collect()
 }
 
-/// The effect of a stack's next apply on the searches of other stacks.
+/// How a stack's next apply affects data source lookups in other stacks.
 #[derive(Default, Serialize, Deserialize)]
 pub struct SearchChanges {
-    /// The rows whose object is removed or loses a property. Sorted.
+    /// The sorted rows whose object is removed or loses a property.
     pub leaving: Limited<Arc<[RowId]>>,
     pub gained: Limited<Vec<GainedObject>>,
 }
@@ -160,9 +163,9 @@ pub(crate) fn find_search_changes(stack: &Stack) -> SearchChanges {
     if stack.record_count() == 0 && !knows_rows {
         return changes;
     }
-    // Few stacks need these objects again, so the stack does not keep them.
+    // Bypass the query cache, since few stacks need these objects again.
     let objects = find_searchable_objects(stack);
-    // Otherwise each object would look new.
+    // Without state, every object would look new.
     if knows_rows {
         changes.gained = list_gained_objects(stack, &objects);
     }
@@ -184,7 +187,7 @@ fn list_gained_objects(stack: &Stack, objects: &SearchableObjects) -> Limited<Ve
                 continue;
             };
             let mut before = ObjectProperties::recorded(&record.row);
-            // An assumed row lacks the tags whose values are unknown.
+            // Assumed state omits tags whose values are unknown.
             before.is_complete &= stack.assumed.is_none();
             if before.values != object.properties.values {
                 gained.push(GainedObject {
@@ -255,8 +258,8 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
     objects
 }
 
-/// Lists the `resource` blocks that create objects which a search can find. A resource such as
-/// `aws_default_vpc` is left out, because it takes over an object that exists already.
+/// Lists the `resource` blocks that create objects which data sources can find. Resources such as
+/// `aws_default_vpc` are left out, because they adopt an existing object.
 fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'static SearchType)> {
     let mut blocks = Vec::new();
     for (node, module_node) in evaluations.tree.current_nodes() {
@@ -273,9 +276,11 @@ fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'stati
     blocks
 }
 
-/// Says for each nested block that a search can ask for, such as the `vpc` of a private zone,
-/// whether a resource has it. The list is empty if the resource's block was not read, or if a
-/// nested block is unknown. No search with switches meets an empty list.
+/// For each nested block that a data source can filter on, such as a private zone's `vpc`, returns
+/// whether the resource has one.
+///
+/// The list is empty if the resource's block wasn't loaded or a nested block is unknown. An empty
+/// list never matches a lookup that has switches.
 pub(super) fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
     let evaluation = evaluations.without_defaults;
     let search = SearchType::find(&address.resource_type);

@@ -1,4 +1,5 @@
-//! Describes the arguments that take their value from outside of the configuration.
+//! Describes arguments whose value comes from outside the configuration, and which may therefore
+//! refer to another stack's object.
 //!
 //! ```hcl
 //! # The pipeline sets the variable, and the subscription is not applied yet.
@@ -6,9 +7,9 @@
 //! resource "aws_sns_topic_subscription" "mail" { topic_arn = var.topic }
 //! ```
 //!
-//! Neither a state nor the code shows which topic it will use. That matters only while another
-//! stack removes an object that may fit. The argument is then a *gap*: it is reported as not
-//! compared.
+//! Neither the state nor the configuration shows which topic the subscription will use. That only
+//! matters when another stack removes an object that could fit, in which case the argument is
+//! reported as not checked (a *gap*).
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::KeyMeaning;
@@ -24,27 +25,27 @@ use crate::model::{NewRead, may_be_named};
 use super::mentioned_ids::LostIds;
 use super::using_blocks::{BlockKind, UsingBlock, UsingInstance};
 
-/// An argument that may have the id of another stack's object.
+/// An argument with an unknown value that may be the ID of another stack's object.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UnknownId {
-    /// Such as `data.aws_sns_topic.sales.name`.
+    /// A description of the argument, such as `data.aws_sns_topic.sales.name`.
     pub argument: String,
     candidates: Candidates,
 }
 
-/// The objects that an argument may name.
+/// The objects that an unknown argument may refer to.
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 enum Candidates {
-    /// Those of the type that a data source reads.
+    /// Objects of the type that a data source reads, whose name fits the pattern.
     ByName {
         data_type: ArcStr,
         name: TextPattern,
     },
-    /// Those of the provider of a resource.
+    /// Objects from the same provider as the resource, whose ID fits the pattern.
     OfProvider { own_type: ArcStr, id: TextPattern },
-    /// Those whose id starts like an argument of a provider block.
+    /// Objects whose ID fits the known parts of a provider block's argument.
     ById(TextPattern),
-    /// Those of the types that an argument such as `role_arn` names.
+    /// Objects of the types suggested by an argument's name, such as `role_arn`.
     ByKey(ArcStr),
 }
 
@@ -56,7 +57,7 @@ impl UnknownId {
         }
     }
 
-    /// Whether the argument may have an id of a removed object.
+    /// Whether the argument may refer to a removed object of `resource_type` with these lost IDs.
     pub fn may_be(&self, resource_type: &str, lost: &LostIds) -> bool {
         let lost_id = lost.full_id.as_deref();
         match &self.candidates {
@@ -77,15 +78,18 @@ impl UnknownId {
     }
 }
 
-/// Whether the unknown arguments of a stack can be a gap. Without its remote state, each block
-/// looks new. That stack has a gap already, and so has a directory that may be only a module.
+/// Whether a stack's unknown arguments should be reported as not checked.
+///
+/// They aren't if its remote state is missing, which makes every block look new, or if the
+/// directory may just be a module. Both cases are already reported.
 pub fn reports_unknown_ids(stack: &StackInput) -> bool {
     stack.completeness.is_root_module()
         && (stack.knows_all_rows()
             || matches!(stack.find_state_address(), Some(StateAddress::File(_))))
 }
 
-/// The ids that an argument may get from outside. Its value must be partly unknown.
+/// Describes the IDs that an argument may receive from outside the configuration. The argument's
+/// value must be at least partly unknown.
 pub(super) fn find_unknown_ids(
     evaluations: &Evaluations,
     block: &UsingBlock,
@@ -99,7 +103,7 @@ pub(super) fn find_unknown_ids(
         let candidates = match block.kind {
             BlockKind::Resource => {
                 let id = find_pattern(evaluation, &instance, name);
-                // An argument such as `location` or `instance_type` names no object.
+                // Arguments such as `location` and `instance_type` don't refer to objects.
                 if !KeyMeaning::find(name).may_hold_id && !id.has_text() {
                     return Vec::new();
                 }
@@ -107,10 +111,11 @@ pub(super) fn find_unknown_ids(
                 vec![Candidates::OfProvider { own_type, id }]
             }
             BlockKind::Provider => list_provider_candidates(evaluation, &instance, name),
-            // A reader needs the object of its name, and an unread module has a gap of its own.
+            // Data sources are handled by `find_unknown_name`, and a module that wasn't loaded is
+            // reported separately.
             BlockKind::Reader | BlockKind::UnreadCall => Vec::new(),
         };
-        // The search for the sources is slow, so it comes last.
+        // Tracing the value's sources is slow, so do it last.
         if candidates.is_empty() || !is_from_outside(evaluations, evaluation, &instance, name) {
             return Vec::new();
         }
@@ -123,8 +128,8 @@ pub(super) fn find_unknown_ids(
         .collect()
 }
 
-/// The objects that a reader may ask for in an argument. `read` has its name, if only its account
-/// or its region is unknown.
+/// Describes the objects that a data source may look up through `argument`. `read` is set if the
+/// name is known and only the account or region isn't.
 pub(super) fn find_unknown_name(
     evaluations: &Evaluations,
     block: &UsingBlock,
@@ -135,7 +140,8 @@ pub(super) fn find_unknown_name(
     let address = &instance.address;
     let find = |evaluation: &Evaluation| {
         let data = evaluation.instance_at(address, block.block)?;
-        // Unknown instances can have any keys, and a default may be all that turns the block off.
+        // Unknown instances can have any key, and a block that is only disabled by a default may be
+        // enabled after all.
         let is_open = || {
             instance.is_off_by_default
                 || instance.uncertainty.is_some()
@@ -160,8 +166,8 @@ pub(super) fn find_unknown_name(
     ))
 }
 
-/// Describes the objects that an argument of a provider block may name. Most such arguments are no
-/// ids, so one counts only if its text or its name says so.
+/// Describes the objects that a provider block's argument may refer to. Most provider arguments
+/// aren't IDs, so one is only included if its name or the known part of its value suggests an ID.
 fn list_provider_candidates(
     evaluation: &Evaluation,
     provider: &BlockInstance,
@@ -183,7 +189,8 @@ fn list_provider_candidates(
     let mut candidates = Vec::new();
     for (key, pattern) in patterns {
         let text = pattern.to_glob();
-        // A single word, such as `profile`, is also the end of unrelated types.
+        // Require an underscore, since a single word such as `profile` also ends the names of
+        // unrelated resource types.
         if !pattern.has_text() && key.contains('_') {
             candidates.push(Candidates::ByKey(key));
         } else if pattern.as_whole_text().is_none() && id_prefixes().any(|it| text.starts_with(it))
@@ -195,14 +202,15 @@ fn list_provider_candidates(
 }
 
 fn find_pattern(evaluation: &Evaluation, instance: &BlockInstance, name: &str) -> TextPattern {
-    // A document can have the id anywhere.
+    // A JSON document may contain the ID anywhere, so its pattern is of no use.
     let pattern = evaluation.argument_pattern(instance, name);
     pattern
         .filter(|text| !text.contains('{'))
         .unwrap_or_else(TextPattern::unknown)
 }
 
-/// Whether an argument needs an unset variable, a parameter, a secret or the like.
+/// Whether an argument depends on an unset variable, a parameter, a secret or a similar external
+/// value.
 fn is_from_outside(
     evaluations: &Evaluations,
     evaluation: &Evaluation,
@@ -222,8 +230,8 @@ fn is_from_outside(
         .any(|source| may_give_any_id(evaluations, source))
 }
 
-/// Whether a source is a result of a data source that can be any id, such as the value of a
-/// parameter. The object that a data source names, and an output, have their own comparisons.
+/// Whether a source is a data source result that could be any ID, such as a parameter's value.
+/// Outputs and the IDs of looked-up objects are excluded, because other checks handle them.
 fn may_give_any_id(evaluations: &Evaluations, source: &SourceAttribute) -> bool {
     let Some(block) = evaluations.find_resource(&source.address) else {
         return false;
