@@ -1,4 +1,5 @@
-//! What does the next apply do to each row of a stack? A *row* is one resource instance.
+//! Predicts what the next apply does to each row (resource instance) of a stack, without running
+//! Terraform.
 //!
 //! ```hcl
 //! # The state has this bucket with the name "acme-logs", and a queue whose block is gone.
@@ -6,9 +7,9 @@
 //! resource "aws_sns_topic" "new" { name = "sales" }
 //! ```
 //!
-//! The apply replaces the bucket, destroys the queue and creates the topic. To find that out
-//! without Terraform, the [`Planner`] compares the state with the configuration. If the user passes
-//! a real plan, it follows that plan instead.
+//! This apply replaces the bucket, destroys the queue and creates the topic. The [`Planner`] works
+//! that out by comparing the state with the configuration, and the cross-stack checks build on its
+//! result. If the user supplies a saved plan, the planner follows that instead.
 
 mod assumptions;
 mod data_sources;
@@ -64,7 +65,8 @@ pub(super) use successors::successors_in_unread_modules;
 pub use written_names::WrittenName;
 pub(crate) use written_names::list_written_names;
 
-/// Runs `action` with a planner. `None` for a stack without configuration.
+/// Runs `action` with a [`Planner`] for the stack. Returns `None` if the stack has no
+/// configuration.
 pub(super) fn with_planner<T>(
     stack: &StackContext,
     registry: &IdentityRegistry,
@@ -87,13 +89,15 @@ pub(super) fn with_planner<T>(
     })
 }
 
-/// Runs `action` with the evaluations of a stack. `None` for a stack without configuration.
+/// Runs `action` with the stack's two evaluations, with and without root variable defaults. Returns
+/// `None` if the stack has no configuration.
 pub(super) fn with_evaluations<T>(
     stack: &StackContext,
     action: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
 ) -> Option<T> {
     let tree = stack.tree.as_ref()?;
-    // A real plan has the variables of the pipeline. In a unit, they may be outputs that change.
+    // A saved plan contains the variable values that the pipeline used. Skip them for a Terragrunt
+    // unit, where they may be dependency outputs that are about to change.
     let plan = if stack.unit.is_none() {
         stack.saved_plan()
     } else {
@@ -112,8 +116,8 @@ pub(super) fn with_evaluations<T>(
     )))
 }
 
-/// Runs a search with [`with_evaluations`], and also returns the limits that it has exceeded.
-/// Otherwise its empty result would look like "no harm".
+/// Runs `search` through [`with_evaluations`] and also returns the limits it exceeded, so that a
+/// truncated result isn't mistaken for "nothing is affected".
 pub(super) fn search_stack<T: Default>(
     stack: &StackContext,
     search: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
@@ -125,28 +129,30 @@ pub(super) fn search_stack<T: Default>(
     result.unwrap_or_default()
 }
 
-/// Plans one stack that has a configuration.
+/// Predicts the next apply of one stack from its configuration and state.
 pub(super) struct Planner<'a> {
     stack: &'a StackContext,
     tree: &'a ModuleTree,
     registry: &'a IdentityRegistry,
     pub(super) evaluations: &'a Evaluations<'a>,
-    /// The one of `evaluations` with the defaults of root variables.
+    /// The evaluation that uses root variable defaults.
     evaluation: &'a Evaluation<'a>,
     reader: StackConfigReader<'a>,
-    /// The other one. For an existing row, the state is stronger evidence than a default.
+    /// The evaluation that treats root variable defaults as unknown. For an existing resource, the
+    /// state is stronger evidence than a default.
     without_defaults: &'a Evaluation<'a>,
     reader_without_defaults: StackConfigReader<'a>,
     tag_mention: TagMention,
 }
 
 impl<'a> Planner<'a> {
-    /// Whether the checks need the tags of all resources.
+    /// Whether the stack mentions gantrycd, in which case the checks need every resource's tags.
     fn needs_tags(&self) -> bool {
         self.tag_mention != TagMention::None
     }
 
-    /// Plans every row.
+    /// Determines the change for every resource instance, from the saved plan if there is one and
+    /// by prediction otherwise.
     pub(super) fn plan_rows(&mut self) -> StackPlan {
         match self.stack.saved_plan() {
             Some(saved) => self.follow_plan(saved),
@@ -154,7 +160,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The evaluated tags of all provider blocks.
+    /// Evaluates the tag settings of every provider block.
     pub(super) fn provider_configs(&mut self) -> Vec<ProviderConfig> {
         let nodes = self.tree.nodes().indices();
         nodes

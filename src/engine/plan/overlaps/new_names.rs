@@ -1,4 +1,5 @@
-//! Finds the ids and slots of new resources whose scope or arguments are unknown.
+//! Detects new resources that would get the same name, even if their account or some arguments are
+//! unknown.
 //!
 //! ```hcl
 //! # The account and `var.env` are unknown.
@@ -6,11 +7,13 @@
 //! resource "aws_iam_role" "copy" { name = "web-${var.env}" }
 //! ```
 //!
-//! Both roles get the same name in the same account, so the apply fails. The same holds for a
-//! *slot*: a name or a setting that only one resource can have.
+//! Whatever the unknown values are, both roles get the same name in the same account, so the apply
+//! fails. This applies to predicted IDs and to *slots*: names or settings that only one resource
+//! can own.
 //!
-//! A stand-in takes the place of each unknown part that is certainly equal within the stack: the
-//! placement of one provider configuration, and one expression in one module instance.
+//! To make such names comparable, we substitute a placeholder for each unknown part that is
+//! guaranteed to be equal within the stack: the account or region of a single provider
+//! configuration, or a single expression in a single module instance.
 
 use std::cell::Cell;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
@@ -31,11 +34,13 @@ use crate::model::{Action, Endpoint, NewName, UniqueName};
 
 use super::{OverlapFinder, OverlapRow, StackConfiguration, values};
 
-/// The applied resources of one type, by their names and provider configurations.
+/// The existing resources of one type, keyed by name and, if the name depends on an unknown account
+/// or region, by a hash of the provider configuration.
 pub(super) type NameOwners = FxHashMap<(UniqueName, Option<u64>), (Address, ResourceId)>;
 
 impl OverlapFinder<'_> {
-    /// Adds the names of a resource that the next apply certainly creates.
+    /// Appends the unique names that a new resource would take. If an existing resource in the same
+    /// stack already uses an exclusive name, it is recorded as the owner.
     pub(crate) fn add_new_names(&mut self, row: &OverlapRow, names: &mut Vec<NewName>) {
         let resource_type = &row.address.resource_type;
         for mut new in self.read_names(row) {
@@ -51,9 +56,10 @@ impl OverlapFinder<'_> {
         }
     }
 
-    /// Lists the applied resources of a type by their names. The names come from the blocks, not
-    /// from the state: the same edit may give an applied resource another name, and its old one to
-    /// the new resource.
+    /// Indexes the existing resources of a type by name.
+    ///
+    /// The names come from the configuration rather than the state, because a single edit may
+    /// rename an existing resource and give its old name to the new one.
     fn find_name_owners(&mut self, resource_type: &str) -> NameOwners {
         let mut owners = NameOwners::default();
         let Some(configuration) = self.configuration else {
@@ -80,6 +86,8 @@ impl OverlapFinder<'_> {
         owners
     }
 
+    /// Computes a resource's predicted ID and slot keys, qualified by its realm. Returns nothing if
+    /// the resource opts out, declares its ID in a tag or has an unknown realm.
     fn read_names(&mut self, row: &OverlapRow) -> Vec<NewName> {
         let Some(reader) = self.configuration.and_then(|it| NameReader::new(it, row)) else {
             return Vec::new();
@@ -114,7 +122,8 @@ impl OverlapFinder<'_> {
 }
 
 impl StackConfiguration<'_> {
-    /// Whether an applied resource certainly exists afterwards, with the name from its block.
+    /// Whether an existing resource is still declared and will take its name from its block, with
+    /// no `ignore_changes` on the arguments involved.
     fn applies_arguments(&self, name: &NewName) -> bool {
         let evaluation = self.evaluations.with_defaults;
         let Some(resource) = evaluation.resource_at(&name.address) else {
@@ -131,7 +140,7 @@ impl StackConfiguration<'_> {
     }
 }
 
-/// The kinds of stand-ins in one name.
+/// Tracks which parts of a name were replaced with placeholders.
 #[derive(Clone, Copy, Default)]
 struct UnknownParts {
     scope: bool,
@@ -139,7 +148,7 @@ struct UnknownParts {
     argument: bool,
 }
 
-/// Reads the names of one resource.
+/// Computes the unique names of one resource, substituting placeholders for unknown parts.
 struct NameReader<'a, 'c> {
     configuration: &'a StackConfiguration<'c>,
     block: ResourceId,
@@ -226,8 +235,8 @@ impl<'a, 'c> NameReader<'a, 'c> {
         }
     }
 
-    /// Hashes the provider configuration of the resource. The hash must outlive this evaluation, so
-    /// it has no id of a module instance.
+    /// Hashes the resource's provider configuration. The hash outlives this evaluation, so it uses
+    /// the module path instead of the evaluation's `InstanceId`.
     fn hash_configuration(&self) -> u64 {
         let block = self.provider.key.as_ref().map(|(instance, position, key)| {
             let module = (*instance != InstanceId::ROOT).then_some(&self.address.module);
@@ -274,8 +283,8 @@ impl<'a, 'c> NameReader<'a, 'c> {
         found
     }
 
-    /// Whether the block certainly lacks an argument. Most arguments that the rules ask for are not
-    /// set, which needs no evaluation.
+    /// Whether the block definitely doesn't set an argument. This is a fast path: most arguments
+    /// that the rules ask for are unset, and need no evaluation.
     fn is_absent(&self, name: &str) -> bool {
         let block = self.resource.block;
         block.attribute(name).is_none() && block.is_complete() && !block.has_blocks(&[name])
@@ -286,9 +295,10 @@ impl<'a, 'c> NameReader<'a, 'c> {
             return Some(known);
         }
         match part {
-            // The tables have alternatives for these.
+            // Leave these unset, because the provider tables have fallbacks for them.
             PlacementPart::Partition | PlacementPart::Declared => return None,
-            // Equal code gives each stack the address of its own cluster.
+            // Identical code can point each stack at its own cluster, so more than the scope is
+            // unknown.
             PlacementPart::Account if self.provider.endpoint == Some(Endpoint::Unknown) => {
                 self.mark(|unknown| (unknown.scope, unknown.other_placement) = (true, true))
             }

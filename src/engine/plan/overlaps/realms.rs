@@ -1,4 +1,4 @@
-//! Finds the realm of the keys of a resource, or decides that it has no keys.
+//! Determines the realm of a resource's overlap keys, or excludes the resource from overlap checks.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -7,9 +7,11 @@
 //! resource "aws_s3_bucket_policy" "logs" { bucket = "acme-logs" }
 //! ```
 //!
-//! A *key* is the hash by which resources of two stacks are compared, here that of the bucket.
-//! Unlike an identity, a key of a type without tags is in the realm of its provider's default tags.
-//! So this policy does not collide with one for `acme-logs` in another realm.
+//! An overlap *key* is a hash that matches up conflicting resources across stacks, here derived
+//! from the bucket name. A *realm* separates environments that reuse the same names. Unlike an
+//! identity, a key inherits the realm in the provider's `default_tags` even if the resource type
+//! doesn't support tags, so this policy doesn't conflict with a policy for `acme-logs` in another
+//! realm.
 
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{
@@ -23,16 +25,17 @@ use crate::model::{IdentityAfter, OverlapUse, ProviderConfig, StackContext, Tag}
 
 use super::{OverlapRow, StackConfiguration};
 
-/// The gantrycd tags that count for the keys of a resource.
+/// The gantrycd tags that affect a resource's overlap keys.
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct KeyTags {
     pub realm: Option<Realm>,
-    /// Whether a tag declares the id, so that the user decides which objects are the same.
+    /// Whether a tag declares the ID, in which case the user decides which objects are the same.
     pub has_declared_id: bool,
 }
 
 impl KeyTags {
-    /// The use with its key in the realm. `None` for a slot of a resource with a declared id.
+    /// Returns `used` with its key qualified by the realm, if there is one. Returns `None` for a
+    /// slot if the resource declares its ID.
     pub(super) fn apply(&self, used: &OverlapUse) -> Option<OverlapUse> {
         let realm = self.realm.as_ref();
         (!self.has_declared_id || used.role() != OverlapRole::Slot)
@@ -40,13 +43,15 @@ impl KeyTags {
     }
 }
 
-/// The facts that hold for all resources of one provider in a stack.
+/// Facts shared by all of a provider's resources in one stack.
 struct ProviderSummary {
     may_be_emulated: bool,
-    /// The tags of a resource whose own configuration is not read. `None` if they are unknown.
+    /// The tags to assume for a resource whose own tags aren't read, or `None` if they are unknown.
     common_tags: Option<KeyTags>,
 }
 
+/// Finds the [`KeyTags`] of each resource instance in a stack, caching what a provider's resources
+/// have in common.
 pub(super) struct RealmFinder<'a> {
     stack: &'a StackContext,
     configuration: Option<(&'a StackConfiguration<'a>, StackConfigReader<'a>)>,
@@ -73,9 +78,11 @@ impl<'a> RealmFinder<'a> {
         }
     }
 
-    /// Finds the tags that count for the keys of a row. Returns `None` if the resource opts out, if
-    /// its realm is unknown, or if it may be in an emulator and has no realm. Recorded and planned
-    /// keys get the same realm: a new realm moves no object.
+    /// Finds the tags that apply to a resource instance's keys. Returns `None` if the resource opts
+    /// out, if its realm is unknown, or if it may live in an emulator and has no realm.
+    ///
+    /// Keys from before and after the apply get the same realm, since changing a realm doesn't move
+    /// the object.
     pub(super) fn find(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         let is_ignored = match (row.resolved.resource_id, row.record) {
             (Some(id), _) => self.stack.resource(id).base().is_opted_out(),
@@ -91,8 +98,8 @@ impl<'a> RealmFinder<'a> {
         self.find_tags(row, row.resolved.planned_claim())
     }
 
-    /// Finds the tags for the keys that the next apply removes. An ignore comment or a new tag in
-    /// the same edit cannot hide these keys.
+    /// Finds the tags in the state, for keys that the next apply removes. This prevents an ignore
+    /// comment or tag added in the same edit from hiding the removal.
     pub(super) fn find_recorded(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         let is_opted_out = declaration(&row.record?.row).opts_out();
         if is_opted_out || is_refused(row.resolved.claim.as_ref()) {
@@ -101,7 +108,8 @@ impl<'a> RealmFinder<'a> {
         self.find_tags(row, None)
     }
 
-    /// Finds the tags for the keys that only an ignore comment hides.
+    /// Finds the tags that a managed resource's keys would have without its ignore comment. Returns
+    /// `None` if there is no such comment.
     pub(super) fn find_ignored(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         if row.address.mode == Mode::Data || !self.stack.is_ignored(row.resolved.resource_id) {
             return None;
@@ -112,8 +120,8 @@ impl<'a> RealmFinder<'a> {
         }
     }
 
-    /// Reads the tags from the state, or else from the block or its provider. The tags of the
-    /// `planned` identity win over the recorded ones.
+    /// Reads the tags from the state, falling back to the resource block or its provider. The
+    /// `planned` identity takes precedence over the tags in the state.
     fn find_tags(&mut self, row: &OverlapRow, planned: Option<&Identity>) -> Option<KeyTags> {
         let rules = ProviderRules::for_type(&row.address.resource_type);
         if rules.tags.is_none() {
@@ -143,7 +151,7 @@ impl<'a> RealmFinder<'a> {
         let rows = self.stack.records().map(|record| &record.row);
         let rows = rows.filter(|row| rules.has_source(&row.provider));
         let mut configurations = self.configuration.iter();
-        // The pipeline may pass another address than the default of a variable.
+        // Ignore variable defaults here, because the pipeline may pass a different endpoint.
         let may_be_emulated = rows.clone().any(|row| rules.behavior.is_in_emulator(row))
             || configurations
                 .any(|(it, _)| it.evaluations.without_defaults.may_use_emulator(rules));
@@ -165,7 +173,8 @@ impl<'a> RealmFinder<'a> {
                 .then_some(first)
                 .flatten()
         } else {
-            // The realm of a recorded row may come from a variable that is not known here.
+            // A realm in the state may come from a variable we can't see, which leaves the tags
+            // unknown.
             rows.map(declaration)
                 .all(|it| it.realm.is_none())
                 .then(KeyTags::default)
@@ -194,7 +203,7 @@ impl<'a> RealmFinder<'a> {
     }
 }
 
-/// Whether the rules for identities refuse the resource for a reason that also holds for keys.
+/// Whether a resource was denied an identity for a reason that also rules out overlap keys.
 fn is_refused(claim: Option<&IdentityResult>) -> bool {
     matches!(
         claim.and_then(|claim| claim.as_ref().err()),

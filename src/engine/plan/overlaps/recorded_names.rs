@@ -1,5 +1,5 @@
-//! Compares the names in the keys of a row with its block. Without an id, only these show whether
-//! the defaults of variables are in use.
+//! Checks whether a resource's configured names match those in the state, for providers without
+//! identities.
 //!
 //! ```hcl
 //! # The state has the name "shop-prod" for this resource.
@@ -7,7 +7,9 @@
 //! resource "github_repository" "shop" { name = "shop-${var.env}" }
 //! ```
 //!
-//! The default gives another name than the state has, so a pipeline probably overrides it.
+//! The default yields a different name than the state contains, so a pipeline probably overrides
+//! it. For cloud resources, the ID reveals this. Other providers have no ID to compare, so we use
+//! the attributes that make up their overlap keys (the hashes that match resources across stacks).
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{Address, Mode, ProviderRules, StateRow};
@@ -17,18 +19,21 @@ use crate::evaluation::{Evaluation, SourceAttribute};
 use super::configuration::read_attribute;
 use super::values;
 
+/// How the configured names compare with the state. If several attributes are compared, the
+/// greatest variant wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum KeyNames {
-    /// Also if they are the names of other resources, which have their own prediction.
+    /// No difference was found. This includes unknown names that come from other resources, whose
+    /// own changes are predicted separately.
     Equal,
-    /// One needs another unknown value.
+    /// A name depends on an unknown value other than another resource's name.
     Unknown,
     Different,
 }
 
 impl KeyNames {
-    /// Compares the recorded names of a row with the block at `address`. The row of a cloud has its
-    /// names in its id, and is skipped.
+    /// Compares a resource instance's names in the state with the block at `address`. Cloud
+    /// resources are skipped, because their names are compared as part of the ID.
     pub(crate) fn compare(evaluation: &Evaluation, row: &StateRow, address: &Address) -> Self {
         if address.mode == Mode::Data
             || ProviderRules::for_type(&address.resource_type).has_identities()

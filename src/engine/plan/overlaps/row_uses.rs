@@ -1,14 +1,18 @@
-//! Applies the overlap rules of a type to one row, which is one resource instance.
+//! Applies a resource type's overlap rules to one row (a resource instance), to find out what it
+//! may conflict with in other stacks, before and after the next apply.
 //!
 //! ```hcl
 //! # Before the edit, the bucket was "acme-logs".
 //! resource "aws_s3_bucket_policy" "main" { bucket = "acme-audit" }
 //! ```
 //!
-//! A bucket has one policy, so the policy is a *slot*, and its *key* is a hash of the bucket. This
-//! row gets two *uses*: the apply destroys the policy of the old bucket, and creates that of the
-//! new one. Each can harm another stack with the same key. Lists, and parents with their
-//! *contents*, get their uses in the same way.
+//! A bucket has only one policy, so the policy fills a *slot*, identified by a *key* hashed from
+//! the bucket name. This edit produces two *uses*, each pairing a key with an action: the apply
+//! destroys the old bucket's policy and creates one for the new bucket. Either can affect another
+//! stack with the same key.
+//!
+//! The same mechanism covers *lists* that own all of an object's children (a route table's inline
+//! routes), and *parents* with their *contents* (a DNS zone and its records).
 
 mod dns_names;
 mod finder;
@@ -47,15 +51,16 @@ pub(crate) use finder::OverlapFinder;
 
 type Keys = SmallVec<[OverlapKey; 1]>;
 
-/// A resource, and everything that is known about its next apply.
+/// A resource instance, with everything known about its next apply.
 pub(crate) struct OverlapRow<'a> {
     pub position: RowId,
-    /// The address after `moved` blocks.
+    /// The address after applying `moved` blocks.
     pub address: &'a Address,
     pub resolved: &'a ResolvedRow,
     pub record: Option<&'a RecordedRow>,
     pub change: Option<PlannedChange<'a>>,
-    /// Whether a reference to an object can prove the edit of a key. Resolving it is slow.
+    /// Whether to resolve references to other objects when checking if a key was edited. This is
+    /// off by default because it is slow.
     pub resolves_references: bool,
 }
 
@@ -72,33 +77,33 @@ impl<'a> OverlapRow<'a> {
     }
 }
 
-/// The entry of a real plan for a resource.
+/// A resource's entry in a saved Terraform or OpenTofu plan.
 #[derive(Clone, Copy)]
 pub(crate) struct PlannedChange<'a> {
     pub entry: &'a ResourceChange,
     pub object: &'a dyn PlannedObject,
 }
 
-/// Reads the keys of one row.
+/// Computes one resource instance's overlap keys from its state, its configuration or a saved plan.
 struct RowReader<'a, 'c> {
     stack: &'a StackContext,
     configuration: Option<&'a StackConfiguration<'c>>,
     row: &'a OverlapRow<'a>,
     provider: &'static ProviderRules,
-    /// See [`UseDetails::has_lookup`].
+    /// Whether a placeholder for a data source result was needed. See [`UseDetails::has_lookup`].
     has_lookup: Cell<bool>,
-    /// The arguments in the recorded id.
+    /// The names of the arguments that make up the ID in the state.
     id_arguments: OnceCell<SmallVec<[&'static str; 4]>>,
-    /// The arguments and placements so far. The rules of a type read the same few again and again.
+    /// A cache of evaluated inputs, since a type's rules read the same few arguments repeatedly.
     evaluated: RefCell<SmallVec<[(KeyInput, KeyValues<'a>); 4]>>,
 }
 
 impl<'a> RowReader<'a, '_> {
-    /// Adds a use for each key that the row has under one rule, before or after the apply.
+    /// Adds a use for each key that the resource has under one rule, before or after the apply.
     fn add_uses(&self, id: RuleId, uses: &mut SmallVec<[OverlapUse; 4]>) {
         let rule = id.rule();
         let action = self.row.resolved.change.action;
-        // Nearly all resources that could have a list have none.
+        // Exit early, since few resources that support an inline list actually set one.
         let list = self.list_entries(rule);
         if rule.role == OverlapRole::List && list.is_none() && !rule.clears {
             return;
@@ -180,10 +185,11 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// Finds the scope in the key of a rule, such as its account. See [`UseDetails::scope`].
+    /// Extracts the scope, such as the account, from a rule's key. See [`UseDetails::scope`].
     fn find_scope(&self, rule: &OverlapRule, source: KeySource) -> Option<KeyScope> {
         let is_slot = rule.role == OverlapRole::Slot;
-        // The address of another stack's cluster can have the label of that stack.
+        // Even without scope settings here, an endpoint that points to another stack's cluster can
+        // inherit that stack's label.
         let may_have_label = !self.stack.scopes.is_empty() || !self.provider.has_identities();
         if !is_slot && !may_have_label || !rule.has_scope() {
             return None;
@@ -207,8 +213,8 @@ impl<'a> RowReader<'a, '_> {
         })
     }
 
-    /// The stand-in for the label of an endpoint. It keeps the key in this repository, also if the
-    /// label may be the name of an owner.
+    /// Returns a placeholder for the endpoint's label, if the user set one. The placeholder keeps
+    /// the key local to this repository, even if the label could also be an owner's name.
     fn declared_label(&self) -> Option<String> {
         self.provider.endpoint()?;
         let value = self.placement(PlacementPart::Declared).pop()??;
@@ -220,8 +226,8 @@ impl<'a> RowReader<'a, '_> {
             || matches!(input, KeyInput::Provider(path) if self.provider.behavior.is_scope_argument(path))
     }
 
-    /// The hashed ids that join a parent with contents whose state hides its id as sensitive. A
-    /// parent needs them only if it is removed.
+    /// Returns the ID hashes that match a parent with contents whose state marks the parent's ID as
+    /// sensitive. A parent only needs them if it is being removed.
     fn find_hidden_ids(&self, rule: &OverlapRule, lacks_keys: bool) -> Vec<IdHash> {
         let Some(RecordedRow { row, .. }) = self.row.record else {
             return Vec::new();
@@ -243,8 +249,9 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// The keys of a content whose state hides its parent, if its block certainly names another
-    /// one. Only the hashes of the two ids can be compared.
+    /// Returns the new keys of a contained resource whose parent ID is sensitive in the state, if
+    /// its block definitely names a different parent. Only the hashes of the two IDs can be
+    /// compared.
     fn find_other_parent(&self, rule: &OverlapRule, hidden: &[IdHash]) -> Option<Keys> {
         let mut ids = Vec::new();
         for path in rule.naming_attributes() {
@@ -254,7 +261,7 @@ impl<'a> RowReader<'a, '_> {
                 }
             }
         }
-        // A plain name has no hash, so it may still name the recorded parent.
+        // A plain name yields no ID hash, so it may still refer to the same parent.
         if ids.is_empty() || ids.iter().any(|id| hidden.contains(id)) {
             return None;
         }
@@ -264,8 +271,8 @@ impl<'a> RowReader<'a, '_> {
         }))
     }
 
-    /// The use of a row from the organization index. Without attributes, an edit of its key is not
-    /// seen.
+    /// Builds a use from an overlap published to the organization index. The index holds no
+    /// attributes, so edits to the key can't be detected.
     fn published_use(&self, published: &PublishedOverlap) -> Option<OverlapUse> {
         let resolved = self.row.resolved;
         let mut used = OverlapUse::from_published(self.row.position, published)?;
@@ -286,12 +293,12 @@ impl<'a> RowReader<'a, '_> {
         (used.is_removal() || !self.stack.is_ignored(resolved.resource_id)).then_some(used)
     }
 
-    /// Whether the planned keys may differ from the recorded ones.
+    /// Whether the keys after the apply may differ from those in the state.
     fn may_change(&self, rule: &OverlapRule) -> bool {
         let Some(record) = self.row.record else {
             return true;
         };
-        // The planner has compared the names in an id already.
+        // The planner has already compared the arguments that make up the ID.
         let find = || {
             let names =
                 ResourceType::find(&record.row.address.resource_type).recorded_names(&record.row);
@@ -302,14 +309,15 @@ impl<'a> RowReader<'a, '_> {
             && (self.row.resolves_references || !rule.naming_arguments().all(is_compared))
     }
 
-    /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded`
-    /// ones.
+    /// Returns the new keys of an existing object, or `None` unless an edit definitely changes them
+    /// from `recorded`.
     fn edited_keys(&self, rule: &OverlapRule, recorded: &Keys) -> Option<Keys> {
         let edited = rule.keys(&|input| self.planned(input));
         if edited.is_empty() || edited == *recorded {
             return None;
         }
-        // After an edit, the recorded values of computed attributes are outdated.
+        // Prefer the configuration alone, because an edit makes computed attributes in the state
+        // stale.
         let configured = rule.keys(&|input| match input {
             KeyInput::Attribute(path) => self.new_argument(path),
             _ => self.planned(input),
@@ -321,18 +329,19 @@ impl<'a> RowReader<'a, '_> {
         })
     }
 
-    /// Whether a table predicts the replacement of the row, and the id of the new object is
-    /// unknown.
+    /// Whether the replacement tables predict that the object is replaced by one with an unknown
+    /// ID.
     fn gets_generated_id(&self) -> bool {
         let change = &self.row.resolved.change;
         change.replacement().is_some() && change.identity_after == IdentityAfter::UnknownId
     }
 
-    /// Whether the state says nothing about the keys after the apply.
+    /// Whether the apply produces a new object, whose keys can't be derived from the state.
     fn is_new_object(&self) -> bool {
         let change = &self.row.resolved.change;
         if change.replacement().is_some() {
-            // Most arguments stay, so the state is still the best evidence for an unknown one.
+            // Most arguments survive a replacement, so the state is still the best evidence for
+            // unknown ones.
             return matches!(change.identity_after, IdentityAfter::Changed(_));
         }
         self.row.record.is_none()
@@ -343,7 +352,7 @@ impl<'a> RowReader<'a, '_> {
             || change.action == Action::Forget && change.identity_after != IdentityAfter::Unchanged
     }
 
-    /// The action on a recorded key that the resource no longer has afterwards.
+    /// Decides whether a key that the resource gives up is destroyed or merely forgotten.
     fn ending_action(&self, rule: &OverlapRule) -> Action {
         let is_protected = || {
             let block = self
@@ -359,7 +368,7 @@ impl<'a> RowReader<'a, '_> {
         };
         match self.row.resolved.change.action {
             Action::Destroy | Action::Replace => Action::Destroy,
-            // A new value of an argument replaces the object, which the planner does not know.
+            // The edited argument forces replacement, which the planner hasn't detected.
             Action::Keep | Action::Update if self.is_replaced(rule) && !is_protected() => {
                 Action::Destroy
             }
@@ -367,7 +376,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// Whether the edit of a key makes the provider replace the object.
+    /// Whether the edit to a key forces the provider to replace the object.
     fn is_replaced(&self, rule: &OverlapRule) -> bool {
         let is_edited = |path: &&'static str| {
             let input = KeyInput::Attribute(path);
@@ -380,6 +389,8 @@ impl<'a> RowReader<'a, '_> {
         rule.replaces() || self.is_replaced_beside_key(rule) || in_key.any(is_edited)
     }
 
+    /// Whether an edit to an attribute outside the key forces replacement, as a new name does for
+    /// an object keyed by its generated ID.
     fn is_replaced_beside_key(&self, rule: &OverlapRule) -> bool {
         rule.replacing_attributes_beside_key().any(|path| {
             let Some(keys) = OverlapType::find(&rule.resource_type) else {
@@ -388,16 +399,16 @@ impl<'a> RowReader<'a, '_> {
             let input = KeyInput::Attribute(path);
             let old = keys.normalize(path, self.recorded(input));
             let new = keys.normalize(path, self.planned(input));
-            // Each version of a provider can have another one of these attributes.
+            // Which of these attributes exists can depend on the provider version.
             let ([Some(old)], [Some(new)]) = (&old[..], &new[..]) else {
                 return false;
             };
-            // A provider can record a domain in another case or script.
+            // The provider may store a domain name in a different case or encoding.
             old.is_ascii() && new.is_ascii() && !old.eq_ignore_ascii_case(new)
         })
     }
 
-    /// Whether a recorded key ends only because the object gets another name.
+    /// Whether a key disappears only because the object is renamed in place.
     fn is_renamed(&self, rule: &OverlapRule, key: OverlapKey) -> bool {
         rule.renames
             && matches!(
@@ -405,11 +416,11 @@ impl<'a> RowReader<'a, '_> {
                 Action::Keep | Action::Update
             )
             && !self.is_replaced(rule)
-            // A key from a generated id outlives the name.
+            // A key based on a generated ID survives the rename.
             && !rule.keys(&|input| self.planned(input)).contains(&key)
     }
 
-    /// Corrects a destruction that leaves a slot or a parent as it is.
+    /// Downgrades a destroy or replace action if the slot or parent may survive it.
     fn limit_removal(&self, rule: &OverlapRule, action: Action) -> Action {
         let may_be = |value: bool| {
             move |name| as_flag(&self.recorded(KeyInput::Attribute(name))) != Some(!value)
@@ -426,6 +437,8 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
+    /// Determines what happens when this action meets another stack's resource with the same key,
+    /// such as whether the apply fails or adopts the object.
     fn effect(&self, rule: &OverlapRule, action: Action) -> OverlapEffect {
         if rule.role == OverlapRole::Slot && action == Action::Create && !rule.has_entries() {
             let known = ResourceType::find(&rule.resource_type);
@@ -449,8 +462,8 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// Lists the entries that the resource gives to the list of a rule. Returns `None` unless it
-    /// certainly owns that list after its next apply.
+    /// Returns the entries that the resource puts in a rule's list, or `None` unless it definitely
+    /// owns that list after the next apply.
     fn list_entries(&self, rule: &OverlapRule) -> Option<Vec<ListEntry>> {
         let name = rule.list?;
         let row = self.row.resolved;
@@ -463,7 +476,8 @@ impl<'a> RowReader<'a, '_> {
                 .configuration?
                 .list(self.stack.resource(id), self.row.address, rule);
         }
-        // Without the block, only a change shows that the list is configured and not computed.
+        // Without the block, only a planned change proves that the list is configured rather than
+        // computed.
         let entry = self.row.change?.entry;
         let after = entry.after.as_ref()?;
         let before = entry.before.as_ref().and_then(|it| it.arguments.get(name));
@@ -472,7 +486,7 @@ impl<'a> RowReader<'a, '_> {
         is_changed.then(|| values::list_entries(rule, &planned_argument(after, name)))?
     }
 
-    /// The values of one part of a key before the apply.
+    /// Returns the values of one key input before the apply.
     fn recorded(&self, input: KeyInput) -> KeyValues<'a> {
         let Some(record) = self.row.record else {
             return KeyValues::new();
@@ -480,7 +494,8 @@ impl<'a> RowReader<'a, '_> {
         let own = values::recorded(&record.row, self.row.resolved.recorded_claim(), input);
         match input {
             KeyInput::Placement(part) if own.is_empty() => self.placement(part),
-            // Only the real state of a cloud repeats the arguments of its provider.
+            // Provider arguments are only repeated in a cloud resource's real state, so otherwise
+            // read them from the configuration.
             KeyInput::Provider(_)
                 if !self.provider.has_identities() || self.stack.assumed.is_some() =>
             {
@@ -496,7 +511,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// The values of one part of a key after the apply.
+    /// Returns the values of one key input after the apply.
     fn planned(&self, input: KeyInput) -> KeyValues<'a> {
         let address = self.row.address;
         match input {
@@ -516,7 +531,7 @@ impl<'a> RowReader<'a, '_> {
             KeyInput::Attribute(path) => self.evaluate_once(input, || {
                 let recorded = self.recorded(input);
                 let edited = self.edited_argument(path);
-                // A resolved reference can be the very value that the state hides.
+                // The resolved reference may be the very value that the state hides.
                 if self.row.resolves_references && recorded.contains(&None) {
                     return recorded;
                 }
@@ -534,7 +549,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// Evaluates an argument without the defaults of variables. Returns `None` if the row has no
+    /// Evaluates an argument without using variable defaults. Returns `None` if the resource has no
     /// block.
     fn written_argument(&self, path: &str) -> Option<KeyValues<'a>> {
         let block = self.stack.resource(self.row.resolved.resource_id?);
@@ -557,7 +572,8 @@ impl<'a> RowReader<'a, '_> {
         found
     }
 
-    /// The argument of an object that stays. `None` if the apply may ignore it.
+    /// Evaluates an argument of an existing object. Returns `None` if there is nothing to read it
+    /// from, or if `ignore_changes` may cover it.
     fn edited_argument(&self, path: &str) -> Option<KeyValues<'a>> {
         if self.stack.plan.is_some() {
             return self.argument_in_plan(path);

@@ -1,14 +1,16 @@
-//! Turns recorded attributes and evaluated arguments into the values of keys.
+//! Converts state attributes and evaluated arguments into a common form for building overlap keys.
 //!
-//! A *key* is the hash by which resources of two stacks are compared. For example,
-//! `bucket = "acme-logs"` must give the same key in a state and in a block.
+//! A *key* is a hash that matches up conflicting resources across stacks. For example,
+//! `bucket = "acme-logs"` must produce the same key whether it is read from a state file or from a
+//! `resource` block.
 
 use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
 pub(super) use gantrycd_identity::template::{at_path, known, split_path, unknown};
 use gantrycd_identity::{IdOrigin, Identity, Mode, ProviderRules, ResourceType, StateRow};
 use gantrycd_language::eval::{Value, ValueData};
 
-/// The values that a recorded row has itself.
+/// Reads a key input from a resource instance's state alone. Inputs that need the configuration
+/// come back empty.
 pub(super) fn recorded<'a>(
     row: &'a StateRow,
     claim: Option<&'a Identity>,
@@ -20,7 +22,7 @@ pub(super) fn recorded<'a>(
         }
         KeyInput::Placement(part) => {
             let behavior = ProviderRules::behavior_for(&row.provider);
-            // The result of a data source shows where it has asked.
+            // The ID that a data source returned shows which account or region it queried.
             let found = || match row.address.mode {
                 Mode::Data => ResourceType::find(&row.address.resource_type)
                     .find_placement(row.attributes.full_id()?, part),
@@ -33,13 +35,16 @@ pub(super) fn recorded<'a>(
     }
 }
 
-/// The id of an identity, unless a tag declares it.
+/// Returns an identity's ID if it was discovered from the resource's attributes, as opposed to
+/// declared in a tag, for example.
 pub(super) fn provider_id(claim: Option<&Identity>) -> KeyValues<'_> {
     let discovered = claim.filter(|claim| claim.origin == IdOrigin::Discovered);
     known(discovered.map(|claim| claim.id.as_str()))
 }
 
-/// The entries of a list. Those of a map are its keys. `None` if the list is not set, or unknown.
+/// Extracts the entries of an inline list, using the keys if it is a map. Returns `None` if the
+/// value is unknown or sensitive, or if it is unset and the rule doesn't treat that as an empty
+/// list.
 pub(super) fn list_entries(rule: &OverlapRule, list: &Value) -> Option<Vec<ListEntry>> {
     match &list.data {
         _ if list.is_sensitive() => return None,
@@ -68,8 +73,11 @@ pub(super) fn list_entries(rule: &OverlapRule, list: &Value) -> Option<Vec<ListE
     Some(entries)
 }
 
-/// Whether a configured value certainly names another object than the recorded one. Providers may
-/// record a name as a whole path, or the other way round.
+/// Whether a configured value may name a different object than the one in the state. Unknown and
+/// unset configured values never do.
+///
+/// Two single values match if they are equal or one is a path ending in the other, since providers
+/// may store a name as a full path or vice versa. Any other known value is assumed to differ.
 pub(super) fn differs(configured: &KeyValues, recorded: &KeyValues) -> bool {
     let is_end = |path: &str, end: &str| path.strip_suffix(end).is_some_and(|it| it.ends_with('/'));
     match (&configured[..], &recorded[..]) {

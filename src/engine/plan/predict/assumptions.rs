@@ -1,12 +1,14 @@
-//! Finds the id that an object has under an assumption, and the defaults that a state confirms.
+//! Answers "what if" questions about a stack: whether its state confirms a variable's default, and
+//! which ID an object would have in a given account or without its identity tag.
 //!
 //! ```hcl
 //! variable "env" { default = "dev" }
 //! resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
 //! ```
 //!
-//! If the state has the queue `jobs-dev`, it confirms that no pipeline overrides the default. If
-//! the queue is new and its account is unknown, its ARN can still be built for an assumed account.
+//! A pipeline may override any default, but if the state contains the queue `jobs-dev`, we know
+//! that this one is in use. If the queue is new and its account is unknown, we can still build its
+//! ARN for an assumed account.
 
 use std::sync::Arc;
 
@@ -26,7 +28,7 @@ use crate::evaluation::{Evaluation, Evaluations, InstanceId, PlannedObject};
 use crate::model::{ScopeKey, Stack, StackPlan};
 use crate::overlaps::KeyNames;
 
-/// The id that the object of a row would have without its identity tag, such as its ARN.
+/// Returns the ID, such as an ARN, that a resource instance would have without its identity tag.
 pub fn untagged_id(stack: &Stack, registry: &IdentityRegistry, row: RowId) -> Option<ArcStr> {
     let untagged = match stack.record(row) {
         Some(record) => record.row.with_tags(Default::default(), Default::default()),
@@ -40,8 +42,8 @@ pub fn untagged_id(stack: &Stack, registry: &IdentityRegistry, row: RowId) -> Op
     Some(registry.claim(&untagged, false).ok()?.id)
 }
 
-/// The root variables that decide some outputs, and the existence, names and tags of some recorded
-/// rows.
+/// Lists the root variables that affect the given `outputs`, or the existence, names, compared
+/// arguments and tags of the given `rows`.
 pub fn deciding_variables(stack: &Stack, rows: &[RowId], outputs: &[ArcStr]) -> Vec<Box<str>> {
     with_evaluations(stack, |it| {
         find_deciding_variables(it, stack, rows, outputs)
@@ -49,21 +51,26 @@ pub fn deciding_variables(stack: &Stack, rows: &[RowId], outputs: &[ArcStr]) -> 
     .unwrap_or_default()
 }
 
-/// Whether the state would differ with a slightly different value of a root variable.
+/// Whether the state pins down a root variable's value, meaning that a slightly different value
+/// would change how the configuration compares with the state.
 pub fn is_value_shown(stack: &Stack, name: &str) -> bool {
     with_evaluations(stack, |it| {
         has_other_facts_with_other_value(it, stack, name)
     }) == Some(true)
 }
 
-/// Whether the state shows that no pipeline overrides the value or the default of a root variable.
+/// Whether the state confirms that no pipeline overrides a root variable's configured value or
+/// default.
 pub fn is_default_in_use(stack: &Stack, name: &str) -> bool {
     with_evaluations(stack, |it| confirms_default(it, stack, name)) == Some(true)
 }
 
 impl Planner<'_> {
-    /// Drops the removal of each key that the assumed state never had. An assumed row takes its
-    /// placement from the current providers, which can give it such a key.
+    /// Drops removals of overlap keys that the base revision never had.
+    ///
+    /// Assumed state is derived from the base revision to substitute for missing state. Its
+    /// resources take their account and region from the current providers, which can produce such
+    /// spurious keys.
     pub(super) fn drop_unassumed_removals(&self, plan: &mut StackPlan) {
         if let Some(assumed) = &self.stack.assumed {
             let uses = &mut plan.overlap_uses;
@@ -72,7 +79,8 @@ impl Planner<'_> {
     }
 }
 
-/// The attributes with the id that an object would have in a scope, and the setting that it lacks.
+/// Predicts the ID attributes that an object would have in `scope`, and returns them with the
+/// `scopes` key that its provider is missing.
 pub(crate) fn predict_in_scope(
     evaluations: &Evaluations,
     address: &Address,
@@ -101,7 +109,7 @@ fn find_deciding_variables(
     rows: &[RowId],
     outputs: &[ArcStr],
 ) -> Vec<Box<str>> {
-    // The evaluation records each variable that these results need.
+    // Evaluate everything for its side effect: the evaluation tracks which variables it reads.
     let evaluation = evaluations.with_defaults;
     for &id in rows {
         let address = stack.rows[id].planned_address();
@@ -122,8 +130,9 @@ fn find_deciding_variables(
     read.map(Box::from).collect()
 }
 
-/// Whether the state would differ with a slightly different value of a root variable. For
-/// `count = var.env != "test" ? 1 : 0`, an instance shows only that `env` is not `test`.
+/// Whether a slightly different value for a root variable would change how the configuration
+/// compares with the state. With `count = var.env != "test" ? 1 : 0` it wouldn't, since an instance
+/// only proves that `env` isn't `test`.
 fn has_other_facts_with_other_value(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -135,7 +144,7 @@ fn has_other_facts_with_other_value(
     else {
         return false;
     };
-    // A switch has no third value, and the instances show the keys of a collection.
+    // A boolean has no third value to try, and a collection's keys show up in the instances.
     if value.ty() == Type::Bool {
         return true;
     }
@@ -152,8 +161,9 @@ fn has_other_facts_with_other_value(
     })
 }
 
-/// Whether the state shows that a root variable has its default: a name, an instance or a digest
-/// depends on the variable, and all those agree with the default.
+/// Whether the state confirms a root variable's default. At least one name, instance, argument
+/// digest or tag must depend on the variable and agree with the default, and none may contradict
+/// it.
 fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) -> bool {
     let inputs = evaluations.stack.input_variables.with_unknown(variable);
     let without = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
@@ -173,8 +183,8 @@ fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) ->
     is_confirmed
 }
 
-/// The result of [`compare_row`], and then whether each argument and each tag agrees with its
-/// digest.
+/// Compares a resource's configuration with its state, fact by fact: first [`compare_row`], then
+/// each argument digest, then each tag. An entry is `None` if it is inconclusive.
 fn compare_facts(
     evaluation: &Evaluation,
     address: &Address,
@@ -202,7 +212,7 @@ fn compare_facts(
                     ))
                 })
                 .collect();
-            // People also edit tags in the console, so another one contradicts nothing.
+            // Tags also get edited in the cloud console, so a mismatch isn't a contradiction.
             facts.extend(
                 recorded
                     .iter()
@@ -213,8 +223,8 @@ fn compare_facts(
     facts
 }
 
-/// Whether the configuration and the state agree on the existence and the name of a resource.
-/// `None` if it is unknown.
+/// Whether the configuration and state agree that a resource exists and on its name. Returns `None`
+/// if we can't tell.
 fn compare_row(
     evaluation: &Evaluation,
     address: &Address,

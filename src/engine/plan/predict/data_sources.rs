@@ -1,14 +1,14 @@
-//! Finds out which object a data source will read, before its first apply.
+//! Predicts which object a data source will read before the result is in the state.
 //!
 //! ```hcl
 //! data "aws_iam_policy" "deploy" { arn = "arn:aws:iam::111122223333:policy/deploy" }
 //! ```
 //!
-//! The ARN shows that this stack depends on the stack that manages the policy.
+//! The ARN shows that this stack depends on whichever stack manages the policy.
 //!
-//! A recorded row contains the id and the tags of the object. Without a row, only the configured id
-//! is known, and the tags of the object are not. So the identity is predicted only if its realm is
-//! certain.
+//! An identity consists of an ID and a realm, which comes from the object's tags. The state would
+//! contain both, but the configuration only provides the ID, so we only predict the identity if the
+//! realm is certain.
 
 use std::sync::Arc;
 
@@ -22,7 +22,8 @@ use gantrycd_language::eval::ValueData;
 use crate::evaluation::{BlockInstance, Evaluation};
 use crate::model::{ResolvedTagValue, ResourceConfig};
 
-/// The name of the argument by which a data source finds an object by its id.
+/// Returns the name of the argument, such as `arn`, that a data source uses to look up an object by
+/// ID.
 pub(crate) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
     let (_, data_type, _) = resource.base().resource()?;
     ProviderRules::for_type(data_type)
@@ -30,23 +31,27 @@ pub(crate) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
         .lookup_argument()
 }
 
-/// The known value of the [`lookup_argument`].
+/// Evaluates the data source's [`lookup_argument`]. Returns `None` unless it is a known,
+/// non-sensitive string.
 pub(crate) fn configured_id(evaluation: &Evaluation, instance: &BlockInstance) -> Option<Arc<str>> {
     let value = evaluation.argument(instance, lookup_argument(instance.block)?);
     match value.data {
-        // The state reader hides a sensitive value, so it gives no identity.
+        // The state reader redacts sensitive values, so they wouldn't yield an identity after the
+        // apply either.
         ValueData::Text(text) if !value.is_sensitive() => Some(text),
         _ => None,
     }
 }
 
-/// The identity that a data source will read from `id`. `None` if it is uncertain. `shows_tags`
-/// says whether the data source certainly records the tags of the object.
+/// Predicts the identity of the object that a data source will find under `id`, or returns `None`
+/// if that is uncertain. `shows_tags` says whether the data source is known to store the object's
+/// tags.
 ///
-/// Ids can repeat, for example in emulators, so the object's realm must be known, too. A provider
-/// configuration reaches one environment, and its `default_tags` apply to the objects there.
-/// Therefore the data source reads from the realm in its own provider's `default_tags`. If the
-/// owner claims the id in that realm, both are the same object. Otherwise the first apply decides.
+/// IDs can repeat, for example across emulators, so the realm must be known too. A provider
+/// configuration connects to one environment and its `default_tags` apply to the objects there, so
+/// we assume that the data source reads from the realm in its own provider's `default_tags`. If the
+/// owning stack manages the ID in that realm, the two match. Otherwise, the dependency can't be
+/// established until the first apply.
 pub(crate) fn planned_identity(
     registry: &IdentityRegistry,
     address: &Address,
@@ -55,11 +60,11 @@ pub(crate) fn planned_identity(
 ) -> Option<Identity> {
     let own = &configured.own_tags;
     let default = &configured.provider.default_tags;
-    // An opt-out, an invalid identity, or a declared id.
+    // An identity tag means an opt-out, an invalid identity or a declared ID.
     if !own.identity.is_absent() || !default.identity.is_absent() {
         return None;
     }
-    // The tags of a data source are a filter, so the object that it finds has them.
+    // A data source's tags act as a filter, so the object it finds must have them.
     let realm = match &configured.realm_tag().value {
         ResolvedTagValue::Absent => None,
         ResolvedTagValue::Text(text, _) => Some(Realm::parse(text).ok()?),

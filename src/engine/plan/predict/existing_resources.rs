@@ -1,4 +1,5 @@
-//! Plans a managed resource that is in the state and stays in the configuration.
+//! Predicts what the next apply does to a managed resource that is in both the state and the
+//! configuration, and whether its identity (its ID and realm) changes.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The apply keeps the queue, but the tag gives it another identity. A new `name` would replace the
-//! queue, and give it another ARN.
+//! The apply keeps this queue, but the tag changes its identity. Changing `name` would instead
+//! force replacement and produce a new ARN.
 
 use std::sync::Arc;
 
@@ -28,15 +29,15 @@ use crate::model::{
 use super::Planner;
 use super::ids::{IdChange, IdComparison, NameProof, compare_id, on_conflict, predict_attributes};
 
-/// A recorded row and its block.
+/// A resource instance in the state, together with the block that declares it.
 pub(super) struct ExistingResource<'a> {
     pub at: RowId,
     pub record: &'a RecordedRow,
     pub row: &'a ResolvedRow,
-    /// Its address after `moved` blocks.
+    /// The address after applying `moved` blocks.
     pub address: &'a Address,
     pub resource_id: ResourceId,
-    /// Set if another argument than its name replaces the object.
+    /// Set if comparing the arguments, as opposed to the ID, showed that the object is replaced.
     pub replacement: Option<&'a Arc<Replacement>>,
 }
 
@@ -87,7 +88,11 @@ impl Planner<'_> {
         outcome
     }
 
-    /// Combines the planned tags with the action that gives the resource a new id, if it has one.
+    /// Predicts the outcome, taking the configured tags into account. `new_id` is the replacement
+    /// or rename, if there is one.
+    ///
+    /// If the resource already has a gantrycd tag, a tag edit only changes its identity when that
+    /// doesn't depend on variable defaults.
     fn tagged_outcome(
         &mut self,
         resource: &ExistingResource,
@@ -127,7 +132,8 @@ impl Planner<'_> {
         outcome
     }
 
-    /// The outcome if the object and its id stay.
+    /// Predicts the outcome for an object that keeps its provider-assigned ID, so that only tags
+    /// can change its identity.
     fn outcome_by_tags(
         &self,
         resource: &ExistingResource,
@@ -170,14 +176,14 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether tags reach the state of a resource. A handwritten state may lack `tags_all` even
-    /// though the type supports tags.
+    /// Whether the resource's tags end up in its state. A handwritten state file may lack
+    /// `tags_all` even though the type supports tags.
     fn takes_tags(&self, row: &StateRow) -> bool {
         row.attributes.tags_all.is_some()
             || takes_tags(self.stack, &row.address.resource_type, &row.provider) == Some(true)
     }
 
-    /// The outcome if the apply replaces or renames the object.
+    /// Predicts the outcome for an object that the apply replaces or renames.
     fn outcome_with_new_id(
         &self,
         resource: &ExistingResource,
@@ -230,7 +236,8 @@ impl Planner<'_> {
         }))
     }
 
-    /// Whether a recorded, an own or a default tag may be empty.
+    /// Whether a gantrycd tag in the state, or any resource or default tag in the configuration,
+    /// may be an empty string.
     fn may_have_empty_tag(&self, resource: &ExistingResource) -> bool {
         let evaluation = self.evaluation;
         let Some(instance) = evaluation.resource_at(resource.address) else {

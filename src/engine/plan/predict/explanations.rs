@@ -1,7 +1,7 @@
-//! Plans one resource again, to show the configuration behind its change.
+//! Reevaluates a single resource on demand, to explain its predicted change.
 //!
-//! For example, a hover shows whether a realm comes from `tags` or from the provider's
-//! `default_tags`. The stored change has only the result.
+//! For example, a hover shows whether a realm comes from the resource's `tags` or the provider's
+//! `default_tags`. The stack's plan only stores the result, so these details have to be recomputed.
 
 use gantrycd_identity::{Address, IdentityRegistry, ProviderRules};
 use gantrycd_inputs::project::RowId;
@@ -14,7 +14,7 @@ use crate::real_plan::inputs_of_plan;
 
 use super::{with_evaluations, with_planner};
 
-/// The stored change of a row, with the configuration behind it.
+/// Returns a resource instance's stored change, along with the configuration that explains it.
 pub fn planned_outcome(stack: &Stack, registry: &IdentityRegistry, at: RowId) -> PlannedOutcome {
     let outcome = with_planner(stack, registry, |mut it| {
         it.explain_outcome(at, &stack.rows[at])
@@ -22,7 +22,8 @@ pub fn planned_outcome(stack: &Stack, registry: &IdentityRegistry, at: RowId) ->
     outcome.unwrap_or_else(|| stack.rows[at].change.clone().into())
 }
 
-/// The configuration of a resource instance without a row. `None` if no block declares it.
+/// Evaluates the tag configuration of a resource instance that has no entry in the stack's rows.
+/// Returns `None` if no block declares it.
 pub fn declared_config(
     stack: &Stack,
     registry: &IdentityRegistry,
@@ -31,8 +32,8 @@ pub fn declared_config(
     with_planner(stack, registry, |mut it| it.declared_config(address))?
 }
 
-/// Finds the cluster or the server that a resource is in. Returns `None` if its provider has
-/// another kind of scope.
+/// Finds the cluster or server that a resource lives in. Returns `None` if its provider has another
+/// kind of scope, such as an AWS account.
 pub fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoint> {
     ProviderRules::for_type(&address.resource_type).endpoint()?;
     let Some((plan, tree)) = stack.saved_plan().zip(stack.tree.as_ref()) else {

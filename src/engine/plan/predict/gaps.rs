@@ -1,12 +1,15 @@
-//! Finds out why the planner cannot predict a resource.
+//! Explains why a new resource's identity can't be predicted, so that it is reported as not checked
+//! instead of passing silently.
 //!
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }
 //! resource "aws_sns_topic" "sales" { name = "sales" }
 //! ```
 //!
-//! The ARN of this new topic needs the account. If no state or setting shows it, the topic is a
-//! *gap*: it is reported as not compared, with the setting that would give the account.
+//! This topic's ARN includes the account. If neither the state nor a setting provides it, we record
+//! a *gap* that names the missing setting.
+//!
+//! This module also clears uncertainty about existing resources' names where the state resolves it.
 
 use std::cell::LazyCell;
 
@@ -26,7 +29,7 @@ use super::Planner;
 use super::ids::{ComparedBlock, NameProof, predict_attributes};
 
 impl Planner<'_> {
-    /// Explains why the identity of a new resource is unknown.
+    /// Explains why a new resource's identity is unknown.
     pub(super) fn explain_missing_identity(
         &self,
         address: &Address,
@@ -62,8 +65,8 @@ impl Planner<'_> {
         }
     }
 
-    /// The arguments in the keys of a new resource that are unknown only because defaults do not
-    /// count.
+    /// Lists the arguments in a new resource's overlap keys that are only unknown because the
+    /// stack's variable defaults can't be trusted.
     fn find_refused_key_arguments(&self, address: &Address) -> Vec<&'static str> {
         if !self.evaluations.have_defaults() {
             return Vec::new();
@@ -83,7 +86,7 @@ impl Planner<'_> {
         refused.collect()
     }
 
-    /// Whether a new resource would be compared, if only its arguments were known.
+    /// Whether a new resource would be compared by an overlap key if its arguments were known.
     fn needs_key(&self, address: &Address, instance: &BlockInstance) -> bool {
         let is_harmless = ResourceType::find(&address.resource_type)
             .second_resource
@@ -95,7 +98,7 @@ impl Planner<'_> {
         ids.map(|id| id.rule()).any(|rule| {
             let is_enough = match rule.role {
                 OverlapRole::Child | OverlapRole::Content => is_harmless,
-                // The key of a list is usually the id of the new object.
+                // A list's key is usually the new object's own ID.
                 OverlapRole::List => rule.clears,
                 _ => rule.finds_second_resource(),
             };
@@ -103,8 +106,9 @@ impl Planner<'_> {
         })
     }
 
-    /// Finds the first part of the placement that an id lacks. `None` if its arguments do not
-    /// decide the rest, or if the provider may use an emulator: no setting helps then.
+    /// Finds the first of the account, region and zone that is missing from a resource's ID.
+    /// Returns `None` if the arguments don't determine the rest of the ID or the provider may use
+    /// an emulator, since no setting would help then.
     fn explain_missing_placement(&self, instance: &BlockInstance) -> Option<IdentityGap> {
         let evaluation = self.evaluation;
         let object = evaluation.object(instance.clone());
@@ -147,9 +151,11 @@ impl Planner<'_> {
         }
     }
 
-    /// Names the variables whose defaults decide the id, the key or the existence of a new resource.
+    /// Builds a gap that names the variables whose defaults determine a new resource's ID, overlap
+    /// keys or existence.
     ///
-    /// An evaluation knows only which variables it has read at all, so this needs a new one.
+    /// This needs a fresh evaluation, because an evaluation tracks which variables it has read but
+    /// not what for.
     fn explain_refused_defaults(&self, address: &Address, key_arguments: &[&str]) -> IdentityGap {
         let root = self.tree.root_module();
         let inputs = &self.stack.input_variables;
@@ -177,7 +183,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether a new resource lacks an identity because its scope is `null` in the settings.
+    /// Whether a new resource has no identity because the settings turn its scope off with `null`.
     pub(super) fn is_scope_turned_off(&self, instance: &BlockInstance) -> bool {
         let provider = || self.evaluation.placed_provider(instance);
         !self.stack.scopes.is_empty()
@@ -191,8 +197,9 @@ impl Planner<'_> {
             })
     }
 
-    /// Drops the doubts about names that the state confirms. A default can repeat the recorded
-    /// name. So can the name of another object, as in `bucket = aws_s3_bucket.logs.id`.
+    /// Clears the uncertainty about names that turn out to match the state. A name is confirmed if
+    /// variable defaults reproduce it, or if it comes from another object that keeps its own name,
+    /// as in `bucket = aws_s3_bucket.logs.id`.
     pub(super) fn drop_settled_uncertainties(
         &self,
         rows: &IndexSlice<RowId, [ResolvedRow]>,
@@ -241,7 +248,8 @@ impl Planner<'_> {
     }
 }
 
-/// Whether a recorded name has come from an object. A template can have added text to it.
+/// Whether `name`, as found in the state, came from the name or ID of `object`. If `is_transformed`
+/// is set, a template may have added text around it.
 fn has_supplied(object: &StateRow, name: &str, is_transformed: bool) -> bool {
     let source = IdSource::for_type(&object.address.resource_type, Mode::Data);
     let texts = [source.name(), "id", "name"]

@@ -1,7 +1,8 @@
-//! Joins the rows of a real plan with their blocks.
+//! Takes a stack's changes from a saved Terraform or OpenTofu plan instead of predicting them.
 //!
-//! With `check --plan`, Terraform has decided each action already. The `resource`, `removed` or
-//! `import` block of each resource instance (a *row*) is still needed to locate its findings.
+//! With `check --plan`, every action has already been decided. We still match each row (resource
+//! instance) with its `resource`, `removed` or `import` block to locate findings, and evaluate the
+//! configuration for details that the plan lacks.
 
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::state::saved_plan::SavedPlan;
@@ -13,7 +14,8 @@ use super::Planner;
 use super::import_risks::add_planned_risks;
 
 impl Planner<'_> {
-    /// Takes the rows from a real plan. The checks of tags still need their configuration.
+    /// Builds the stack's rows from a saved plan. Tags are still evaluated from the configuration,
+    /// because the tag checks need it.
     pub(super) fn follow_plan(&mut self, saved: &SavedPlan) -> StackPlan {
         let mut plan = resolve_rows(self.stack, self.registry, saved, &|address| {
             self.find_blocks(address)

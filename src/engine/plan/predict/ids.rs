@@ -1,12 +1,12 @@
-//! Predicts the id of a new object, and finds recorded objects whose id no longer fits their block.
+//! Predicts the IDs of new objects, and detects edits that change the ID of an existing one.
 //!
 //! ```hcl
 //! # The state has arn:aws:sns:eu-west-1:111122223333:sales.
 //! resource "aws_sns_topic" "sales" { name = "orders" }
 //! ```
 //!
-//! The name is a part of the ARN, so the apply replaces the topic. The new ARN follows from the
-//! name and the *placement*: the account and the region of the provider.
+//! The name is part of the ARN, so changing it forces replacement. The new ARN can be built from
+//! the name and the *placement*: the provider's account and region.
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -23,22 +23,22 @@ use crate::overlaps::KeyNames;
 
 use super::imports::passes_providers;
 
-/// The difference between the id of a recorded object and its configuration.
+/// How an existing object's ID conflicts with its configuration.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum IdChange {
-    /// This argument forces a replacement.
+    /// Changing the named argument forces replacement.
     Replaces(&'static str),
-    /// This argument renames the object.
+    /// Changing the named argument renames the object in place.
     Renames(&'static str),
-    /// The provider has another placement. Depending on its version and on the type, it then keeps
-    /// the object, loses it, or fails.
+    /// The provider is configured for a different account or region. Depending on the provider
+    /// version and resource type, the apply keeps the object, loses track of it or fails.
     OtherPlacement,
 }
 
-/// The result of comparing the id of a recorded object with its block.
+/// The result of comparing an object's ID in the state with its block.
 #[derive(PartialEq, Eq)]
 pub(crate) enum IdComparison {
-    /// Each argument in the id has its recorded value, or the block ignores it.
+    /// Every argument in the ID matches the state or is covered by `ignore_changes`.
     Same,
     Differs(IdChange),
     Unknown(Uncertainty),
@@ -53,17 +53,18 @@ impl IdComparison {
     }
 }
 
-/// The values that count as proof of another name.
+/// Which evidence is accepted as proof that a name has changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NameProof {
     KnownValues,
-    /// Also an unknown value whose known parts exclude the recorded name.
+    /// Known values, as well as partly known ones whose known parts rule out the name in the state.
     KnownParts,
-    /// Names are not compared: the evaluation without defaults has confirmed them.
+    /// Names are skipped, because the evaluation without defaults has already confirmed them.
     Confirmed,
 }
 
-/// The attributes with the id of a new object at an address, if that id is certain.
+/// Predicts the attributes that hold a new object's ID. Returns `None` unless both the ID and the
+/// object's creation are certain.
 pub(crate) fn predict_attributes(
     evaluations: &Evaluations,
     address: &Address,
@@ -79,8 +80,8 @@ pub(crate) fn predict_attributes(
         .then_some(attributes)
 }
 
-/// The result of the apply if the new object at an address already exists. `None` if the result
-/// is unknown, or if the stack imports the object.
+/// Predicts what the apply does if the object it tries to create already exists. Returns `None` if
+/// that is unknown or the stack imports the object.
 pub(crate) fn on_conflict(evaluations: &Evaluations, address: &Address) -> Option<OnConflict> {
     let conflict = evaluations
         .with_defaults
@@ -97,6 +98,8 @@ pub(crate) fn has_predictable_id(resource_type: &str) -> bool {
     ResourceType::find(resource_type).has_predictable_id()
 }
 
+/// Whether `evaluation` contradicts a resource instance's ID or names in the state. This is how we
+/// detect that a pipeline overrides variable defaults.
 pub(super) fn has_other_id(
     evaluation: &Evaluation,
     row: &StateRow,
@@ -129,7 +132,8 @@ fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     ResourceType::find(&row.address.resource_type).contradicts_id(row, &argument, &placement)
 }
 
-/// Compares the id of a row with its block.
+/// Compares a resource instance's ID in the state with its block, which `resource` looks up on
+/// demand.
 pub(crate) fn compare_id<'a>(
     evaluation: &Evaluation,
     row: &StateRow,
@@ -139,7 +143,7 @@ pub(crate) fn compare_id<'a>(
     let known = ResourceType::find(&row.address.resource_type);
     let mut names = known.recorded_names(row);
     if names.is_empty() || row.address.mode == Mode::Data {
-        // No argument is a part of its id.
+        // The ID doesn't depend on any argument, or this is a data source.
         return IdComparison::Same;
     }
     if proof == NameProof::Confirmed {
@@ -173,7 +177,7 @@ pub(crate) fn compare_id<'a>(
     result
 }
 
-/// A recorded row and the instance of its block.
+/// A resource instance in the state, paired with the block instance to compare it with.
 pub(super) struct ComparedBlock<'a> {
     pub evaluation: &'a Evaluation<'a>,
     pub row: &'a StateRow,
@@ -181,7 +185,7 @@ pub(super) struct ComparedBlock<'a> {
     pub proof: NameProof,
 }
 
-/// An argument in an id that may no longer have its recorded value.
+/// An argument that is part of an ID and may differ from its value in the state.
 pub(super) struct ChangedArgument<'a> {
     pub name: &'static str,
     pub recorded: &'a str,
@@ -189,7 +193,8 @@ pub(super) struct ChangedArgument<'a> {
 }
 
 impl ComparedBlock<'_> {
-    /// Whether the provider has another placement than the object, and the block inherits it.
+    /// Whether the block inherits an account or region from its provider that differs from the
+    /// object's.
     fn has_other_placement(&self) -> bool {
         let behavior = ProviderRules::for_type(&self.row.address.resource_type).behavior;
         let provider = self.evaluation.placed_provider(&self.resource);
@@ -200,7 +205,8 @@ impl ComparedBlock<'_> {
         })
     }
 
-    /// Compares the placement, and then `names`. Leaves out the arguments in `ignore_changes`.
+    /// Lists the arguments that may have changed: first those that set the placement, then those in
+    /// `names`. Arguments in `ignore_changes` are skipped.
     pub(crate) fn changed_arguments<'s>(
         &'s self,
         names: &'s [RecordedName<'s>],
@@ -232,13 +238,14 @@ impl ComparedBlock<'_> {
             .filter(move |changed| !block.may_ignore_changes(&|name, _| name == changed.name))
     }
 
-    /// The argument that decides a name, and whether it keeps that name. `None` if that is unknown.
+    /// Returns the argument that determines a name, and whether the name is unchanged (`None` if
+    /// unknown).
     fn compare_name(&self, name: &RecordedName) -> (&'static str, Option<bool>) {
         let evaluation = self.evaluation;
         let resource = &self.resource;
         if self.proof == NameProof::KnownParts
             && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
-            // Without any text, the value may be null, which stands for the default.
+            // With no known text, the value may be null, which selects the default.
             && pattern.has_text()
         {
             return (name.argument, name.fits_pattern(pattern));
@@ -249,7 +256,7 @@ impl ComparedBlock<'_> {
             && let Some(prefix) = evaluation.argument_pattern(resource, argument)
             && !evaluation.argument(resource, argument).is_null()
         {
-            // A provider that can rename the object need not replace it.
+            // A different prefix proves no replacement if the provider can rename the object.
             let can_rename = ResourceType::find(&self.row.address.resource_type)
                 .renames
                 .contains(&name.argument);
@@ -263,7 +270,7 @@ impl ComparedBlock<'_> {
     }
 }
 
-/// The account or the region that a block sets in place of that of its provider.
+/// Returns the account or region that a resource block sets itself, overriding its provider's.
 pub(crate) fn own_placement(
     evaluations: &Evaluations,
     address: &Address,
@@ -278,8 +285,9 @@ pub(crate) fn own_placement(
         .to_visible_text()
 }
 
-/// The account or the region of a resource, or the label of its scope. Without a block, the
-/// default configuration of its provider counts, unless a module call passes another.
+/// Returns a resource's account or region, using the scope's label if the account is unknown. A
+/// resource without a block is assumed to use the default provider configuration, unless a module
+/// call sets `providers`.
 pub(crate) fn find_placement(
     evaluations: &Evaluations,
     address: &Address,

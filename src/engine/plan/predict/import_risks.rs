@@ -1,5 +1,5 @@
-//! Compares a block with the values that an import records, which are not all that the old state
-//! has.
+//! Finds arguments that make an import replace the object or overwrite one of its values, because
+//! the provider doesn't read them when importing.
 //!
 //! ```hcl
 //! import {
@@ -12,8 +12,8 @@
 //! }
 //! ```
 //!
-//! The import records the default of `special`. The block differs from that, so the apply replaces
-//! the password that the user wanted to keep.
+//! The import stores the default for `special` instead of its real value. Since the block sets
+//! something else, the apply replaces the password that the user wanted to keep.
 
 use std::cmp::Reverse;
 
@@ -26,7 +26,7 @@ use gantrycd_language::eval::{KeyLookup, Type, Value, ValueData};
 use crate::evaluation::{Evaluation, Evaluations};
 use crate::model::{ImportRisks, PendingImport, UnreadUse};
 
-/// The result of one argument after an import. The worst comes last.
+/// The effect of one argument on an imported object, ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum ArgumentVerdict {
     Harmless,
@@ -34,8 +34,9 @@ enum ArgumentVerdict {
     Harmful,
 }
 
-/// Finds the arguments that may replace or overwrite an object because its import does not read
-/// them. `recorded` is the row of the object in another stack. It counts only for unknown values.
+/// Finds the arguments that may replace or overwrite an imported object because the import doesn't
+/// read them. `recorded` is the object's state in another stack, which is only consulted for values
+/// that the configuration leaves uncertain.
 pub(crate) fn find_import_risks(
     evaluations: &Evaluations,
     address: &Address,
@@ -43,7 +44,7 @@ pub(crate) fn find_import_risks(
 ) -> ImportRisks {
     let mut risks = ImportRisks::default();
     let effects = ImportEffects::find(&address.resource_type);
-    // A module that was not read has its own gap.
+    // A block in an unread module is reported as not checked elsewhere.
     let Some((effects, id)) = effects.zip(evaluations.find_resource(address)) else {
         return risks;
     };
@@ -61,13 +62,14 @@ pub(crate) fn find_import_risks(
         let was_harmful = recorded.and_then(|row| argument.is_harmful_in(row));
         let is_certain = match (evaluations.prove(is_known, judge), was_harmful) {
             (ArgumentVerdict::Harmful, _) => !argument.rule.may,
-            // The old stack got another value than the default, so the new one may get it too.
+            // The old stack used a harmful value whatever the variable's default is, so the new one
+            // may too.
             (_, Some(true)) if judge(evaluations.without_defaults) == ArgumentVerdict::Unknown => {
                 false
             }
             (ArgumentVerdict::Harmless, _) | (ArgumentVerdict::Unknown, Some(_)) => continue,
             (ArgumentVerdict::Unknown, None) => {
-                // The value is as likely to be one that the import records.
+                // The unknown value is just as likely to match what the import stores.
                 if argument.has_harmless_values()
                     || judge(evaluations.with_defaults) == ArgumentVerdict::Harmless
                 {
@@ -100,9 +102,9 @@ pub(crate) fn find_import_risks(
     risks
 }
 
-/// Whether an argument is a password that comes from another resource. Terraform owns a password
-/// such as `random_password.db.result`, and writes the same one again. `ignore_changes` would keep
-/// its next rotation from the object.
+/// Whether an argument is a password that comes from another resource, such as
+/// `random_password.db.result`. Terraform manages that password and writes the same value again, so
+/// `ignore_changes` would only stop the next rotation from reaching the object.
 fn is_password_of_resource(
     evaluations: &Evaluations,
     id: ResourceId,
@@ -116,8 +118,9 @@ fn is_password_of_resource(
         && written.is_some_and(|it| module.refers_to_resource(&it.value))
 }
 
-/// Sets the risks of an import from a real plan. A real plan shows each replacement, so it refutes
-/// or confirms the table. It does not show whether an update writes a secret.
+/// Sets an import's risks using a saved plan. The plan lists every replacement, so it confirms or
+/// refutes those that our table predicts, but it doesn't show whether an update overwrites a
+/// secret.
 pub(super) fn add_planned_risks(
     evaluations: &Evaluations,
     entry: &ResourceChange,
@@ -143,7 +146,8 @@ pub(super) fn add_planned_risks(
     };
     let names = &entry.replacing_arguments;
     if !names.is_empty() && names.iter().all(|name| is_unread(name)) {
-        // The block fits the object, so other values would not help.
+        // Only unread arguments force the replacement, so the block matches the object and changing
+        // its values wouldn't help.
         import.replacement = None;
     }
     unread.sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
@@ -172,7 +176,7 @@ fn judge_argument(
     }
 }
 
-/// Judges the value at a path below one block, or below each of several.
+/// Judges the value at `path` within a nested block or a list of them, returning the worst verdict.
 fn judge_blocks(blocks: &Value, path: &str, argument: UnreadArgument) -> ArgumentVerdict {
     if path.is_empty() {
         return judge_value(blocks, argument);
@@ -206,7 +210,7 @@ fn judge_value(value: &Value, argument: UnreadArgument) -> ArgumentVerdict {
     }
 }
 
-/// Whether a value counts as not set. Providers take an empty text, list or map for null.
+/// Whether a value is effectively unset. Providers treat an empty string, list or map as null.
 fn is_unset(value: &Value) -> bool {
     match &value.data {
         ValueData::Text(text) => text.is_empty(),

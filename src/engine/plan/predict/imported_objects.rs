@@ -1,4 +1,5 @@
-//! Finds the object that an `import` block names, and whether its `resource` block replaces it.
+//! Works out which object an `import` block refers to, and whether its `resource` block would
+//! immediately replace that object.
 //!
 //! ```hcl
 //! import {
@@ -8,8 +9,8 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-audit" }
 //! ```
 //!
-//! The import names `arn:aws:s3:::acme-logs`. The block has another name, so the same apply
-//! destroys the imported bucket.
+//! The import refers to `arn:aws:s3:::acme-logs`, but the resource uses a different name, so the
+//! same apply destroys the imported bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,27 +33,27 @@ use super::Planner;
 use super::ids::{IdChange, NameProof, compare_id};
 use super::import_risks::find_import_risks;
 
-/// Stands for an unknown account or region where only the names in an id are compared.
+/// A placeholder for an unknown account or region, used when only the names in an ID are compared.
 const ANY_PLACEMENT: &str = "any";
 
-/// The known `id` or `identity` of an `import` block.
+/// The evaluated `id` or `identity` argument of an `import` block.
 pub(super) struct ImportedObject {
-    /// `id`, or else the id, the ARN or the name in `identity`.
+    /// The `id` argument, or else the ID, ARN or name inside `identity`.
     pub id: Option<Arc<str>>,
     identity: BTreeMap<ArcStr, ArcStr>,
-    /// The attributes of the object, if the block has its full id.
+    /// The object's ID attributes, if the `import` block provides its full ID.
     pub attributes: RowAttributes,
 }
 
 impl ImportedObject {
-    /// Reads the `id` of an `import` block. An id can end with `@` and the `region` of its resource
-    /// or provider.
+    /// Parses the `id` of an `import` block. The ID may end in `@` followed by `region`, the region
+    /// of the resource or its provider.
     pub(super) fn from_id(address: &Address, id: &Value, region: Option<&str>) -> Option<Self> {
         let written = read_text(id)?;
         let known = ResourceType::find(&address.resource_type);
         let id = match written.rsplit_once('@') {
             Some((id, suffix)) if Some(suffix) == region => id,
-            // A short id is unique without its region.
+            // A short ID such as `vpc-…` is unique even without its region.
             Some((id, _)) if region.is_none() && known.hash_short_id(id).is_some() => id,
             _ => &written,
         };
@@ -83,10 +84,11 @@ impl ImportedObject {
         })
     }
 
-    /// The argument whose value the import takes in place of a full id, and that value.
+    /// For a type that is imported by name, returns the name argument and the value that the import
+    /// supplies for it.
     fn name(&self, address: &Address) -> Option<(&'static str, &str)> {
         let argument = ResourceType::find(&address.resource_type).imported_name()?;
-        // Such an id is a full one, or has several parts.
+        // An ID with these separators is a full or composite ID, not a plain name.
         Some((
             argument,
             self.id
@@ -95,8 +97,8 @@ impl ImportedObject {
         ))
     }
 
-    /// The attributes with the full id, if the import has only a part of it. `fallback` stands for
-    /// an unknown account or region.
+    /// Builds the attributes that hold the full ID when the import only supplies a name. `fallback`
+    /// replaces an unknown account or region.
     fn expand(
         &self,
         evaluation: &Evaluation,
@@ -109,7 +111,7 @@ impl ImportedObject {
             Some(instance) => evaluation.argument_or_blocks(instance, argument),
             None => Value::null(Type::Unknown),
         };
-        // The arguments of the block then decide the id.
+        // The block has the same name, so the ID is predicted from its arguments instead.
         if configured(name)
             .as_text()
             .is_some_and(|name| has_name(id, name))
@@ -136,7 +138,8 @@ impl ImportedObject {
     }
 }
 
-/// Whether an import id is a name, or has it as one part: `bus/rule`, `orders@eu-west-1`.
+/// Whether an import ID equals `name` or contains it as a segment, as in `bus/rule` or
+/// `orders@eu-west-1`.
 fn has_name(id: &str, name: &str) -> bool {
     let ends = id.match_indices(['/', '@']).map(|(end, _)| end);
     ends.chain([id.len()])
@@ -145,7 +148,7 @@ fn has_name(id: &str, name: &str) -> bool {
 
 fn read_text(value: &Value) -> Option<ArcStr> {
     match &value.data {
-        // Terraform refuses sensitive values in an import.
+        // Terraform rejects sensitive values in `import` blocks.
         _ if value.is_sensitive() => None,
         ValueData::Text(text) => Some(ArcStr::from(&**text)),
         ValueData::Number(number) => Some(number.to_string().into()),
@@ -156,7 +159,7 @@ fn read_text(value: &Value) -> Option<ArcStr> {
 }
 
 impl Planner<'_> {
-    /// The attributes with the full id of the object that an import names by a part of that id.
+    /// Builds the attributes that hold the full ID of an object that is imported by name.
     pub(super) fn expand_import_id(
         &self,
         address: &Address,
@@ -165,8 +168,8 @@ impl Planner<'_> {
         (self.evaluations).prove(Option::is_some, |it| object.expand(it, address, None))
     }
 
-    /// Explains why a block replaces an object that only its `import` block describes. See
-    /// [`explain_replacement`].
+    /// Explains why a `resource` block replaces an object that we only know from its `import`
+    /// block. See [`explain_replacement`].
     pub(super) fn explain_replaced_import(
         &self,
         address: &Address,
@@ -181,7 +184,7 @@ impl Planner<'_> {
             let (argument, name) = object.name(address)?;
             row.attributes = object.expand(self.evaluation, address, Some(ANY_PLACEMENT))?;
             row.attributes.others.insert(argument, name);
-            // Only the template proves that an import of this type takes the name.
+            // Check against the type's import ID template that the ID really is the name.
             if row.compared_import_id()? != name {
                 return None;
             }
@@ -190,8 +193,8 @@ impl Planner<'_> {
     }
 }
 
-/// Explains why the block at an address certainly replaces an imported object, as a clause after
-/// "because".
+/// Explains why the block at `address` definitely replaces an imported object, phrased to follow
+/// "because". Returns `None` if no replacement is proven.
 pub(crate) fn explain_replacement(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -217,7 +220,8 @@ pub(crate) fn explain_replacement(
     Some(format!("`{argument}` changes"))
 }
 
-/// The argument by which a block names another project than the object has.
+/// Returns the argument, such as `project`, that places the block in a different scope than the
+/// object.
 fn find_other_scope(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -234,7 +238,8 @@ fn find_other_scope(
     (differs && !resource.block.may_ignore_path(argument)).then_some(argument)
 }
 
-/// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
+/// Whether a new resource, such as a random suffix, generates fresh values. An imported one only
+/// does if the import is certain to replace or overwrite it.
 pub(crate) fn generates_new_values(evaluations: &Evaluations, address: &Address) -> bool {
     if !ResourceType::find(&address.resource_type).is_generated {
         return false;
@@ -246,8 +251,9 @@ pub(crate) fn generates_new_values(evaluations: &Evaluations, address: &Address)
     risks.unread.iter().any(|used| used.is_certain)
 }
 
-/// Explains why a name such as `"logs-${random_id.suffix.hex}"` replaces an imported object. The
-/// name is unknown, but cannot be the old one if the same apply creates the `random_id`.
+/// Explains why a name such as `"logs-${random_id.suffix.hex}"` forces an imported object to be
+/// replaced. The name is unknown, but it can't match the old one if the same apply creates the
+/// `random_id`. `regenerated` holds the addresses of such blocks.
 pub(crate) fn explain_regenerated_name(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -257,7 +263,8 @@ pub(crate) fn explain_regenerated_name(
     if regenerated.is_empty() {
         return None;
     }
-    // The values that the planner has computed so far lack the marks of their references.
+    // Start a fresh evaluation, because the planner's cached values don't track their unknown
+    // references.
     let evaluation = evaluations
         .with_defaults
         .with_inputs(&evaluations.stack.input_variables);
@@ -290,8 +297,8 @@ pub(crate) fn explain_regenerated_name(
     None
 }
 
-/// Finds the argument that replaces an object with a generated id, such as the name of a security
-/// group or the range of a subnet.
+/// Finds a changed argument that forces replacement of an object with a generated ID, such as a
+/// security group's name or a subnet's CIDR range.
 fn find_other_slot(
     evaluation: &Evaluation,
     row: &StateRow,
@@ -301,7 +308,8 @@ fn find_other_slot(
     let resource = evaluation.resource_at(address)?;
     let rules = known.rules.iter().map(|id| id.rule());
     let slots = rules.filter(|rule| rule.role == OverlapRole::Slot && rule.replaces());
-    // In a cloud, other arguments can have several spellings.
+    // For cloud resources, only compare searchable attributes, since others can have several
+    // spellings.
     let is_cloud = ProviderRules::for_type(&address.resource_type).has_identities();
     let exact: Vec<_> = SearchType::find(&address.resource_type)
         .into_iter()

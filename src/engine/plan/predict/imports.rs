@@ -1,4 +1,5 @@
-//! Plans the resources of `import` blocks. Since Terraform 1.16, every module can have them.
+//! Predicts which existing objects a stack takes over through `import` blocks, and adds a row
+//! (resource instance) for each.
 //!
 //! ```hcl
 //! import {
@@ -8,8 +9,9 @@
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```
 //!
-//! The apply creates no VPC, but takes over an existing one. If another stack keeps that VPC in its
-//! state, both manage it afterwards.
+//! This apply adopts an existing VPC instead of creating one. If another stack keeps that VPC in
+//! its state, both will manage it. All modules are searched, because Terraform 1.16 and later allow
+//! `import` blocks outside the root module.
 
 use gantrycd_identity::{
     Address, Identity, InstanceKey, ModulePath, NoIdentity, PlacementPart, ResourceType,
@@ -32,19 +34,19 @@ use super::import_risks::find_import_risks;
 use super::imported_objects::ImportedObject;
 use super::new_resources::new_claim;
 
-/// The cost of one imported instance.
+/// The evaluation budget charged for each imported instance.
 const STEPS_PER_IMPORT: usize = 100;
 
 /// An `import` block in one module instance.
 struct ModuleImport<'a> {
     block: &'a BlockRef,
     module: ModulePath,
-    /// The instance in [`Planner::evaluation`].
+    /// The module instance within [`Planner::evaluation`].
     instance: InstanceId,
 }
 
 impl<'a> Planner<'a> {
-    /// Lists the pending imports, and adds a row for each that names one object.
+    /// Records the pending imports, and adds a row for each one whose object can be identified.
     pub(super) fn plan_imports(&mut self, plan: &mut StackPlan) {
         let mut taken = None;
         for import in self.list_imports() {
@@ -62,7 +64,8 @@ impl<'a> Planner<'a> {
                 let Some(address) = address.filter(|address| !taken.contains(address)) else {
                     continue;
                 };
-                // If the id is only a name, the arguments of the resource may still decide its identity.
+                // Record the import even if it gets no row here. When the ID is just a name, the
+                // resource's arguments may still determine its identity later.
                 let pending = plan.imports.by_address.entry(address.clone()).or_default();
                 pending.risks = find_import_risks(self.evaluations, &address, None);
                 let Some(object) = self.read_imported_object(&import, &repetition, &address) else {
@@ -81,7 +84,7 @@ impl<'a> Planner<'a> {
         plan.shown_scopes.dedup();
     }
 
-    /// Evaluates the `id` or the `identity` of an import. Returns `None` if it is unknown.
+    /// Evaluates an import's `id` or `identity` argument. Returns `None` if it is unknown.
     fn read_imported_object(
         &self,
         import: &ModuleImport,
@@ -116,7 +119,8 @@ impl<'a> Planner<'a> {
         imports
     }
 
-    /// The instances of an `import` block, if they are known and within the limits.
+    /// Expands an `import` block's `for_each`. Returns `None` if it is unknown or exceeds the
+    /// evaluation budget.
     fn import_repetitions(&self, import: &ModuleImport) -> Option<Vec<Repetition>> {
         let each = self.import_argument(import, "for_each", &Repetition::Single);
         let all = match each.as_ref().map(BlockInstances::from_for_each) {
@@ -193,8 +197,9 @@ impl<'a> Planner<'a> {
         Some(row)
     }
 
-    /// Whether an import works without a block that was read. `-generate-config-out` writes one in
-    /// the root module, and a module that is not installed may have one.
+    /// Whether an import can work even though we found no `resource` block for it. In the root
+    /// module, `-generate-config-out` can write one, and a module that isn't installed may contain
+    /// one.
     fn may_lack_block(&self, address: &Address) -> bool {
         let calls = list_calls(self.evaluations, address);
         calls
@@ -210,7 +215,8 @@ impl<'a> Planner<'a> {
             .any(|tags| tags.identity.text().is_some_and(opts_out))
     }
 
-    /// The address in `to`. Only an `import` block with `for_each` may have a computed key.
+    /// Evaluates the address in `to`. Computed instance keys are only allowed if the `import` block
+    /// has `for_each`.
     fn import_target(&self, import: &ModuleImport, repetition: &Repetition) -> Option<Address> {
         let body = import.block.body();
         let to = body.attribute("to")?;
@@ -220,7 +226,7 @@ impl<'a> Planner<'a> {
                 let key =
                     self.evaluation
                         .evaluate_expression(import.instance, repetition, file, index);
-                // A sensitive key must not appear in an address.
+                // A sensitive key must not leak into an address.
                 let key = Some(key).filter(|it| !it.is_sensitive())?;
                 Some(Some(match &key.data {
                     ValueData::Number(_) => InstanceKey::Index(key.as_integer()?),
@@ -247,8 +253,8 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// The identity of an import. Without a `resource` block, the default provider configuration
-    /// serves it, unless a module call passes another.
+    /// Predicts an imported object's identity. Without a `resource` block, the default provider
+    /// configuration is assumed, unless a module call sets `providers`.
     fn imported_claim(
         &mut self,
         address: &Address,
@@ -272,8 +278,8 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// The `module` blocks above an address, each with whether its module was read. The list ends
-/// with the first that was not.
+/// Lists the `module` blocks leading to an address, each with whether its module was read. The list
+/// ends at the first unread module.
 fn list_calls<'a>(
     evaluations: &Evaluations<'a>,
     address: &Address,
@@ -290,7 +296,7 @@ fn list_calls<'a>(
     calls.collect()
 }
 
-/// Whether a module call above an address chooses the provider configurations.
+/// Whether any module call leading to `address` sets `providers`.
 pub(super) fn passes_providers(evaluations: &Evaluations, address: &Address) -> bool {
     list_calls(evaluations, address)
         .into_iter()

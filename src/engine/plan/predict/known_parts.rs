@@ -1,7 +1,8 @@
-//! Finds the parts that the configuration shows of an object whose identity is unknown.
+//! Collects what the configuration reveals about an object whose identity is unknown, and what is
+//! missing, so that a hover still has something useful to show.
 //!
-//! For a new queue with `name = "jobs-${var.env}"`, the user can still see that its name starts
-//! with `jobs-`, and that its ARN needs the unknown `var.env`.
+//! For a new queue with `name = "jobs-${var.env}"`, we can tell the user that its name starts with
+//! `jobs-` and that its ARN depends on the unknown `var.env`.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -23,22 +24,24 @@ use crate::evaluation::{
 };
 use crate::model::Stack;
 
-/// Of the instances of a block, only the first ones are evaluated.
+/// The maximum number of instances to evaluate per block.
 const MAX_INSTANCES: usize = 16;
 
+/// What is known about a resource whose identity can't be predicted.
 pub struct KnownParts {
-    /// The distinct names of its instances that have a known part.
+    /// The distinct names of the block's instances, omitting those that are entirely unknown.
     pub names: Vec<TextPattern>,
-    /// Whether a name needs the default of a variable, which the user can override.
+    /// Whether a name depends on a variable default, which the user can override.
     pub uses_default: bool,
     pub region: Option<Arc<str>>,
     pub missing: MissingPart,
 }
 
+/// The reason why a resource's identity can't be predicted.
 pub enum MissingPart {
-    /// The provider gives this type no identity.
+    /// Resources of this type have no identity.
     Identity,
-    /// The id does not follow from the arguments.
+    /// The ID can't be derived from the arguments, so it is only known after an apply.
     RecordedId,
     /// A gantrycd tag opts the resource out, or is invalid.
     Refused(NoIdentity),
@@ -54,13 +57,15 @@ pub enum MissingPart {
     Deployment,
     /// The ID depends on a variable default that a pipeline may override.
     ConfirmedDefault,
-    /// The unknown variables or arguments. If there are none, the name is unset or sensitive.
+    /// The ID depends on the listed unknown variables or arguments. If the list is empty, the name
+    /// is unset or sensitive.
     Arguments(Vec<String>),
-    /// Has the nouns for its unknown parts, such as `account`.
+    /// Part of the placement is unknown. Holds the nouns to use in messages, such as `account`.
     Placement(Vec<&'static str>),
 }
 
-/// Describes one instance of a block, or else all.
+/// Describes the instance `only`, or the block as a whole if that is `None`. Returns `None` if the
+/// stack has no configuration.
 pub fn find_known_parts(
     stack: &Stack,
     registry: &IdentityRegistry,
@@ -121,8 +126,8 @@ impl Planner<'_> {
     }
 }
 
-/// Lists the instance `only`, or else the first instances of a block. If the instances are unknown,
-/// or there is none, one stands for any.
+/// Returns the instance `only`, or else the block's first [`MAX_INSTANCES`] instances. If none is
+/// known, a single generic instance is returned, so the result is never empty.
 fn list_instances<'a>(
     evaluation: &Evaluation<'a>,
     stack: &'a Stack,
@@ -162,14 +167,15 @@ fn list_instances<'a>(
     instances
 }
 
-/// The unknown root variables that its id needs, or else the unknown arguments.
+/// Lists the unknown root variables that a resource's ID depends on or, if there are none, its
+/// unknown arguments.
 fn list_unknown_values<'a>(
     evaluation: &Evaluation<'a>,
     stack: &'a Stack,
     id: ResourceId,
     only: Option<&Address>,
 ) -> Vec<String> {
-    // A new evaluation has read only the variables of these arguments.
+    // Use a fresh evaluation, so that it has only read the variables behind these arguments.
     let evaluation = &evaluation.for_inspection();
     let instance = &list_instances(evaluation, stack, id, only)[0];
     let arguments = list_key_arguments(instance.block)
@@ -227,7 +233,8 @@ fn find_name(evaluation: &Evaluation, instance: &BlockInstance) -> Option<TextPa
     Some(TextPattern::from(&*name.to_visible_text()?))
 }
 
-/// The region in a resource's ID, and the part that the ID lacks, if any.
+/// Returns the region in a resource's ID and the part of the ID that is missing, if any. Returns
+/// `None` if the provider configuration is unknown.
 fn find_placement(
     evaluation: &Evaluation,
     stack: &Stack,
@@ -260,7 +267,8 @@ fn find_placement(
         &|part| {
             needed.borrow_mut().push(part);
             match part {
-                // The tables have alternatives for these.
+                // Leave these unset if unknown, because the provider tables have fallbacks for
+                // them.
                 PlacementPart::Partition | PlacementPart::Declared => find(part),
                 _ => find(part).or(Some(UNKNOWN_PART.into())),
             }

@@ -1,4 +1,5 @@
-//! Decides whether a data source still asks for its object after the next apply.
+//! Decides whether a data source will still look up the same object in the next plan, and so would
+//! break if another stack removed that object.
 //!
 //! ```hcl
 //! # The state has the topic "sales-prod" for all three, and `var.env` is unknown.
@@ -7,11 +8,11 @@
 //! data "aws_sns_topic" "other" { name = "orders-${var.env}" }
 //! ```
 //!
-//! If another stack deletes the topic, the first one fails, the second one may fail, and the third
-//! one is not harmed.
+//! If another stack deletes the topic, the first data source fails, the second may fail, and the
+//! third is unaffected.
 //!
-//! A recorded data source counts until its configuration proves that it is gone, that it searches,
-//! or that it asks for another object.
+//! A data source in the state is assumed to keep reading its object until the configuration proves
+//! that it was removed, searches by filters instead of by name, or names a different object.
 
 use std::sync::Arc;
 
@@ -28,16 +29,17 @@ use super::object_names::{name_argument, unknown_name};
 
 /// The object that a data source reads.
 struct ReadObject<'a> {
-    /// The address of the data source.
+    /// The data source's address.
     address: &'a Address,
     identity: &'a Identity,
-    /// `None` if the data source starts to read the object with the next apply.
+    /// The data source's state, or `None` if it only starts reading this object with the next
+    /// apply.
     record: Option<&'a RecordedRow>,
 }
 
 impl Planner<'_> {
-    /// The name or id by which a data source asks for the object that it reads. `None` if it
-    /// certainly does not ask for this object by name.
+    /// Returns the name or ID that a data source uses to look up its object, or `None` if it
+    /// definitely doesn't look up that object by name.
     pub(super) fn lookup_name(
         &self,
         row: &ResolvedRow,
@@ -69,9 +71,9 @@ impl Planner<'_> {
         Some(name.into())
     }
 
-    /// The configured name, if it is known and is that of the object.
+    /// Returns the configured name if it is known and matches the object.
     fn confirmed_name(&self, object: &ReadObject) -> Option<LookupName> {
-        // Only a recorded name can confirm the default of a variable.
+        // A variable default can only be trusted if the name in the state confirms it.
         let evaluation = match object.record {
             Some(_) => self.evaluation,
             None => self.without_defaults,
@@ -82,7 +84,7 @@ impl Planner<'_> {
         }
         let (argument, name) = name_argument(evaluation, &instance)?;
         let name = name.to_visible_text()?;
-        // A real plan has just read its data sources.
+        // A saved plan has just read its data sources, so the instance exists.
         let exists = self.stack.plan.is_some() || is_instantiated(evaluation, &instance);
         object.has_name(&argument, &name).then(|| LookupName {
             uncertainty: (!exists)
@@ -91,8 +93,8 @@ impl Planner<'_> {
         })
     }
 
-    /// The name of the object with a doubt, unless the block excludes it for all values of
-    /// variables.
+    /// Returns the name marked as uncertain, or `None` if the block can't refer to the object
+    /// whatever the variables are.
     fn possible_name(&self, object: &ReadObject) -> Option<LookupName> {
         let evaluation = self.without_defaults;
         let instance = evaluation.resource_at(object.address)?;
@@ -117,8 +119,8 @@ impl Planner<'_> {
             });
         };
         let uncertainty = if object.has_name(&argument, &name) {
-            // Only the default of a variable gives the block another scope, or turns off its
-            // search.
+            // The name matches, so the lookup can only be unconfirmed because a scope or search
+            // argument is unknown without defaults.
             let other = SCOPE_ARGUMENTS
                 .iter()
                 .chain(&SEARCH_ARGUMENTS)
@@ -146,13 +148,13 @@ impl ReadObject<'_> {
             .filter(|text| *text != SENSITIVE)
     }
 
-    /// The id that the provider has given to the object.
+    /// Returns the object's provider-assigned ID, falling back to the ID in its identity.
     fn id(&self) -> &str {
         let source = IdSource::for_type(&self.address.resource_type, Mode::Data);
         self.recorded(source.name()).unwrap_or(&self.identity.id)
     }
 
-    /// Whether a name means this object. A name can end with a version or an alias, as in
+    /// Whether `name` refers to this object. The name may end in a version or alias, as in
     /// `/shop/url:3`.
     fn has_name(&self, argument: &str, name: &str) -> bool {
         let unqualified = name.split_once(':').filter(|(_, end)| !end.contains(':'));
@@ -163,7 +165,7 @@ impl ReadObject<'_> {
     fn is_named(&self, argument: &str, name: &str) -> bool {
         match self.recorded(argument) {
             Some(recorded) => recorded.trim_end_matches('.') == name.trim_end_matches('.'),
-            // The id of a service account ends with its address, which starts with its name.
+            // A service account's ID ends in its email address, which starts with its name.
             None => {
                 let before_domain = self.id().split_once('@').map(|(start, _)| start);
                 id_has_name(self.id(), name)
@@ -172,7 +174,8 @@ impl ReadObject<'_> {
         }
     }
 
-    /// Whether neither the row nor the id shows the name. A published row has no attributes.
+    /// Whether the object's name can't be recovered from the state or the ID, because it is
+    /// sensitive or only a verdict was stored, as for resources in the organization index.
     fn hides_name(&self, argument: &str) -> bool {
         if self.id().starts_with(SENSITIVE) {
             return true;
@@ -186,7 +189,8 @@ impl ReadObject<'_> {
             && !has_predictable_id(&self.address.resource_type)
     }
 
-    /// Whether the block asks in another region, project or group.
+    /// Whether the block sets a region, project or similar argument to a value that isn't in the
+    /// object's ID.
     fn has_other_scope(&self, evaluation: &Evaluation, instance: &BlockInstance) -> bool {
         let scopes = SCOPE_ARGUMENTS.iter();
         let mut scopes =
@@ -199,14 +203,15 @@ impl ReadObject<'_> {
     }
 }
 
-/// Whether a data source selects among several objects.
+/// Whether a data source selects among several objects, using `filter` or `tags` for example.
 pub(crate) fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
     SEARCH_ARGUMENTS
         .iter()
         .any(|name| !evaluation.argument_or_blocks(instance, name).is_null())
 }
 
-/// Whether a block and all module calls above it certainly have an instance.
+/// Whether an instance definitely exists, given the `count` and `for_each` of its block and all
+/// enclosing module calls.
 pub(crate) fn is_instantiated(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
     let exists = match &instance.repetition {
         Repetition::Single => true,
@@ -220,6 +225,8 @@ pub(crate) fn is_instantiated(evaluation: &Evaluation, instance: &BlockInstance)
     exists && call.is_none_or(|call| is_instantiated(evaluation, &call))
 }
 
+/// Whether a data source is gone or was edited to look up a different object than the one in the
+/// state.
 pub(crate) fn asks_for_other_object(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
     let has_name = |instance: BlockInstance| {
         !searches(evaluations.with_defaults, &instance)

@@ -1,12 +1,14 @@
-//! Finds the new address of a data source whose label, key or module has changed.
+//! Matches data sources in the state with their blocks after their name, instance key or module has
+//! changed.
 //!
 //! ```hcl
 //! # The state has the result under the old address `data.aws_route53_zone.this`.
 //! data "aws_route53_zone" "shop" { name = "shop.example" }
 //! ```
 //!
-//! Terraform reads a data source again in each plan, so it needs no `moved` block. The recorded row
-//! still shows which object the same question finds, also if no name predicts that.
+//! Terraform rereads data sources in every plan, so nobody writes `moved` blocks for them. The old
+//! result still tells us which object the same lookup will find, even if we couldn't predict that
+//! from its arguments.
 
 use std::collections::BTreeMap;
 
@@ -22,8 +24,8 @@ use crate::model::ResolvedRow;
 use super::Planner;
 
 impl Planner<'_> {
-    /// Writes the new address of each moved data source into `moved`. `moved` has an element for
-    /// each recorded row, or is empty if none moves.
+    /// Writes the new address of each moved data source into `moved`, which either has one element
+    /// per resource instance in the state, or is empty if nothing has moved so far.
     pub(super) fn add_moved_readers(&self, moved: &mut Vec<Option<Address>>) {
         let mut taken = FxHashSet::default();
         let mut gone = BTreeMap::<_, Vec<_>>::new();
@@ -65,7 +67,8 @@ impl Planner<'_> {
                 }
                 found.is_none()
             });
-            // One block in place of another is the same as an edit of its arguments.
+            // If exactly one data source disappeared and one appeared, treat that as an edit to its
+            // arguments.
             if let ([(at, record)], [address]) = (&old[..], &new[..])
                 && self.may_reach_recorded_object(record, address)
             {
@@ -84,7 +87,8 @@ impl Planner<'_> {
                     .is_some_and(|(_, it, _)| it == data_type)
                 {
                     for instance in self.evaluations.instances(ResourceId::new(id, at)) {
-                        // With unknown instances, the reader stays and gets a doubt.
+                        // Include blocks with unknown instances, so that the dependency is kept and
+                        // marked as uncertain.
                         let (Instance::Known(address) | Instance::Any(address, _)) = instance;
                         addresses.push(address);
                     }
@@ -108,10 +112,10 @@ impl Planner<'_> {
             && self.may_reach_recorded_object(record, address)
     }
 
-    /// Whether a block may find the recorded object. It cannot if its provider has another account
-    /// or region.
+    /// Whether the block at `address` could find the object in `record`. It can't if its provider
+    /// uses a different account or region.
     fn may_reach_recorded_object(&self, record: &RecordedRow, address: &Address) -> bool {
-        // Only the row of a resource shows its placement.
+        // The placement is only read from managed resources, so pretend that this is one.
         let mut object = record.row.clone();
         object.address.mode = Mode::Managed;
         self.evaluation.provider_at(address).is_none_or(|provider| {

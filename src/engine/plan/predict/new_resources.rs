@@ -1,4 +1,4 @@
-//! Plans rows that the next apply will create, as far as their identity is known.
+//! Predicts the identities of resources and data sources that aren't in the state yet.
 //!
 //! ```hcl
 //! # The state has neither of them.
@@ -6,9 +6,9 @@
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```
 //!
-//! The ARN of the bucket follows from its name. So it gets a *row*, like a resource in the state,
-//! and a duplicate in another stack is found before the apply. AWS generates the id of the VPC, so
-//! its identity stays unknown.
+//! The bucket's ARN follows from its name, so we add a *row* (a resource instance) for it as if it
+//! were in the state, and can report a duplicate in another stack before the apply. AWS generates
+//! the VPC's ID, so its identity stays unknown and it is counted as not checked.
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -36,20 +36,22 @@ use super::Planner;
 use super::data_sources::{configured_id, lookup_argument, planned_identity};
 use super::ids::{has_predictable_id, on_conflict, predict_attributes};
 
-/// The results for the instances that have no row, by kind.
+/// The results for instances that have no row yet, grouped by kind.
 #[derive(Default)]
 struct NewRows {
-    /// Data sources that will certainly read a known object.
+    /// Data sources that will read a known object.
     readers: Vec<ResolvedRow>,
-    /// The tags of resources, each with a row if it will certainly claim a known object.
+    /// The tag configuration of new resources, each with a row if its identity is certain.
     resources: Vec<(ResourceConfig, Option<ResolvedRow>)>,
-    /// Resources that may have names, and that need a row only if they have a key for overlaps.
+    /// Resources and data sources without an identity. They only become rows if they turn out to
+    /// have an overlap key or an identity suppressed by an ignore comment.
     without_identity: Vec<ResolvedRow>,
     unidentified: Vec<UnidentifiedInstances>,
 }
 
 impl NewRows {
-    /// Counts a new instance whose identity is unknown. The first one of a block gives the reason.
+    /// Counts a new instance whose identity is unknown. A block's first such instance determines
+    /// the reported reason.
     fn count_unidentified(
         &mut self,
         block: ResourceId,
@@ -72,8 +74,8 @@ impl NewRows {
 }
 
 impl<'a> Planner<'a> {
-    /// Adds the instances that have no row, if they will certainly claim or read a known object.
-    /// Returns the other new resources that may have keys for overlaps.
+    /// Adds a row for each new instance that will manage or read a known object. Returns the
+    /// remaining new instances that may have overlap keys.
     pub(super) fn plan_new_instances(&mut self, plan: &mut StackPlan) -> Vec<ResolvedRow> {
         let mut new = NewRows::default();
         let blocks = group_by_block(&plan.rows);
@@ -95,7 +97,8 @@ impl<'a> Planner<'a> {
                     let address = match instance {
                         Instance::Known(address) if taken.contains(&address) => continue,
                         Instance::Known(address) => address,
-                        // A data source has no gap, so one row with a doubt stands for these.
+                        // Data sources aren't reported as not checked, so one uncertain row
+                        // represents all unknown instances.
                         Instance::Any(address, _)
                             if rows.is_empty()
                                 && address.mode == Mode::Data
@@ -130,7 +133,8 @@ impl<'a> Planner<'a> {
                         ),
                     }
                 }
-                // A row among the unknown instances has their gap already.
+                // If an existing row may be one of the unknown instances, it already reports the
+                // gap.
                 let is_known = |row: &&ResolvedRow| {
                     (self.evaluations).is_declared_with_defaults(row.planned_address(), id)
                 };
@@ -149,7 +153,8 @@ impl<'a> Planner<'a> {
         new.without_identity
     }
 
-    /// Whether the new instances of a block count for the coverage, or may get a row.
+    /// Whether a block's new instances need to be listed, because they affect coverage or may
+    /// become rows.
     fn needs_instances(&self, block: &MergedBlock) -> bool {
         match block.base().resource() {
             Some((Mode::Managed, ..)) => true,
@@ -174,8 +179,8 @@ impl<'a> Planner<'a> {
             && (OverlapType::find(resource_type).is_some() || has_predictable_id(resource_type))
     }
 
-    /// Whether each instance of a block has a row that certainly stays as it is. This holds for
-    /// nearly all blocks, and is faster to see than their addresses.
+    /// Whether every instance of a block already has a row that stays unchanged. This is true for
+    /// nearly all blocks, and counting instances is faster than listing their addresses.
     fn keeps_all_instances(
         &self,
         block: &MergedBlock,
@@ -196,8 +201,8 @@ impl<'a> Planner<'a> {
         !rows.is_empty() && modules.as_ref().and_then(count) == Some(kept.count())
     }
 
-    /// Counts a resource whose instances are unknown, and reads its tags. The coverage and the
-    /// checks of tags need such a resource too.
+    /// Counts a resource whose `count` or `for_each` is unknown and evaluates its tags, so that
+    /// coverage and the tag checks still include it.
     fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
         let Some((Mode::Managed, ..)) = self.evaluations.resource(id).base().resource() else {
             return;
@@ -216,7 +221,8 @@ impl<'a> Planner<'a> {
         address: Address,
         instance: &BlockInstance,
     ) -> Option<ResolvedRow> {
-        // Any default counts here: a dependency harms no stack, and `lookup_name` needs no default.
+        // Defaults are safe to use here: a dependency alone breaks nothing, and `lookup_name`
+        // doesn't rely on them.
         let Some(object) = configured_id(self.evaluation, instance) else {
             return self.plan_short_id_reader(id, address);
         };
@@ -298,7 +304,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The identity that a new resource will claim, whichever values the variables get.
+    /// Predicts a new resource's identity, provided that it doesn't depend on variable defaults.
     fn claim_without_defaults(
         &mut self,
         id: ResourceId,
@@ -311,8 +317,8 @@ impl<'a> Planner<'a> {
         self.evaluations.is_declared(address).then_some(claim)
     }
 
-    /// The identity that a new resource will claim without an ignore comment: a declared id, or the
-    /// id in `attributes`.
+    /// Predicts a new resource's identity from its identity tag or the ID in `attributes`,
+    /// disregarding any ignore comment.
     pub(super) fn declared_claim(
         &self,
         address: &Address,
@@ -327,7 +333,7 @@ impl<'a> Planner<'a> {
         self.new_resource_claim(address, source, attributes, (own, all))
     }
 
-    /// The identity that a new resource will claim, from its imported id and its tags.
+    /// Predicts a new resource's identity from its tags and its predicted or imported ID.
     pub(super) fn new_resource_claim(
         &self,
         address: &Address,
@@ -373,15 +379,14 @@ fn reads_slot(data_type: &str) -> bool {
     OverlapType::find(data_type).is_some_and(|known| !known.readers.is_empty())
 }
 
-/// Whether another block has the address of this one. Terraform refuses such a module, and an
-/// address would give both blocks the arguments of one.
+/// Whether an earlier block in the module has the same address. Terraform rejects such a module,
+/// and a lookup by address would evaluate both blocks with the same arguments.
 fn repeats_label(module: &Module, position: usize) -> bool {
     let label = module.resources()[position].base().resource();
     let first = label.and_then(|(mode, kind, name)| module.resource_index(mode, kind, name));
     first.is_some_and(|first| first != position)
 }
 
-/// The rows of each block.
 fn group_by_block(
     rows: &IndexSlice<RowId, [ResolvedRow]>,
 ) -> FxHashMap<ResourceId, SmallVec<[&ResolvedRow; 2]>> {
@@ -394,8 +399,8 @@ fn group_by_block(
     blocks
 }
 
-/// The tags that a new row will have. `None` if it depends on whether the type takes tags, and this
-/// is unknown.
+/// Returns the `tags` and `tags_all` that a new resource will have in the state. Returns `None` if
+/// that depends on unknown tag support, or if the resource has neither tag support nor an ID.
 fn supported_tags(
     takes_tags_map: Option<bool>,
     has_id: bool,
@@ -407,13 +412,13 @@ fn supported_tags(
         Some(true) => Some((Some(own), Some(all))),
         Some(false) if has_id => Some((None, None)),
         Some(false) => None,
-        // The `tags` argument shows that the type takes tags.
+        // A `tags` argument on the resource implies that its type supports tags.
         None if !has_id || own != identity::RowTags::default() => Some((Some(own), Some(all))),
         None => has_no_tags.then_some((None, None)),
     }
 }
 
-/// The change of a resource that starts to claim an object.
+/// Builds the change for a resource that starts managing an object, by creating or importing it.
 pub(super) fn new_claim(claim: Identity, is_imported: bool) -> Change {
     let action = if is_imported {
         Action::Import

@@ -1,13 +1,14 @@
-//! Evaluates the name in the block of a reader or a successor, also if it is only partly known.
+//! Evaluates the argument that names the object in a `data` or `resource` block, even if its value
+//! is only partly known.
 //!
 //! ```hcl
 //! locals { prefix = "${var.env}-shop" }
 //! data "aws_s3_bucket" "pages" { bucket = "${local.prefix}-pages" }
 //! ```
 //!
-//! With an unknown variable, the name has the template `${var.env}-shop-pages`. That is enough to
-//! exclude most buckets, and to compare it with a *successor*: a new object that the data source
-//! may find in place of a removed one.
+//! If the variable is unknown, the name becomes the template `${var.env}-shop-pages`. That is
+//! enough to rule out most buckets, and to compare the name with a *successor*: a new object that
+//! the data source may find instead of a removed one.
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::is_name_argument;
@@ -19,10 +20,13 @@ use crate::evaluation::{
 };
 use crate::model::Uncertainty;
 
-/// A name with more expressions than this gets no template. This also ends a cycle of locals.
+/// The maximum number of expressions to visit when building a template. This also stops cycles
+/// between locals.
 const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
 
-/// The last word of a type is a name in `aws_s3_bucket`, but the content in `aws_s3_bucket_policy`.
+/// Nouns that denote content rather than a name. An argument named after its type's last word is
+/// usually the name, like `bucket` in `aws_s3_bucket`, but `policy` in `aws_s3_bucket_policy` is a
+/// document.
 const CONTENT_NOUNS: [&str; 8] = [
     "acl",
     "certificate",
@@ -34,14 +38,15 @@ const CONTENT_NOUNS: [&str; 8] = [
     "secret",
 ];
 
-/// Whether an argument names the object of its block. Unlike in [`is_name_argument`], no document
-/// counts.
+/// Whether an argument names its block's object. Unlike [`is_name_argument`], this excludes
+/// arguments that hold content, such as `policy`.
 pub fn is_plain_name(resource_type: &str, argument: &str) -> bool {
     is_name_argument(resource_type, argument)
         && !CONTENT_NOUNS.iter().any(|noun| argument.ends_with(noun))
 }
 
-/// The argument that names the object of a block, and its value. If there are several, `name` wins.
+/// Returns the argument that names a block's object, along with its value. If several qualify,
+/// `name` wins.
 pub(crate) fn name_argument(
     evaluation: &Evaluation,
     instance: &BlockInstance,
@@ -59,15 +64,15 @@ pub(crate) fn name_argument(
         .min_by_key(|(name, _)| **name != *"name")
 }
 
-/// Everything that the configuration shows of a name whose value is unknown.
+/// What the configuration reveals about a name whose value is unknown.
 pub(super) struct UnknownName {
     pub pattern: TextPattern,
-    /// The name as `${var.env}-pages`, if only root variables make it unknown.
+    /// The name written like `${var.env}-pages`, if all of its unknown parts are root variables.
     pub template: Option<ArcStr>,
     pub uncertainty: Uncertainty,
 }
 
-/// Evaluates an unknown name without the defaults of variables. `resource` is the address for
+/// Evaluates an unknown name without using variable defaults. `resource` is the address to show in
 /// messages.
 pub(super) fn unknown_name(
     evaluations: &Evaluations,
@@ -87,7 +92,8 @@ pub(super) fn unknown_name(
     }
 }
 
-/// Writes a name as an [`UnknownName::template`], and also returns its first unknown root variable.
+/// Renders a name as an [`UnknownName::template`], and also returns the first unknown root variable
+/// in it.
 pub(super) fn write_template(
     evaluation: &Evaluation,
     instance: &BlockInstance,
@@ -105,7 +111,7 @@ pub(super) fn write_template(
     (written.map(|()| writer.text.into()), writer.first_variable)
 }
 
-/// Writes a name with its known values in place, and follows locals and the inputs of modules.
+/// Renders a name as a template, inlining known values and following locals and module inputs.
 struct TemplateWriter {
     text: String,
     first_variable: Option<ArcStr>,
@@ -113,8 +119,8 @@ struct TemplateWriter {
 }
 
 impl TemplateWriter {
-    /// Appends an expression to the template. Returns `None` if it has an unknown part that is no
-    /// root variable.
+    /// Appends an expression to the template. Returns `None` if it can't be reduced to known text
+    /// and root variables.
     fn write(&mut self, scope: &EvaluationScope, expression: &Expression) -> Option<()> {
         self.expression_count += 1;
         if self.expression_count > MAX_TEMPLATE_EXPRESSIONS {

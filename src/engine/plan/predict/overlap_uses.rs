@@ -1,4 +1,6 @@
-//! Adds the slots, lists and parents of a stack to its predicted rows.
+//! Adds overlap *uses* to a stack's predicted plan. A use records that a resource fills a slot,
+//! takes part in a list, or is or belongs to a parent, any of which can conflict with a different
+//! resource in another stack.
 //!
 //! ```hcl
 //! # The state does not have this resource yet.
@@ -8,8 +10,9 @@
 //! }
 //! ```
 //!
-//! The policy has no identity of its own, but fills a *slot*: a bucket has only one policy. So it
-//! gets a *row* among the planned resource instances, but only if the apply certainly creates it.
+//! This policy has no identity of its own, but it fills a *slot*, because a bucket has only one
+//! policy. We therefore add a *row* (a resource instance) for it, but only if the apply is certain
+//! to create it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +32,8 @@ use super::Planner;
 use super::successors::successors_in_unread_modules;
 
 impl Planner<'_> {
-    /// Finds the uses of all rows. Adds those of the rows `without_identity` that have a use.
+    /// Finds the overlap uses of all rows. A candidate in `without_identity` is added to the plan
+    /// if it has a use, or an identity suppressed by an ignore comment.
     pub(super) fn plan_overlaps(
         &self,
         mut without_identity: Vec<ResolvedRow>,
@@ -60,7 +64,8 @@ impl Planner<'_> {
                     Mode::Managed => uses.truncate(count),
                 }
             }
-            // A new resource without a use gets no row, so its block takes the reason.
+            // A new resource without a use isn't added as a row, so report the gap on its block
+            // instead.
             if is_new
                 && uses.len() == count
                 && finder.gaps.by_row.remove(&id) == Some(Some(GapReason::UnknownEndpoint))
@@ -99,7 +104,7 @@ impl Planner<'_> {
         self.mark_parents_from_outputs(plan);
     }
 
-    /// Adds a doubt to the uses of a new data source that may have no instance.
+    /// Marks a new data source's uses as uncertain if its instance may not exist.
     fn mark_possible_reader(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
         let evaluations = self.evaluations;
         let address = &row.address;
@@ -112,7 +117,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Adds a doubt to each new content that may take its parent from an output of another stack.
+    /// Marks a new contained resource as uncertain if its parent may come from another stack's
+    /// output, which can change when that stack is applied.
     fn mark_parents_from_outputs(&self, plan: &mut StackPlan) {
         let Some(evaluation) = self.evaluation.without_outputs() else {
             return;
@@ -133,9 +139,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Finds the contents that leave a parent of another stack through a reference, such as
-    /// `topic_arn = data.aws_sns_topic.other.arn`. Most parents are in the same stack, and are
-    /// skipped.
+    /// Detects resources that leave a parent outside this stack because a reference was edited,
+    /// such as `topic_arn = data.aws_sns_topic.other.arn`. Resolving references is slow, so the
+    /// common case of a parent in the same stack is skipped.
     fn resolve_foreign_parents(
         &self,
         finder: &mut OverlapFinder,
@@ -172,8 +178,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Records the types of destroyed slots that the apply may fill again, through an unread module
-    /// or one of the `blocks` with unknown instances.
+    /// Records the resource types whose destroyed slots the same apply may fill again, through an
+    /// unread module or one of the `blocks` with unknown instances.
     fn add_unknown_slots(
         &self,
         finder: &mut OverlapFinder,
@@ -201,7 +207,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Lists the names of the resources without an identity that the apply certainly creates,
+    /// Lists the unique names of resources that have no identity but are certain to be created,
     /// sorted by block.
     fn find_new_names(
         &self,
@@ -209,7 +215,7 @@ impl Planner<'_> {
         without_identity: &[ResolvedRow],
     ) -> Vec<NewName> {
         let mut names = Vec::new();
-        // None of these rows is recorded.
+        // These rows are all new, so use a position past the end of the state.
         let position = RowId::new(self.stack.record_count());
         for row in without_identity {
             if row.change.action == Action::Create {
@@ -224,9 +230,11 @@ impl Planner<'_> {
         names
     }
 
-    /// Takes a resource that a default turns off out of its parents, or adds a doubt if defaults do
-    /// not count. A default is too weak to prove a harm, but the owner of the parent still has to
-    /// wait for this stack.
+    /// Removes a resource from its parents if a variable default disables it, or marks the use as
+    /// uncertain if defaults can't be trusted.
+    ///
+    /// A default is too weak to prove a breaking change, but the stack that owns the parent still
+    /// has to wait for this one.
     fn end_excluded_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
         let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content && used.stays();
         if uses.iter().any(is_content) && self.evaluations.is_excluded_by_default(row) {
@@ -242,7 +250,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Adds a doubt to the uses of a recorded row whose block cannot be read.
+    /// Marks an existing resource's uses as uncertain if its block can't be read.
     fn mark_unread_uses(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
         if uses.is_empty() || row.change.action != Action::Unknown {
             return;
@@ -253,7 +261,8 @@ impl Planner<'_> {
         for used in uses {
             used.uncertainty = uncertainty.clone().or(used.uncertainty.take());
             if is_excluded {
-                // The use ends, but the unread block may protect the object.
+                // The module is disabled, so the use ends, but the unread block may protect the
+                // object from being destroyed.
                 used.action = Action::Forget;
             }
         }

@@ -1,4 +1,5 @@
-//! Plans the rows that are in the state, and explains the change of any row.
+//! Predicts the change for each row (resource instance) in the state, and recomputes the details
+//! behind a change on demand.
 //!
 //! ```hcl
 //! # The state has `aws_sqs_queue.old` and `aws_sqs_queue.mail`.
@@ -9,9 +10,8 @@
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! Each resource instance in the state is a *row*. The first one moves, and is compared with the
-//! block `jobs`. The second one has no block, so the apply destroys it, unless an unread file may
-//! declare it.
+//! The first queue moves and is compared with the block `jobs`. The second has no block, so the
+//! apply destroys it, unless it may be declared in a file that we couldn't read.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,6 +31,8 @@ use super::data_sources::{configured_id, planned_identity};
 use super::existing_resources::ExistingResource;
 
 impl Planner<'_> {
+    /// Plans every resource instance in the state. A first pass follows moves and compares IDs, and
+    /// a second finds the replacements that other arguments force.
     pub(super) fn plan_recorded_rows(&mut self) -> StackPlan {
         let stack = self.stack;
         let mut plan = StackPlan::default();
@@ -60,7 +62,8 @@ impl Planner<'_> {
         plan
     }
 
-    /// Plans some rows again, because an argument replaces their objects.
+    /// Plans the rows in `replacements` again, now that an argument is known to force their
+    /// replacement.
     fn replace_rows(
         &mut self,
         replacements: &BTreeMap<RowId, Replacement>,
@@ -169,7 +172,7 @@ impl Planner<'_> {
         outcome
     }
 
-    /// The outcome of a recorded row that has a block.
+    /// Predicts the outcome for a resource instance in the state whose block still exists.
     fn declared_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
         let &ExistingResource {
             record,
@@ -207,7 +210,8 @@ impl Planner<'_> {
         outcome
     }
 
-    /// The outcome of a recorded instance that its block or a module call excludes.
+    /// Predicts the outcome for an instance in the state that `count` or `for_each` no longer
+    /// produces, on its own block or on a module call.
     fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
         if self.tree.has_unread_files_above(resource_id.module_node) {
             PlannedOutcome::unknown(
@@ -223,14 +227,14 @@ impl Planner<'_> {
         }
     }
 
-    /// The stored change of any row, always with its configuration.
+    /// Returns a row's stored change, along with its evaluated tag configuration if it has a block.
     pub(crate) fn explain_outcome(&mut self, at: RowId, row: &ResolvedRow) -> PlannedOutcome {
         self.evaluation.collect_unknown_references();
         let stack = self.stack;
         let address = row.planned_address();
         let change = row.change.clone();
         let mut outcome = match stack.record(at) {
-            // The planned tags behind a prediction are not stored.
+            // The planned tags behind a prediction aren't stored, so recompute them.
             Some(record) if change.reason().is_some() => {
                 let mut outcome = self.planned_outcome(at, record, row, change.replacement());
                 if outcome.change.reason() == Some(PlanReason::Configured) {
@@ -246,20 +250,22 @@ impl Planner<'_> {
         outcome
     }
 
-    /// The configuration of a resource instance without a row. `None` if no block declares it.
+    /// Evaluates the tag configuration of a resource instance that has no row. Returns `None` if no
+    /// block declares it.
     pub(crate) fn declared_config(&mut self, address: &Address) -> Option<ResourceConfig> {
         self.evaluation.collect_unknown_references();
         let resource_id = self.evaluations.find_resource(address)?;
         let mut keys = address.module.steps().iter().map(|(_, key)| key);
         let has_key = address.key.is_some() || keys.any(Option::is_some);
-        // Without a key, the address stands for any instance.
+        // An address without instance keys refers to any instance.
         if has_key && self.evaluations.instance_presence(address, resource_id) == Some(false) {
             return None;
         }
         Some(self.reader.resource_config(resource_id, address, None))
     }
 
-    /// The outcome of a recorded data source that will certainly read another object.
+    /// Predicts the outcome for a data source whose ID argument definitely refers to a different
+    /// object than in the state. Returns `None` otherwise.
     fn data_source_outcome(
         &mut self,
         record: &RecordedRow,

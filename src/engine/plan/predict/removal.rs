@@ -1,4 +1,5 @@
-//! Decides whether the apply destroys an object that the configuration removes or replaces.
+//! Decides whether the apply actually destroys an object that the configuration removes or
+//! replaces.
 //!
 //! ```hcl
 //! removed {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The stack only forgets this bucket, so other stacks can go on using it. An attribute such as
-//! `skip_destroy` has the same effect. With `prevent_destroy`, the plan fails instead.
+//! Here the stack only forgets the bucket, so other stacks can keep using it. Attributes such as
+//! `skip_destroy` have the same effect, whereas `prevent_destroy` makes the plan fail.
 
 use gantrycd_identity::{Address, Mode, ResourceType};
 use gantrycd_inputs::config::{BlockRef, MergedBlock};
@@ -24,14 +25,15 @@ use super::Planner;
 
 enum Protection {
     Unprotected,
-    /// Terraform or the provider only forgets the object.
+    /// Terraform or the provider removes the object from the state without destroying it.
     Survives,
-    /// The block has `prevent_destroy`.
+    /// The block sets `prevent_destroy`.
     PlanFails,
 }
 
 impl Planner<'_> {
-    /// Corrects a destruction or a replacement for everything that protects the object.
+    /// Adjusts a destroy or replace action for whatever protects the object. The action becomes
+    /// `Unknown` if we can't tell whether the object is protected.
     pub(super) fn limit_removal(
         &self,
         record: &RecordedRow,
@@ -46,8 +48,8 @@ impl Planner<'_> {
             Some(Protection::Unprotected) => {}
             Some(Protection::Survives) => change.action = Action::Forget,
             Some(Protection::PlanFails) => {
-                // The replacement is only predicted, and its plan would fail. So the object keeps
-                // its old id, and stays a duplicate.
+                // The replacement is only a prediction, and its plan would fail. The object
+                // therefore keeps its old ID, so any duplicate remains.
                 let identity_after = match change.replacement() {
                     Some(_) => IdentityAfter::Unchanged,
                     None => change.identity_after.clone(),
@@ -63,14 +65,14 @@ impl Planner<'_> {
         }
     }
 
-    /// Finds the protection of an object against its removal. Returns `None` if it is unknown.
+    /// Determines what protects an object from being destroyed. Returns `None` if that is unknown.
     fn find_protection(
         &self,
         record: &RecordedRow,
         row: &ResolvedRow,
         removal: Action,
     ) -> Option<Protection> {
-        // A `removed` block wins over everything that was declared before.
+        // A `removed` block overrides whatever the resource used to declare.
         let is_destroyed = match &row.extras.refactoring_block {
             Some(removed) => self.removed_block_destroys(removed)?,
             None => self.is_destruction_allowed(record, row.resource_id, removal)?,
@@ -96,8 +98,8 @@ impl Planner<'_> {
         })
     }
 
-    /// The `removed` block that counts for an address. Of several, OpenTofu follows the last one,
-    /// and Terraform any that keeps the object.
+    /// Finds the `removed` block that applies to an address. If several match, OpenTofu follows the
+    /// last one, while Terraform follows any that keeps the object.
     pub(super) fn removed_block(&self, address: &Address) -> Option<BlockRef> {
         let blocks = self.tree.refactorings_of("removed", address);
         let (last, earlier) = blocks.split_last()?;
@@ -107,8 +109,8 @@ impl Planner<'_> {
         Some(BlockRef::clone(keeping.unwrap_or(last)))
     }
 
-    /// Whether a `removed` block destroys the objects that it names. Without `destroy`, Terraform
-    /// destroys them and OpenTofu forgets them.
+    /// Whether a `removed` block destroys its objects. If `destroy` is omitted, Terraform destroys
+    /// them and OpenTofu forgets them.
     fn removed_block_destroys(&self, removed: &BlockRef) -> Option<bool> {
         let body = removed.body();
         let mut lifecycle = body.blocks("lifecycle");
@@ -119,8 +121,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether the apply may destroy the object. OpenTofu's `destroy = false` forbids it. If the
-    /// row is no longer declared, the value that the last apply recorded counts.
+    /// Whether the apply is allowed to destroy the object, which OpenTofu's `destroy = false`
+    /// forbids. Unless the object is being replaced, the setting that the last apply saved in the
+    /// state also applies.
     fn is_destruction_allowed(
         &self,
         record: &RecordedRow,
@@ -133,20 +136,21 @@ impl Planner<'_> {
             return Some(false);
         }
         if record.row.skip_destroy && removal != Action::Replace {
-            // OpenTofu follows `skip_destroy` in a state, and Terraform ignores it.
+            // OpenTofu honors `skip_destroy` in the state, but Terraform ignores it.
             return Some(self.tool()? == Tool::Terraform);
         }
         Some(true)
     }
 
-    /// The tool that applies the stack. `None` if only `PATH` decides.
+    /// Returns whether Terraform or OpenTofu applies the stack, or `None` if that depends only on
+    /// `PATH`.
     fn tool(&self) -> Option<Tool> {
         Some(self.stack.tool()?.tool)
     }
 }
 
-/// The value of `destroy` in the `lifecycle` of a resource. Terraform ignores it in an override
-/// file.
+/// Evaluates `destroy` in a resource's `lifecycle` block, or returns `None` if it is unknown.
+/// Unlike OpenTofu, Terraform ignores this setting in override files.
 pub(crate) fn find_destroy_flag(evaluations: &Evaluations, id: ResourceId) -> Option<bool> {
     const FLAG: (&str, bool) = ("destroy", true);
     let block = evaluations.resource(id);

@@ -1,15 +1,16 @@
-//! Compares the arguments of one recorded row with its state, and finds the rows that they follow.
+//! Gathers evidence on whether the next apply replaces a row (a resource instance in the state), by
+//! comparing each argument with its stored digest and tracking references to other rows.
 //!
 //! ```hcl
 //! resource "aws_subnet" "a" {
-//!   cidr_block        = "10.0.2.0/24"   # The state has another range: it changes.
-//!   availability_zone = var.zone        # The value is unknown: a doubt.
-//!   vpc_id            = aws_vpc.main.id # It follows the VPC.
+//!   cidr_block        = "10.0.2.0/24"   # Differs from the state: a change.
+//!   availability_zone = var.zone        # Unknown: uncertain.
+//!   vpc_id            = aws_vpc.main.id # Changes if the VPC is replaced.
 //! }
 //! ```
 //!
-//! A *row* is one resource instance in the state. Each of these results is a *sign* of whether the
-//! apply replaces its object.
+//! Each result is a [`ReplacementIndicator`]. The `replacements` module combines them and
+//! propagates replacements along the references.
 
 use std::cell::OnceCell;
 use std::rc::Rc;
@@ -32,54 +33,56 @@ use crate::model::{Action, ReplacementUncertainty, ResolvedRow, TRIGGER};
 use super::Planner;
 use super::lookup_names::asks_for_other_object;
 
-/// Something that an argument of a row shows about its next apply.
+/// Evidence from one argument about what the next apply does to a resource instance.
 pub(super) struct ReplacementIndicator {
     pub row: RowId,
-    /// The path of the argument, or [`TRIGGER`].
+    /// The argument's path, or [`TRIGGER`] for `replace_triggered_by`.
     pub argument: &'static str,
     pub kind: IndicatorKind,
 }
 
 pub(super) enum IndicatorKind {
-    /// It certainly has a new value.
+    /// The argument definitely has a new value.
     Changes(Effect),
-    /// It is the id of a resource that the apply creates.
+    /// The argument is the ID of a resource that the apply creates.
     IsNewId(Address, Effect),
     Uncertainty(ReplacementUncertainty),
-    /// It stays the same as long as another row keeps its object.
+    /// The argument depends on another row, and may change if that row does.
     Follows(RowId, CascadeStep),
 }
 
-/// The result of a new value for the object of its row.
+/// What a changed argument does to its object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Effect {
     Update,
     Replacement,
 }
 
-/// The way in which a row follows another one.
+/// How a change to one row propagates to a row that depends on it.
 #[derive(Clone, Copy)]
 pub(super) enum CascadeStep {
-    /// The argument is its id, which is unknown until its replacement is applied.
+    /// The argument is the other row's ID, which becomes unknown if that row is replaced.
     Id(Effect),
-    /// The argument has some other part of it, so its replacement proves nothing.
+    /// The argument depends on the other row in some other way, so replacing that row only makes
+    /// this one uncertain.
     Part,
-    /// `replace_triggered_by` replaces the row after this effect on the other, or a stronger one.
+    /// `replace_triggered_by` replaces this row if the other row undergoes at least this effect.
     Trigger(Effect),
 }
 
+/// Compares a stack's arguments with its state to produce [`ReplacementIndicator`]s.
 pub(super) struct IndicatorFinder<'a> {
     planner: &'a Planner<'a>,
     rows: &'a IndexSlice<RowId, [ResolvedRow]>,
     references: Rc<RecordedReferences<'a>>,
-    /// With the defaults of root variables. Nearly all values equal the state, and need nothing
-    /// else.
+    /// The evaluation with root variable defaults. Nearly all of its values match the state, so the
+    /// other evaluation is rarely needed.
     likely: Evaluation<'a>,
-    /// Without the defaults. Only this one proves a change.
+    /// The evaluation without defaults, created on demand. Only this one can prove a change.
     certain: OnceCell<Evaluation<'a>>,
 }
 
-/// One argument of a recorded row.
+/// One argument of a resource instance, with its digests from the state.
 struct RowArgument<'a> {
     at: RowId,
     argument: &'static ComparedArgument,
@@ -112,8 +115,9 @@ impl<'a> IndicatorFinder<'a> {
         }
     }
 
-    /// Adds the signs of a row's arguments and of its `replace_triggered_by`. `are_names_confirmed`
-    /// says that the arguments in the id of the row have their recorded values.
+    /// Adds the indicators for a resource instance's arguments and its `replace_triggered_by`.
+    /// `are_names_confirmed` means that the arguments in its ID are already known to match the
+    /// state.
     pub(super) fn add_indicators(
         &self,
         (at, record): (RowId, &StateRow),
@@ -130,7 +134,7 @@ impl<'a> IndicatorFinder<'a> {
             if is_name && are_names_confirmed {
                 continue;
             }
-            // The arguments of one nested block are neighbours.
+            // Arguments of the same nested block are adjacent, so the block is only evaluated once.
             let (name, _) = split_path(argument.path);
             if name != outer.0 {
                 outer = (name, self.likely.argument_or_blocks(&resource, name));
@@ -142,7 +146,7 @@ impl<'a> IndicatorFinder<'a> {
             };
             let count = indicators.len();
             self.compare(&compared, &outer.1, &mut |kind| {
-                // The rules for names have their own doubt.
+                // The ID comparison already reports uncertainty about names.
                 if !is_name || !matches!(kind, IndicatorKind::Uncertainty(_)) {
                     let row = at;
                     let argument = argument.path;
@@ -186,7 +190,8 @@ impl<'a> IndicatorFinder<'a> {
                 });
             }
         }
-        // An argument with several ids mostly has their whole list, and then follows each of them.
+        // A single reference may have been picked from a list, as in `compact(ids)[0]`, and then
+        // depends on the list's other resources too.
         if let [reference] = &reading.references[..] {
             for peer in reference
                 .peers
@@ -238,8 +243,8 @@ impl<'a> IndicatorFinder<'a> {
         }
     }
 
-    /// Whether an argument is the id of a resource for all values of root variables, and the table
-    /// of its provider counts.
+    /// Whether an argument is exactly the ID of `resource` regardless of variable defaults, and the
+    /// provider's replacement table applies.
     pub(super) fn is_certain_reference(&self, at: RowId, path: &str, resource: &Address) -> bool {
         let address = &self.rows[at].address;
         let mut arguments = ComparedArgument::list(address.mode, &address.resource_type).iter();
@@ -253,22 +258,25 @@ impl<'a> IndicatorFinder<'a> {
         references.any(|it| it.is_whole && it.resource == *resource) && self.fits_table(at)
     }
 
-    /// Whether the provider of a row behaves like the one that its table comes from.
+    /// Whether our replacement table, which lists the arguments that force replacement, is valid
+    /// for the provider and version that a row uses.
     fn fits_table(&self, at: RowId) -> bool {
         let address = self.rows[at].planned_address();
         let evaluation = self.planner.evaluation;
         let Some(table) = ReplacementTable::for_type(&address.resource_type) else {
-            // Terraform itself manages the types with hand-written arguments.
+            // Types without a table have handwritten argument lists, and are managed by Terraform
+            // itself.
             return true;
         };
-        // A newer major version may replace less.
+        // A newer major version may force fewer replacements.
         let version = self.planner.stack.provider_version(&address.resource_type);
         let resource = evaluation.resource_at(address);
         resource.is_some_and(|resource| evaluation.has_provider_rules(&resource))
             && version.is_some_and(|it| it.major() <= table.version().major())
     }
 
-    /// Whether the apply certainly creates a new object at an address that the state lacks.
+    /// Whether the apply definitely creates a new object at an address missing from the state, as
+    /// opposed to importing or moving one there.
     fn is_created(&self, address: &Address) -> bool {
         let planner = self.planner;
         let stack = self.planner.stack;
@@ -294,8 +302,9 @@ impl<'a> IndicatorFinder<'a> {
             && !self.rows.iter().any(may_move_there)
     }
 
-    /// The recorded rows whose attributes are the unknown values of an argument. `None` if these
-    /// values can change while the rows stay, for example after an edit of a template.
+    /// Finds the existing rows that an argument's unknown values come from. Returns `None` if the
+    /// argument could change even though those rows don't, for example because a template was
+    /// edited.
     fn find_lasting_sources(&self, compared: &RowArgument) -> Option<Vec<RowId>> {
         let evaluation = self.planner.evaluation;
         let resource = evaluation.resource_at(self.rows[compared.at].planned_address())?;
@@ -306,7 +315,8 @@ impl<'a> IndicatorFinder<'a> {
         let rows = sources.attributes.iter().map(|source| {
             let at = self.references.find_row(&source.address)?;
             let known = ResourceType::find(&source.address.resource_type);
-            // The evaluation has the stable results unless the data source has an edit.
+            // Stable results would have been known to the evaluation, unless the data source was
+            // edited.
             let is_edited_read = source.address.mode == Mode::Data
                 && (asks_for_other_object(self.planner.evaluations, &self.rows[at])
                     || known.stable_results.is_some());
@@ -325,8 +335,8 @@ impl<'a> IndicatorFinder<'a> {
         Some(rows)
     }
 
-    /// The rows in the arguments of a data source. After a replacement of one of them, it is read
-    /// only during the apply, so the plan knows none of its results.
+    /// Lists the rows that a data source's arguments refer to. Replacing any of them defers the
+    /// read until the apply, which makes all of its results unknown in the plan.
     fn find_inputs_of_read(&self, at: RowId) -> Vec<RowId> {
         let address = self.rows[at].planned_address();
         let evaluation = self.planner.evaluation;
@@ -363,7 +373,7 @@ impl<'a> IndicatorFinder<'a> {
             return add(unknown());
         };
         for SourceAttribute { address, path, .. } in triggers {
-            // The creation of a resource triggers nothing.
+            // Creating a resource doesn't trigger a replacement.
             let Some(other) = self.references.find_row(&address) else {
                 continue;
             };

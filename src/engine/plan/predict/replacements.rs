@@ -1,4 +1,4 @@
-//! Finds the objects that the next apply replaces although their names stay.
+//! Finds the objects that the next apply replaces even though their names are unchanged.
 //!
 //! ```hcl
 //! # The new range replaces the VPC, and so the unedited subnet too.
@@ -6,9 +6,10 @@
 //! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
 //! ```
 //!
-//! A new value of an argument starts a **cascade**: the replaced object gets a new id, which
-//! replaces the objects that have this id in an argument, and so on. Doubt spreads along the same
-//! links.
+//! A changed argument can start a *cascade*: the replaced object gets a new ID, which forces
+//! replacement of the objects that refer to that ID, and so on. We collect evidence for each row (a
+//! resource instance in the state) and follow these references breadth-first. Uncertainty spreads
+//! along the same references.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -30,13 +31,13 @@ use super::replacement_indicators::{
 
 type Rows = IndexSlice<RowId, [ResolvedRow]>;
 
-/// The result of comparing the arguments of all recorded rows.
+/// The certain and possible replacements among the resource instances in a stack's state.
 #[derive(Default)]
 pub(super) struct Replacements {
     pub certain: BTreeMap<RowId, Replacement>,
-    /// The doubts so far. See [`Self::spread_uncertainties`].
+    /// The rows that may be replaced, before [`Self::spread_uncertainties`] adds their dependents.
     uncertainties: BTreeMap<RowId, ReplacementUncertainty>,
-    /// The rows that follow each row.
+    /// For each row, the rows that depend on it.
     dependents: FxHashMap<RowId, Vec<CascadeDependent>>,
 }
 
@@ -47,7 +48,7 @@ struct CascadeDependent {
     link: CascadeStep,
 }
 
-/// The apply certainly updates or replaces the object of a row.
+/// An update or replacement that the apply will definitely make.
 struct CertainChange {
     row: RowId,
     effect: Effect,
@@ -55,14 +56,15 @@ struct CertainChange {
 }
 
 impl Planner<'_> {
-    /// Finds the rows that an argument replaces, and follows the cascade from each. `rows` have the
-    /// changes that names prove, and `uncertainties` are sorted by row.
+    /// Finds the rows whose arguments force replacement, and follows the cascade from each. `rows`
+    /// must already reflect the changes found by comparing IDs, and `uncertainties` must be sorted
+    /// by row.
     pub(super) fn find_replacements(
         &self,
         rows: &Rows,
         uncertainties: &[(RowId, Uncertainty)],
     ) -> Replacements {
-        // Without digests, each trigger would be in doubt.
+        // Without argument digests, every `replace_triggered_by` would be uncertain.
         if (self.stack.state.as_ref()).is_none_or(|state| state.file.lacks_digests) {
             return Replacements::default();
         }
@@ -92,7 +94,8 @@ impl Planner<'_> {
     }
 }
 
-/// Whether a row has a block that was read, and nothing has decided about its object yet.
+/// Whether a row's arguments are worth comparing: its block was read, and nothing so far removes or
+/// replaces its object.
 fn may_keep_object(row: &ResolvedRow, uncertainty: Option<&Uncertainty>) -> bool {
     row.address.mode == Mode::Managed
         && row.resource_id.is_some()
@@ -103,7 +106,8 @@ fn may_keep_object(row: &ResolvedRow, uncertainty: Option<&Uncertainty>) -> bool
             None | Some(Uncertainty::UnconfirmedArgument(_) | Uncertainty::UnknownInstances(_)) => {
                 true
             }
-            // The complete arguments beside a half-typed one count. This doubt can cover another.
+            // Complete arguments next to a half-typed one are still compared. A syntax error can
+            // mask another uncertainty, so check the reason too.
             Some(Uncertainty::SyntaxError(_)) => !matches!(
                 row.change.reason(),
                 Some(PlanReason::OutdatedModule | PlanReason::OtherRegionOrAccount)
@@ -112,10 +116,11 @@ fn may_keep_object(row: &ResolvedRow, uncertainty: Option<&Uncertainty>) -> bool
         }
 }
 
-/// Finds a replacement that needs no table: the row has a new name, or is tainted.
+/// Returns a replacement that is already known without a replacement table, because the resource
+/// has a new name or is tainted.
 fn find_known_change(rows: &Rows, row: RowId) -> Option<CertainChange> {
     let change = &rows[row].change;
-    // A stack that only forgets the old object still creates a new one.
+    // Even if the old object is only forgotten, the stack creates a new one.
     let event = match (change.action, change.reason()?) {
         (Action::Replace | Action::Forget, PlanReason::Replaced(argument)) => {
             OriginEvent::Edited(row, argument)
@@ -131,13 +136,14 @@ fn find_known_change(rows: &Rows, row: RowId) -> Option<CertainChange> {
     })
 }
 
+/// The working state for propagating certain changes to the rows that depend on them.
 struct Cascade<'a> {
     planner: &'a Planner<'a>,
     rows: &'a Rows,
     result: Replacements,
     /// The strongest effect on each row so far.
     effects: FxHashMap<RowId, Effect>,
-    /// The changes whose followers have not been visited.
+    /// The changes whose dependents haven't been visited yet.
     pending: VecDeque<CertainChange>,
 }
 
@@ -175,8 +181,8 @@ impl Cascade<'_> {
         }
     }
 
-    /// Records that an argument updates or replaces a row, and queues the change for its followers.
-    /// `origin` is `None` if the argument itself has the edit.
+    /// Records that an argument updates or replaces a row, and queues the change for the row's
+    /// dependents. `origin` is `None` if the argument itself was edited.
     fn add_change(
         &mut self,
         row: RowId,
@@ -197,7 +203,7 @@ impl Cascade<'_> {
             self.result
                 .certain
                 .insert(row, Replacement { argument, origin });
-            // With `prevent_destroy`, the plan fails, so nothing follows.
+            // If `prevent_destroy` may be set, the plan may fail, so the cascade stops here.
             let block = self.rows[row].resource_id;
             let flag = ("prevent_destroy", false);
             if block.and_then(|id| lifecycle_flag(self.planner.evaluations, id, flag))
@@ -245,7 +251,8 @@ impl Cascade<'_> {
 }
 
 impl Replacements {
-    /// Keeps the stronger doubt. Returns whether it is the first one of the row.
+    /// Records an uncertainty for a row, preferring `Differs` over `Unknown`. Returns whether the
+    /// row had none before.
     fn add_uncertainty(&mut self, row: RowId, uncertainty: ReplacementUncertainty) -> bool {
         let is_first = !self.uncertainties.contains_key(&row);
         let known = self.uncertainties.entry(row).or_insert(uncertainty);
@@ -257,8 +264,8 @@ impl Replacements {
         is_first
     }
 
-    /// Gives each row its doubt. A row that follows a row in doubt is in doubt too. `rows` must
-    /// have their final changes, and their other doubts.
+    /// Propagates uncertainty to dependent rows, and stores it on those that aren't certain to be
+    /// replaced. `rows` must already contain their final changes and all other uncertainties.
     pub(super) fn spread_uncertainties(mut self, rows: &mut Rows) {
         let is_uncertain = |row: &RowId| {
             self.uncertainties.contains_key(row)

@@ -1,11 +1,12 @@
-//! Plans the data sources that name their object by a short id.
+//! Tracks data sources that look up an object by a short ID, so that they are recognized as
+//! depending on the stack that manages it.
 //!
 //! ```hcl
 //! data "aws_vpc" "main" { id = "vpc-0a1b2c3d4e5f60718" }
 //! ```
 //!
-//! Unlike an ARN, this id has no account or region, so it gives no identity. Its hash still finds
-//! the stack that manages the VPC.
+//! Unlike an ARN, this ID includes no account or region, so we can't derive an identity from it.
+//! Its hash is still enough to find the stack that manages the VPC.
 
 use gantrycd_identity::{Address, IdHash, Mode, ResourceType};
 use gantrycd_inputs::project::ResourceId;
@@ -18,7 +19,7 @@ use super::lookup_names::{is_instantiated, searches};
 use super::object_names::name_argument;
 
 impl Planner<'_> {
-    /// The row of a new data source that asks for a short id.
+    /// Builds the row for a new data source that looks up a short ID.
     pub(super) fn plan_short_id_reader(
         &self,
         id: ResourceId,
@@ -37,7 +38,8 @@ impl Planner<'_> {
         Some(row)
     }
 
-    /// The short id that a recorded data source asks for, unless its identity shows that object.
+    /// Returns the hash of the short ID that an existing data source looks up, unless the lookup
+    /// may still refer to the object in its state.
     pub(super) fn find_unrecorded_short_id(&self, row: &ResolvedRow) -> Option<IdHash> {
         let address = row.planned_address();
         if address.mode == Mode::Managed

@@ -1,4 +1,5 @@
-//! Finds the new objects that a reader may find in place of those that the next apply removes.
+//! Finds *successors*: new objects that another stack's data source may find instead of the ones
+//! that the next apply removes.
 //!
 //! ```hcl
 //! # events: the label was "old", and there is no `moved` block.
@@ -8,8 +9,8 @@
 //! data "aws_sns_topic" "orders" { name = "orders" }
 //! ```
 //!
-//! The apply destroys one topic, and creates its *successor* with the same name. So the data source
-//! still finds a topic afterwards.
+//! Applying `events` destroys one topic and creates another with the same name, so the data source
+//! in `app` still finds a topic afterward.
 
 use std::collections::BTreeSet;
 
@@ -31,18 +32,19 @@ use crate::model::{
 use super::Planner;
 use super::object_names::{name_argument, unknown_name};
 
-/// A name that a new object may get, with the reason why that is not certain.
+/// A name that a new object may get, and the reason if that is uncertain.
 type PossibleName = (SuccessorName, Option<Uncertainty>);
 
-/// Recorded rows, by their address after `moved` blocks.
+/// Resource instances in the state, keyed by their address after applying `moved` blocks.
 type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
 
-/// Returns a doubt if a block sets `provider` or `region`, and that account or region is unknown. A
-/// block that chooses its own provider or region probably means another one than its neighbours.
+/// Returns an uncertainty if a block sets `provider` or `region` and the resulting account or
+/// region is unknown. A block that chooses its own probably means a different one than the rest of
+/// the stack.
 fn find_place_uncertainty(block: &MergedBlock, place: Place) -> Option<Uncertainty> {
     let (_, resource_type, name) = block.base().resource()?;
     let behavior = ProviderRules::for_type(resource_type).behavior;
-    // In other clouds, most blocks repeat their project and region.
+    // Skip other clouds, where most blocks routinely repeat their project and region.
     if !behavior.has_regional_names() {
         return None;
     }
@@ -60,7 +62,7 @@ fn find_place_uncertainty(block: &MergedBlock, place: Place) -> Option<Uncertain
 }
 
 impl Planner<'_> {
-    /// The possible successors of all objects that the next apply removes.
+    /// Lists the possible successors of all objects that the next apply removes.
     pub(super) fn successors(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Vec<Successor> {
         let types = removed_types(rows);
         if types.is_empty() {
@@ -85,7 +87,8 @@ impl Planner<'_> {
         successors
     }
 
-    /// Replaces the unknown names of a real plan by the parts that their blocks show.
+    /// Refines the successors from a saved plan with what their blocks reveal: the known parts of
+    /// an unknown name, and any uncertainty about the account or region.
     pub(super) fn narrow_successors(&self, successors: Vec<Successor>) -> Vec<Successor> {
         let evaluation = self.without_defaults;
         let narrow = |successor: &Successor| {
@@ -113,7 +116,7 @@ impl Planner<'_> {
         narrowed.collect()
     }
 
-    /// Adds the instances of a block that get a new object or a new name.
+    /// Adds a successor for each possible name of a block's new, replaced or renamed instances.
     fn add_successors(
         &self,
         id: ResourceId,
@@ -130,7 +133,7 @@ impl Planner<'_> {
                 Some(address) => self.evaluations.find_place(address, object.resource.block),
                 None => Place::for_type(resource_type).with_scope(resource_type, object.scope()),
             };
-            // The facts know a moved row by its recorded address.
+            // Other facts refer to a moved resource by its address in the state.
             let address = address.map(|new| recorded.get(new).map_or(new, |(row, _)| &row.address));
             successors.extend(names.into_iter().map(|(name, name_uncertainty)| {
                 Successor {
@@ -177,8 +180,9 @@ impl Planner<'_> {
         }
     }
 
-    /// The names that an instance of a block may get; without an address, any instance. Empty if
-    /// the provider generates the name, because no reader asks for such a name yet.
+    /// Lists the names that an instance may get, or that any instance of the block may get if
+    /// `address` is `None`. The list is empty if the provider generates the name, since no data
+    /// source can be asking for it yet.
     fn possible_names(
         &self,
         id: ResourceId,
@@ -218,7 +222,8 @@ impl Planner<'_> {
             .collect()
     }
 
-    /// Resolves the unknown name of a resource that gets a new object at the same address.
+    /// Refines the possible names of a resource that is replaced at the same address, if its
+    /// configured name is unknown.
     fn names_after_replacement(
         &self,
         mut names: Vec<PossibleName>,
@@ -234,10 +239,12 @@ impl Planner<'_> {
             row.change.reason(),
             Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
         ) {
-            // If the unknown name causes the change, it certainly differs from the old name.
+            // The name itself forces the change, so it must differ from the old one. Drop the
+            // guesses.
             names.retain(|(_, uncertainty)| uncertainty.is_none());
         } else {
-            // As for a resource that stays, the state is the best evidence for an unknown name.
+            // As with a resource that isn't replaced, the state is the best evidence for an unknown
+            // name.
             let recorded = record.row.attributes.text(&argument).map(|name| &**name);
             let in_id = || id_segments(&row.recorded_claim()?.id).next_back();
             let name = recorded.or_else(in_id);
@@ -247,9 +254,10 @@ impl Planner<'_> {
     }
 }
 
-/// Lists a doubtful successor for each of `types` that an unread or outdated module may create. A
-/// module that is outdated may create any object, and so may an unread one without rows. An unread
-/// module with rows may create objects of their types.
+/// Returns an uncertain successor for each of `types` that an unread or outdated module may create.
+///
+/// An outdated module may create anything, as may an unread module with nothing in the state.
+/// Otherwise, an unread module is assumed to create only the types it already manages.
 pub(crate) fn successors_in_unread_modules(
     evaluations: &Evaluations,
     types: &BTreeSet<&str>,
@@ -291,7 +299,7 @@ pub(crate) fn successors_in_unread_modules(
     successors.collect()
 }
 
-/// The calls in a module that may have instances, and whose modules were not read.
+/// Lists the calls in a module whose source wasn't read and that may have instances.
 fn unread_calls<'a>(evaluations: &Evaluations<'a>, node: NodeId) -> impl Iterator<Item = &'a str> {
     let evaluation = evaluations.without_defaults;
     let unread = evaluations.tree.nodes()[node]
@@ -308,7 +316,7 @@ fn unread_calls<'a>(evaluations: &Evaluations<'a>, node: NodeId) -> impl Iterato
     unread.map(|(name, _)| name)
 }
 
-/// The recorded types below each call whose module was not read.
+/// Collects the managed resource types that the state contains under each unread module call.
 fn types_in_unread_modules<'a>(
     evaluations: &Evaluations<'a>,
 ) -> FxHashMap<(NodeId, &'a str), BTreeSet<&'a str>> {

@@ -24,7 +24,7 @@ use super::ids::has_predictable_id;
 use super::new_resources::new_claim;
 
 impl<'a> Evaluations<'a> {
-    /// The evaluation that tentative identities come from. A scratch folder without a provider
+    /// Returns the evaluation to use for tentative identities. A scratch folder without a provider
     /// block looks like a module, but its variable defaults are still good enough for a note.
     pub(super) fn tentative(&self) -> &'a Evaluation<'a> {
         if self.stack.completeness.is_root_module() {
@@ -36,8 +36,8 @@ impl<'a> Evaluations<'a> {
 }
 
 impl Planner<'_> {
-    /// Adds a row for each unidentified instance whose configuration determines its identity, and
-    /// records the names of those that lack a part of it, such as the account.
+    /// Adds a row for each unidentified instance whose configuration determines its identity. If
+    /// part of the ID is missing, such as the account, only the name is recorded.
     pub(super) fn plan_tentative_claims(&self, plan: &mut StackPlan) {
         let mut reader = StackConfigReader::new(self.tree, self.evaluations.tentative());
         let mut incomplete = Vec::new();

@@ -1,13 +1,12 @@
-//! Lists the names that the blocks of a stack give to their objects, also if nothing proves the
-//! rest of an id.
+//! Lists the names that a stack's blocks give their objects, even if the rest of the ID is unknown.
 //!
 //! ```hcl
 //! # The user has copied this block from another stack. Both accounts are unknown.
 //! resource "aws_iam_role" "deploy" { name = "deploy-${var.env}" }
 //! ```
 //!
-//! The two roles may or may not collide, so such names are no evidence. An editor uses them for a
-//! note at a block that the user has just typed.
+//! The two roles may or may not collide, so a matching name proves nothing. It is still enough for
+//! the editor to show a note on a block that the user has just typed.
 
 use std::sync::Arc;
 
@@ -25,41 +24,44 @@ use crate::evaluation::{Evaluation, Evaluations, Instance, PlannedObject as _, S
 use crate::model::{LookupName, Place, PlaceMatch, ScopeKey};
 use crate::predict::object_names::write_template;
 
-/// Of the instances of a block, only the first ones are evaluated.
+/// The maximum number of instances to evaluate per block.
 const MAX_INSTANCES: usize = 64;
 
-/// The name of a resource whose type allows each name only once.
+/// The configured name of a resource whose type requires unique names.
 pub struct WrittenName {
     pub block: ResourceId,
     pub address: Address,
-    /// Has `${var.env}` for an unknown root variable.
+    /// The name, with unknown root variables written like `${var.env}`.
     name: Arc<str>,
-    /// The other arguments that tell objects apart, such as the zone of a DNS record.
+    /// All arguments that distinguish objects of this type, including the name itself and, for
+    /// example, a DNS record's zone.
     qualifiers: Vec<(&'static str, Qualifier)>,
-    /// `None` if they are unknown.
+    /// The gantrycd tags, or `None` if they are unknown.
     tags: Option<RowTags>,
     place: Place,
-    /// False for a name that is unique in the whole cloud.
+    /// Whether the name is only unique within its scope, as opposed to globally.
     needs_scope: bool,
-    /// An id, or the stand-in for a label.
+    /// The account, project or subscription ID, or the placeholder for its label.
     pub scope: Option<Arc<str>>,
-    /// The setting that would give the scope.
+    /// The `scopes` key that would supply the unknown scope.
     pub missing_scope: Option<ScopeKey>,
     has_assumed_scope: bool,
 }
 
+/// What is known about an argument that distinguishes objects.
 enum Qualifier {
     Unset,
     Known(Arc<str>),
-    /// It comes from a resource or a module of the same stack.
+    /// The value is unknown and comes from a resource or module in the same stack.
     Own,
-    /// It needs this root variable.
+    /// The value depends on this unknown root variable.
     Variable(ArcStr),
     Unknown,
 }
 
 impl WrittenName {
-    /// Whether this new resource has the name of `other`, and nothing tells their objects apart.
+    /// Whether this new resource has the same name as `other`, with nothing known that
+    /// distinguishes their objects.
     pub fn may_repeat(&self, other: &Self) -> bool {
         let mut pairs = self.qualifiers.iter().zip(&other.qualifiers);
         self.name == other.name
@@ -68,13 +70,15 @@ impl WrittenName {
             && self.place.compare(other.place) != PlaceMatch::Apart
             && pairs.all(|((_, own), (_, other))| match (own, other) {
                 (Qualifier::Known(own), Qualifier::Known(other)) => own.eq_ignore_ascii_case(other),
-                // If the stack has copied the parent too, that block gets the note.
+                // The parent is in this stack. If it was copied too, the note goes on its block
+                // instead.
                 (Qualifier::Own, _) => false,
                 _ => true,
             })
     }
 
-    /// Whether both are the same object unless a scope that is unknown tells them apart.
+    /// Whether the two resources are the same object, unless an unknown or assumed scope separates
+    /// them.
     pub fn differs_only_by_scope(&self, other: &Self) -> bool {
         let mut qualifiers = self.qualifiers.iter().chain(&other.qualifiers);
         self.may_repeat(other)
@@ -84,8 +88,8 @@ impl WrittenName {
             && qualifiers.all(|(_, it)| matches!(it, Qualifier::Known(_) | Qualifier::Unset))
     }
 
-    /// Compares this name and its place with those that a data source of its type asks for. The
-    /// result is also `Apart` if more than the name would decide.
+    /// Compares this name, account and region with what a data source of the same type looks up.
+    /// Also returns `Apart` if the match would depend on other arguments or on gantrycd tags.
     pub fn compare_with_lookup(&self, wanted: &LookupName) -> PlaceMatch {
         let parts = self
             .qualifiers
@@ -98,7 +102,8 @@ impl WrittenName {
         self.place.compare(wanted.place)
     }
 
-    /// The words for each unknown value that could tell two objects with this name apart.
+    /// Describes each unknown value that could distinguish two objects with this name, for use in
+    /// messages.
     pub fn list_unknown_parts(&self) -> Vec<String> {
         let resource_type = &self.address.resource_type;
         let behavior = ProviderRules::for_type(resource_type).behavior;
@@ -160,21 +165,23 @@ pub(crate) fn list_written_names<'a>(evaluations: &'a Evaluations<'a>) -> Vec<Wr
     names
 }
 
-/// The arguments whose values together can exist only once. Empty if no rule says so.
+/// Lists the arguments whose combined values must be unique for a block's type. The list is empty
+/// if no rule requires uniqueness.
 pub(super) fn list_key_arguments(block: &MergedBlock) -> Vec<&'static str> {
     let Some((Mode::Managed, resource_type, _)) = block.base().resource() else {
         return Vec::new();
     };
     let known = ResourceType::find(resource_type);
     match find_name_rule(resource_type) {
-        // It can be wider than the id: the name of a storage account counts in all resource groups.
+        // Prefer the rule, which can be stricter than the ID: a storage account's name must be
+        // unique across resource groups.
         Some(rule) => rule.naming_arguments().collect(),
         None if known.has_predictable_id() => known.used_arguments().collect(),
         None => Vec::new(),
     }
 }
 
-/// The rule by which a type allows each name only once.
+/// Finds the overlap rule that requires names of this type to be unique.
 fn find_name_rule(resource_type: &str) -> Option<&'static OverlapRule> {
     let rules = OverlapType::find(resource_type)
         .into_iter()
@@ -185,7 +192,8 @@ fn find_name_rule(resource_type: &str) -> Option<&'static OverlapRule> {
             && rule.is_unconditional()
             && !rule.has_entries()
             && rule.naming_arguments().any(|it| is_name_argument(resource_type, it))
-            // A nested block can be missing, like the `vpc` of a public zone.
+            // Skip rules that need a nested block, which may be absent, like `vpc` in a public
+            // zone.
             && rule.naming_arguments().all(|it| !it.contains('.'))
     })
 }
@@ -216,11 +224,11 @@ impl NameReader<'_> {
                 let (template, variable) = write_template(evaluation, &instance, &argument);
                 (template?.as_str().into(), variable)
             }
-            // Unrelated blocks share a name such as `var.name`.
+            // An entirely unknown name such as `var.name` is often shared by unrelated blocks.
             None => return None,
         };
         let provider = evaluation.placed_provider(&instance)?;
-        // Most stacks have their own cluster, server or emulator.
+        // Skip clusters, servers and emulators, since most stacks have their own.
         let is_in_cloud = provider.endpoint.is_none() && !provider.may_be_emulated;
         if !is_in_cloud || provider.is_turned_off() || !arguments.contains(&&*argument) {
             return None;
@@ -231,7 +239,7 @@ impl NameReader<'_> {
             .planned_tags(None);
         let tags = tags.ok().map(|(_, all)| all);
         if tags.as_ref().is_some_and(|it| it.identity.is_some()) {
-            // The user decides which objects are the same.
+            // With an identity tag, the user decides which objects are the same.
             return None;
         }
         let module = self.evaluations.stack.node_module(id.module_node);
@@ -262,7 +270,7 @@ impl NameReader<'_> {
             .rules
             .behavior
             .placement_argument(PlacementPart::Account);
-        // No setting counts for a resource with its own `project`.
+        // The `scopes` setting doesn't apply to a resource that sets its own `project`.
         let (scope, missing_scope) = if account.is_some()
             || scope_argument.is_some_and(|it| !object.argument(it).is_null())
         {

@@ -1,13 +1,15 @@
-//! Reads the provider configuration of a resource, also if its block is gone.
+//! Reads a resource's provider configuration, which is often needed to tell whether resources in
+//! two stacks refer to the same object.
 //!
 //! ```hcl
 //! provider "github" { owner = "acme" }
 //! resource "github_repository" "shop" { name = "shop" }
 //! ```
 //!
-//! Only the provider block shows that this is `acme/shop`, and no repository of another owner.
-//! After the user deletes the resource block, the state or the plan names its provider
-//! configuration.
+//! Only the provider block shows that this repository is `acme/shop` and not another owner's
+//! `shop`. The lookup still works after the `resource` block is deleted: it then uses the provider
+//! configuration named in the state or saved plan, or a value that all candidate configurations
+//! agree on.
 
 use std::sync::Arc;
 
@@ -23,7 +25,8 @@ use crate::overlaps::values;
 use super::{StackConfiguration, are_known, read_path};
 
 impl StackConfiguration<'_> {
-    /// An argument of the provider block of a resource.
+    /// Evaluates an argument of the provider block that a resource uses. The result is empty if the
+    /// provider is configured implicitly, without a block.
     pub(crate) fn provider_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
         self.prove(are_known, |evaluation| {
             let read = |instance, wanted: &ProviderRef| {
@@ -38,7 +41,8 @@ impl StackConfiguration<'_> {
         })
     }
 
-    /// A part of the placement of the provider configuration of a resource, or its label.
+    /// Returns one part of a resource's placement, such as its account or region, from its provider
+    /// configuration. An unknown account falls back to the label that the user gave its scope.
     pub(crate) fn placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
         if part == PlacementPart::Account
             && let Some(endpoint) = self.endpoint(address)
@@ -56,15 +60,17 @@ impl StackConfiguration<'_> {
         })
     }
 
-    /// The cluster or the server that the provider of a resource talks to. `None` if the provider
-    /// has another kind of scope.
+    /// Returns the cluster or server that a resource's provider connects to, or `None` if the
+    /// provider has another kind of scope, such as an AWS account.
     pub(crate) fn endpoint(&self, address: &Address) -> Option<Endpoint> {
         self.endpoint_at(address, AddressTime::Lasting)
     }
 
-    /// The id of the cloud object that a recorded resource is in, such as a cluster.
+    /// Returns the ID of the cloud object that hosts a resource in the state, such as the EKS
+    /// cluster of a Kubernetes namespace.
     pub(crate) fn host(&self, address: &Address) -> Option<Arc<str>> {
-        // A state can hide the address, for example in a sensitive map.
+        // Try both evaluations, since the state can hide the address, for example in a sensitive
+        // map.
         let scope = [AddressTime::Recorded, AddressTime::Lasting]
             .into_iter()
             .find_map(|time| self.endpoint_at(address, time)?.scope().cloned())?;
@@ -93,7 +99,8 @@ impl StackConfiguration<'_> {
         }))
     }
 
-    /// The endpoint, with the setting that the stack lacks for it.
+    /// Returns a resource's endpoint, along with the `scopes` key that would identify it if that
+    /// setting is missing.
     pub(crate) fn explain_endpoint(&self, address: &Address) -> Option<ResourceEndpoint> {
         let evaluation = self.evaluations.with_defaults;
         Some(ResourceEndpoint {
@@ -107,8 +114,11 @@ impl StackConfiguration<'_> {
         })
     }
 
-    /// Reads a value from the provider configuration of a resource. If it may have any
-    /// configuration, all must have the same value. `read` gets a module instance and a reference.
+    /// Reads a value from a resource's provider configuration by calling `read` with a module
+    /// instance and a provider reference.
+    ///
+    /// If the resource block is gone and we can't tell which configuration it used, all
+    /// configurations of that provider in the root module must yield the same value.
     fn read_provider<T: PartialEq>(
         &self,
         evaluation: &Evaluation,
@@ -138,7 +148,8 @@ impl StackConfiguration<'_> {
             .then_some(first)
     }
 
-    /// The provider configuration of a resource without a block, as the plan or the state names it.
+    /// Looks up which provider configuration a resource without a block used, first in the saved
+    /// plan and then in the state.
     fn find_provider_key(&self, address: &Address) -> Option<&str> {
         if let Some(key) = self
             .stack

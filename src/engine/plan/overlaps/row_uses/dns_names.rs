@@ -1,4 +1,5 @@
-//! Adds the domain of its zone to the name of a new DNS record, as the provider does.
+//! Predicts a new DNS record's fully qualified name by appending the zone's domain, as the provider
+//! does.
 //!
 //! ```hcl
 //! # The state has this zone with the name "shop.example".
@@ -9,7 +10,8 @@
 //! }
 //! ```
 //!
-//! This record collides with one that another stack writes as `www.shop.example`.
+//! This lets us detect a conflict with a record that another stack spells out as
+//! `www.shop.example`.
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{ResourceType, StateRow};
@@ -17,7 +19,8 @@ use gantrycd_identity::{ResourceType, StateRow};
 use super::RowReader;
 
 impl RowReader<'_, '_> {
-    /// The computed attribute `fqdn`. `None` for other paths, and if no state shows the zone.
+    /// Predicts a DNS record's computed `fqdn` attribute. Returns `None` for any other path, if no
+    /// state contains the zone, or if `name` doesn't need the domain appended.
     pub(super) fn predict_host(&self, path: &str) -> Option<String> {
         if path != "fqdn" || !ResourceType::find(&self.row.address.resource_type).is_dns_record {
             return None;
@@ -34,7 +37,7 @@ impl RowReader<'_, '_> {
                 .find_map(|it| read_domain(&it.row, &zone))
         })?;
         if name.is_empty() || name.ends_with(&domain) {
-            // The name gives the key already.
+            // The key can be built from `name` as it is.
             return None;
         }
         Some(format!("{name}.{domain}"))

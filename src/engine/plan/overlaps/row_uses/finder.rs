@@ -1,8 +1,10 @@
-//! Collects the uses of the rows of one stack, and the reasons why a row has none.
+//! Collects the overlap uses of all rows (resource instances) in a stack, and records why some
+//! can't be compared with other stacks.
 //!
-//! A *use* says that a resource instance (a *row*) fills a slot such as the policy of a bucket, or
-//! has a part in a list or a parent. For example, a `kubernetes_namespace` in an unknown cluster
-//! has no use, and is reported as not compared.
+//! A *use* says that a row fills or reads a slot (a bucket's only policy), or takes part in a list
+//! (a route table's routes) or a parent (a DNS zone). Uses are matched across stacks by a hashed
+//! *key*. If the key can't be computed, as for a `kubernetes_namespace` in an unknown cluster, we
+//! record a *gap* so that the resource is reported as not checked.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
@@ -23,16 +25,18 @@ use crate::overlaps::{KeyNames, StackConfiguration};
 
 use super::{OverlapRow, RowReader};
 
-/// Finds the uses of the rows of one stack.
+/// Finds the overlap uses of a stack's resource instances. Call `add_uses` for each one, then
+/// `finish`.
 pub(crate) struct OverlapFinder<'a> {
     stack: &'a StackContext,
     pub(in crate::overlaps) registry: &'a IdentityRegistry,
     pub(in crate::overlaps) configuration: Option<&'a StackConfiguration<'a>>,
     pub(in crate::overlaps) realms: RealmFinder<'a>,
-    /// For each type with a new resource.
+    /// The names taken by existing resources, computed on demand for each type that has a new
+    /// resource.
     pub(in crate::overlaps) name_owners: FxHashMap<ArcStr, NameOwners>,
     pub gaps: KeyGaps,
-    /// The kinds of slots that the next apply may fill under an unknown key.
+    /// The rules for slots that the next apply may fill under an unknown key.
     unknown_slots: Vec<(&'static OverlapRule, Arc<Uncertainty>)>,
 }
 
@@ -53,6 +57,8 @@ impl<'a> OverlapFinder<'a> {
         }
     }
 
+    /// Appends a resource instance's uses, with their keys qualified by its realm, and records any
+    /// gaps.
     pub(crate) fn add_uses(&mut self, row: &OverlapRow, uses: &mut Vec<OverlapUse>) {
         let Some(known) = OverlapType::find(&row.address.resource_type) else {
             return;
@@ -98,7 +104,7 @@ impl<'a> OverlapFinder<'a> {
         let tags = self.realms.find(row);
         uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
         if let Some(ignored) = self.realms.find_ignored(row) {
-            // `Stack::new` sets these apart from the others.
+            // `Stack::new` later moves these to a separate list of ignored uses.
             uses.extend(
                 found
                     .iter()
@@ -119,6 +125,8 @@ impl<'a> OverlapFinder<'a> {
         }
     }
 
+    /// Records why a resource from a provider without identities is missing some or all of its
+    /// keys.
     fn note_missing_keys(&mut self, reader: &RowReader, known: &OverlapType, found: &[OverlapUse]) {
         let row = reader.row;
         let found: Vec<_> = found.iter().filter(|it| !it.rule().is_for_host()).collect();
@@ -180,8 +188,9 @@ impl<'a> OverlapFinder<'a> {
         self.gaps.by_row.insert(row.position, reason);
     }
 
-    /// Records a gap for a resource whose state hides the name of its parent. A name may be a
-    /// secret, so not even its hash is kept. Such a content meets no parent.
+    /// Records a gap if the state marks the name of a resource's parent as sensitive. The name may
+    /// be a secret, so we don't even keep its hash, and the resource can't be matched with a
+    /// parent.
     fn note_hidden_parents(&mut self, row: &OverlapRow, rules: &[RuleId], found: &[OverlapUse]) {
         let stays = row.resolved.change.identity_after != IdentityAfter::Gone;
         if !stays {
@@ -201,7 +210,8 @@ impl<'a> OverlapFinder<'a> {
         }
     }
 
-    /// Whether a variable may give a recorded object another key.
+    /// Whether an existing object's configured name is unknown or differs from the state when
+    /// variable defaults are used.
     fn may_get_other_name(&self, row: &OverlapRow) -> bool {
         let configuration = self.configuration.filter(|_| self.stack.plan.is_none());
         configuration
@@ -215,7 +225,7 @@ impl<'a> OverlapFinder<'a> {
             })
     }
 
-    /// Records that the next apply may create any object of a type.
+    /// Records that the next apply may create an object of this type under any name.
     pub(crate) fn add_unknown_slots(
         &mut self,
         resource_type: &str,
@@ -238,7 +248,8 @@ impl<'a> OverlapFinder<'a> {
         }
     }
 
-    /// Adds a doubt to each destroyed slot that the apply may fill again.
+    /// Marks each destroyed slot as uncertain if the same apply may fill it again, and returns the
+    /// gaps.
     pub(crate) fn finish(self, uses: &mut [OverlapUse]) -> KeyGaps {
         for used in uses.iter_mut().filter(|it| it.action == Action::Destroy) {
             if let Some((_, uncertainty)) = self
@@ -252,7 +263,8 @@ impl<'a> OverlapFinder<'a> {
         self.gaps
     }
 
-    /// Whether the row is from the provider of its type, and has the attributes that keys need.
+    /// Whether the resource comes from the provider that the rules were written for and, if it is
+    /// in the state, is a current object with the attributes that keys need.
     fn is_readable(&self, row: &OverlapRow) -> bool {
         let applies = |source: &str| self.registry.has_keys(&row.address.resource_type, source);
         if let Some(record) = row.record {

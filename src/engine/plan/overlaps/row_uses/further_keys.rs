@@ -1,5 +1,5 @@
-//! Gives a slot a second key if two stacks can know one of its values only in another form: as the
-//! question of a data source, or as the hash of a sensitive id.
+//! Builds a second overlap key for resources that depend on an ID we only know indirectly: through
+//! a data source's arguments, or as the hash of a sensitive value.
 //!
 //! ```hcl
 //! # Two stacks have these blocks, and neither is applied.
@@ -11,9 +11,10 @@
 //! }
 //! ```
 //!
-//! The record is a *slot*: only one resource can have it. Its usual *key*, the hash by which stacks
-//! are compared, needs the unknown id of the zone. But data sources with equal arguments find the
-//! same zone in one account, so the second key has these arguments in place of the id.
+//! The record fills a *slot*, meaning that only one resource can own it. Its usual *key*, the hash
+//! that is matched across stacks, needs the zone ID, which is still unknown. However, data sources
+//! with identical arguments in the same account find the same zone, so the second key uses those
+//! arguments (the data source's *question*) instead of the ID.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -30,8 +31,8 @@ use crate::overlaps::values;
 use super::RowReader;
 
 impl<'a> RowReader<'a, '_> {
-    /// Builds the use with the second key of a slot, if the row needs one. `uses` are the usual
-    /// uses of the row so far.
+    /// Builds a use with the slot's second key, if the resource needs one. `uses` holds the
+    /// resource's uses found so far.
     pub(super) fn find_further_key(&self, id: RuleId, uses: &[OverlapUse]) -> Option<OverlapUse> {
         let rule = id.rule();
         let action = match self.row.resolved.change.action {
@@ -43,7 +44,7 @@ impl<'a> RowReader<'a, '_> {
             return None;
         }
         let has_key = uses.iter().any(|used| used.rule == id);
-        // The usual key of a new resource meets the recorded ones already.
+        // A new resource that has its usual key can already be matched with existing ones.
         let asks = self.configuration.is_some_and(|it| it.has_questions)
             && !(has_key && action == Action::Create);
         if has_key && !asks && self.row.change.is_none() {
@@ -77,6 +78,8 @@ impl<'a> RowReader<'a, '_> {
         })
     }
 
+    /// Returns an input's value with a placeholder for its sensitive ID or, if `asks` is set, for
+    /// the data source result it contains. Returns `None` if neither applies.
     fn find_other_form(&self, input: KeyInput, asks: bool) -> Option<KeyValues<'a>> {
         let KeyInput::Attribute(path) = input else {
             return None;
@@ -96,7 +99,8 @@ impl<'a> RowReader<'a, '_> {
             .argument_with_questions(block, self.row.address, path)
     }
 
-    /// The only id in an attribute that the state marks as sensitive.
+    /// Returns the hash of the ID in an attribute that the state marks as sensitive, provided that
+    /// there is exactly one.
     fn find_hidden_id(&self, name: &str) -> Option<IdHash> {
         let attributes = &self.row.record?.row.attributes;
         if attributes.text(name)? != SENSITIVE {
@@ -107,8 +111,9 @@ impl<'a> RowReader<'a, '_> {
         ids.next().is_none().then_some(first.id)
     }
 
-    /// The text and the hash of an id that a real plan marks as sensitive. Any other text could be
-    /// guessed from its key.
+    /// Returns the value and hash of a new resource's argument that a saved plan marks as
+    /// sensitive, if it contains exactly one ID. Other sensitive values are left out, because they
+    /// could be guessed from the key.
     pub(super) fn find_sensitive_id(&self, name: &str) -> Option<(KeyValues<'a>, IdHash)> {
         let after = self.row.change?.entry.after.as_ref()?;
         if self.row.record.is_some() || after.sensitive_arguments.iter().all(|it| **it != *name) {
@@ -125,7 +130,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// The words for a key, without a sensitive id.
+    /// Describes a key for messages, redacting sensitive IDs.
     pub(super) fn describe(&self, rule: &OverlapRule, source: KeySource) -> String {
         rule.describe(&|input| match input {
             KeyInput::Attribute(name) if self.find_sensitive_id(name).is_some() => {

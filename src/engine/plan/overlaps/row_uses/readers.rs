@@ -1,4 +1,4 @@
-//! Finds the slots that a data source reads.
+//! Finds the slots that a data source reads, so that we can warn when another stack removes them.
 //!
 //! ```hcl
 //! data "kubernetes_namespace" "shop" {
@@ -6,8 +6,9 @@
 //! }
 //! ```
 //!
-//! A *slot* is a name or a setting that only one resource can have, here a namespace in its
-//! cluster. The data source needs the resource of another stack that fills this slot.
+//! A *slot* is a name or setting that only one resource can own, here a namespace in a cluster. The
+//! data source depends on whichever resource fills that slot, and is matched with it by a hashed
+//! *key*.
 
 use std::sync::Arc;
 
@@ -18,8 +19,8 @@ use crate::model::{Action, IdentityAfter, OverlapUse, Uncertainty, UseDetails};
 use super::{Keys, RowReader};
 
 impl RowReader<'_, '_> {
-    /// Lists the slots that the data source reads under one rule. Its block decides, and the
-    /// recorded key counts only if the key of the block is unknown.
+    /// Lists the slots that the data source reads under one rule. The key comes from the
+    /// configuration, falling back to the state if the configured key is unknown.
     pub(super) fn find_reads(&self, id: RuleId) -> Vec<OverlapUse> {
         let rule = id.rule();
         let row = self.row;
@@ -33,7 +34,7 @@ impl RowReader<'_, '_> {
         };
         let old = row.record.map_or_else(Keys::new, |_| rule.keys(&recorded));
         let name = || row.address.to_string().into();
-        // A real plan has just read its data sources.
+        // A saved plan has just read its data sources, so its state is current.
         let is_current = self.stack.plan.is_some() && row.record.is_some();
         let (keys, source, uncertainty): (_, KeySource, _) = match rule.keys(&configured) {
             _ if is_current => (old.clone(), &recorded, None),
