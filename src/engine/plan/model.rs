@@ -1,13 +1,14 @@
-//! Which facts does a planned stack have? These types use no other part of `plan`, and evaluate
-//! nothing.
+//! The data types that describe a planned stack: its state, and what we predict its next apply will
+//! do. They don't depend on the rest of `plan` and don't evaluate expressions.
 //!
 //! ```hcl
 //! # The state has the bucket "logs".
 //! resource "aws_s3_bucket" "logs" { bucket = "audit" }
 //! ```
 //!
-//! The `Stack` has a row for each resource instance in its state. This `ResolvedRow` claims
-//! `arn:aws:s3:::logs`, and its `Change` is a replacement by `arn:aws:s3:::audit`.
+//! A `Stack` has one *row* per resource instance. In this example, the bucket's `ResolvedRow`
+//! *claims* (manages) the identity `arn:aws:s3:::logs`, and its `Change` is a replacement with the
+//! new identity `arn:aws:s3:::audit`.
 
 mod change;
 mod configs;

@@ -1,15 +1,18 @@
-//! Resolves the computed attributes through which one block names the object of another.
+//! Resolves computed attributes, such as `id`, that one block uses to refer to another block's
+//! object.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" { bucket = "logs" }
 //! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```
 //!
-//! The `id` is `logs`. A bucket has only one policy, so this policy overlaps with one that another
-//! stack sets for that bucket.
+//! Here `aws_s3_bucket.logs.id` evaluates to `logs`. A bucket can have just one policy, so knowing
+//! the bucket reveals an overlap (a conflict between different resources) with any other stack that
+//! sets a policy on it.
 //!
-//! Only the keys of overlaps use these values. They assume that no change replaces the object,
-//! except those that the planner knows. That is too weak for an identity, or for `count`.
+//! These values assume that the object isn't replaced, unless the planner has already predicted
+//! that it is. That is good enough for matching overlaps, but too weak for an identity or a
+//! `count`, so callers opt in with `with_objects`.
 
 use std::rc::Rc;
 
@@ -21,11 +24,12 @@ use rustc_hash::FxHashMap;
 
 use super::{BlockInstance, Evaluation, InstanceId, PlannedObject, Repetition};
 
-/// The recorded attributes of the objects that stay, by their address after `moved` blocks.
+/// The state attributes of the objects that survive the next apply, keyed by their address after
+/// applying `moved` blocks.
 pub(crate) type LastingObjects<'a> = Rc<FxHashMap<Address, &'a RowAttributes>>;
 
 impl<'a> Evaluation<'a> {
-    /// An evaluation with the same inputs that also resolves references to objects.
+    /// Returns an evaluation with the same inputs that also resolves references to objects.
     pub(crate) fn with_objects(&self, objects: LastingObjects<'a>) -> Self {
         Self {
             lasting_objects: Some(objects),
@@ -33,7 +37,7 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Whether [`Self::with_objects`] could change one of the results so far.
+    /// Whether any result computed so far might be different under [`Self::with_objects`].
     pub(crate) fn needs_objects(&self) -> bool {
         self.needs_objects.get()
     }
@@ -43,8 +47,8 @@ impl<'a> Evaluation<'a> {
         self.lasting_objects.as_ref()
     }
 
-    /// The attributes of a type that [`Self::referenced_attribute`] and [`Self::address_attribute`]
-    /// may know.
+    /// Lists the attributes of a resource type that [`Self::referenced_attribute`] and
+    /// [`Self::address_attribute`] may be able to resolve.
     pub(super) fn referenced_attributes(&self, resource_type: &str) -> Vec<&'static str> {
         let known = OverlapType::find(resource_type).filter(|_| self.lasting_objects().is_some());
         let references = known.into_iter().flat_map(OverlapType::references);
@@ -52,8 +56,9 @@ impl<'a> Evaluation<'a> {
         references.map(|(name, _)| name).chain(addresses).collect()
     }
 
-    /// Evaluates an attribute that names the object of a block: from the argument that it repeats,
-    /// from the state, or from the predicted id.
+    /// Evaluates a computed attribute that identifies a block's object. The value comes from the
+    /// argument that the attribute mirrors, if there is one, and otherwise from the state, the
+    /// predicted ID or a data source lookup.
     pub(super) fn referenced_attribute(
         &self,
         resource: &BlockInstance,
@@ -69,7 +74,8 @@ impl<'a> Evaluation<'a> {
                 Some(self.argument_at(resource, path))
                     .filter(|it| !path.contains('.') || !it.is_null())
             }
-            // An argument that is not set would lead to this function again.
+            // The argument is a mirroring attribute too. If it is unset, `attribute_value` would
+            // recurse back into this function.
             (_, Some(argument)) if OverlapType::find(resource_type)?.repeats_argument(argument) => {
                 Some(self.argument(resource, argument)).filter(|it| it.as_text().is_some())
             }
@@ -94,8 +100,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The address of a resource instance. `None` if the key of the resource or of a module call is
-    /// unknown.
+    /// Returns the address of a resource instance, or `None` if its instance key or that of an
+    /// enclosing module call is unknown.
     pub(crate) fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
         let (mode, resource_type, name) = resource.block.base().resource()?;
         if matches!(resource.repetition, Repetition::Unknown) {
@@ -110,8 +116,8 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// The path of a module instance, such as `module.app["eu"]`. `None` if the key of a module
-    /// call is unknown.
+    /// Returns the path of a module instance, such as `module.app["eu"]`, or `None` if a module
+    /// call's instance key is unknown.
     pub(crate) fn instance_path(&self, mut instance: InstanceId) -> Option<ModulePath> {
         let mut steps: Vec<ModuleStep> = Vec::new();
         while let Some(call) = self.calling_block(instance) {

@@ -1,4 +1,5 @@
-//! Finds the state that a `terraform_remote_state` or `tfe_outputs` data source reads.
+//! Works out which state a `terraform_remote_state` or `tfe_outputs` data source reads, so that its
+//! stack can be linked to the upstream stack that writes that state.
 //!
 //! ```hcl
 //! data "terraform_remote_state" "network" {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The reader depends on the stack whose backend has this bucket and key. If `env` is unknown, it
-//! may read any state that matches `*/network.tfstate`.
+//! This stack depends on the one whose backend uses the same bucket and key. If `env` is unknown,
+//! we fall back to a glob: the data source may read any state that matches `*/network.tfstate`.
 
 use std::path::Path;
 
@@ -23,7 +24,7 @@ use super::Evaluation;
 use super::blocks::{BlockInstance, ServingBlock};
 use super::recorded_locations::complete_from_state;
 
-/// A type of data source that reads the outputs of another state.
+/// A data source type that reads outputs from another stack's state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OutputSource {
     RemoteState,
@@ -37,8 +38,8 @@ impl OutputSource {
             .find(|source| source.data_type() == data_type)
     }
 
-    /// The kind of a `data` block. `None` if it reads no outputs, or if an ignore comment opts it
-    /// out.
+    /// Classifies a `data` block. Returns `None` if the block doesn't read outputs, or if an ignore
+    /// comment opts it out.
     pub(crate) fn from_block(block: &MergedBlock) -> Option<Self> {
         let header = block.base().block();
         if header.is_opted_out {
@@ -54,7 +55,7 @@ impl OutputSource {
         }
     }
 
-    /// The attributes whose value is an object of outputs.
+    /// The data source's attributes that expose the outputs as an object.
     pub fn attributes(self) -> &'static [&'static str] {
         match self {
             Self::RemoteState => &["outputs"],
@@ -62,7 +63,8 @@ impl OutputSource {
         }
     }
 
-    /// The state that one instance of a block reads. `None` if it is unknown.
+    /// Returns the address of the state that a data source instance reads, or `None` if it is
+    /// unknown.
     pub(crate) fn find_state(
         self,
         stack: &StackContext,
@@ -72,7 +74,7 @@ impl OutputSource {
         self.read_location(evaluation, data)?.locate(stack).ok()
     }
 
-    /// Guesses the state that a block with a syntax error reads, from the arguments that could be
+    /// Guesses which state a block with a syntax error reads, based on the arguments that could be
     /// parsed.
     pub(crate) fn guess_state(
         self,
@@ -87,7 +89,7 @@ impl OutputSource {
         location.locate(stack).ok()
     }
 
-    /// The address of an unknown state, with `*` for each unknown part of its arguments.
+    /// Like `find_state`, but tolerates unknown arguments by writing `*` for each unknown part.
     pub(crate) fn find_state_glob(
         self,
         stack: &StackContext,
@@ -116,7 +118,8 @@ impl OutputSource {
         location.locate(stack).ok()
     }
 
-    /// Finds the state like [`Self::find_state`], and gives the reason if it is unknown.
+    /// Like [`Self::find_state`], but also reports why the address is unknown, or whether it
+    /// depends on a sensitive value.
     pub(crate) fn explain_state(
         self,
         stack: &StackContext,
@@ -143,7 +146,7 @@ impl OutputSource {
     }
 
     fn read_location(self, evaluation: &Evaluation, data: &BlockInstance) -> Option<StateLocation> {
-        // Terraform 0.11 had a `config` block.
+        // `config` as a nested block is Terraform 0.11 syntax, which we don't read.
         let is_readable = data.block.is_complete() && !data.block.has_blocks(&["config"]);
         if !is_readable {
             return None;
@@ -178,7 +181,7 @@ impl OutputSource {
     }
 }
 
-/// The arguments of `terraform_remote_state` that locate a state.
+/// The `terraform_remote_state` arguments that determine where a state is stored.
 pub(super) struct StateLocation {
     pub backend: Value,
     pub config: Value,
@@ -190,7 +193,8 @@ impl StateLocation {
         self.locate_from(&stack.directory)
     }
 
-    /// Turns the arguments into the address of a state. `directory` is where Terraform runs.
+    /// Converts the arguments into a state address. `directory` is Terraform's working directory,
+    /// against which local paths are resolved.
     pub(super) fn locate_from(&self, directory: &Path) -> Result<StateAddress, AddressGap> {
         let unknown = |name| AddressGap::Arguments {
             missing: Vec::new(),
@@ -215,7 +219,8 @@ impl StateLocation {
         StateAddress::locate(&backend, workspace, directory)
     }
 
-    /// The marks of the values that cause a gap.
+    /// Collects the marks of the values responsible for `gap`, so that the caller can trace them
+    /// back to the unknown references.
     fn unknown_marks(&self, gap: &AddressGap) -> Marks {
         let AddressGap::Arguments { unknown, .. } = gap else {
             return Marks::default();
@@ -249,7 +254,8 @@ impl StateLocation {
     }
 }
 
-/// The known parts of an entry of `config`. `None` unless the block writes the entry itself.
+/// Returns the known parts of one entry in the `config` argument, or `None` unless `config` is an
+/// object literal that contains `key`.
 pub(super) fn config_pattern(
     evaluation: &Evaluation,
     data: &BlockInstance,
@@ -270,8 +276,8 @@ pub(super) fn config_pattern(
     ))
 }
 
-/// Builds the `config` of the `remote` backend that a `tfe_outputs` block stands for. The provider
-/// block has the host, and the default for the organization.
+/// Builds the `remote` backend `config` that is equivalent to a `tfe_outputs` block. The hostname
+/// and the default organization come from the provider block.
 fn tfe_config(evaluation: &Evaluation, data: &BlockInstance, workspace: &Value) -> Value {
     let provider = evaluation.provider_of(data);
     let provider = evaluation.serving_block(data.module_instance, provider.as_ref());

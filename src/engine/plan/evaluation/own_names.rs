@@ -1,4 +1,4 @@
-//! Evaluates the names that a block gives to its object.
+//! Evaluates the names and tags by which other stacks can find a resource's object.
 //!
 //! ```hcl
 //! resource "aws_security_group" "web" {
@@ -7,8 +7,8 @@
 //! }
 //! ```
 //!
-//! Another stack can use the group by the name `shop-web`, or search for it by its tag. So both can
-//! link two stacks, also without a state.
+//! Another stack can refer to this group as `shop-web`, or look it up by its tag. Since both come
+//! from the configuration, they reveal dependencies between stacks even when no state is available.
 
 use gantrycd_identity::mention::{
     KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
@@ -21,8 +21,9 @@ use gantrycd_inputs::config::MergedBlock;
 use super::{BlockInstance, Evaluation, Evaluations, Guesses};
 
 impl Evaluations<'_> {
-    /// The names that `find` shows. `find` also returns whether it knows all names. Until it does,
-    /// each guess adds further ones.
+    /// Collects the names returned by `find`, which also reports whether its list is complete.
+    /// While the list is incomplete, `find` is retried under each guess about the unknown inputs,
+    /// and any additional names are marked as guessed.
     pub(crate) fn prove_or_guess_names(
         &self,
         guesses: &Guesses,
@@ -46,15 +47,16 @@ impl Evaluations<'_> {
         names
     }
 
-    /// The parent of the object of a resource or a data source, if all variables keep their
-    /// defaults.
+    /// Returns the hashed name of the parent (such as a resource group) of a resource or data
+    /// source, assuming that unset variables take their defaults.
     pub(crate) fn find_parent(&self, address: &Address, block: &MergedBlock) -> Option<IdHash> {
         let rules = ReferringType::new(Mode::Managed, &address.resource_type);
         self.with_defaults
             .find_parent_name(&self.with_defaults.instance_at(address, block)?, &rules)
     }
 
-    /// The names of the object of a resource, with the tags by which a search may find it.
+    /// Returns the names that a resource's configuration assigns to its object, including the tags
+    /// that a data source lookup could match.
     pub(crate) fn configured_names(
         &self,
         guesses: &Guesses,
@@ -97,7 +99,8 @@ impl Evaluations<'_> {
 }
 
 impl Evaluation<'_> {
-    /// The names at some paths, and whether all are known.
+    /// Evaluates the names at the given argument paths, and reports whether all of those arguments
+    /// are known.
     pub(crate) fn read_names(
         &self,
         resource: &BlockInstance,
@@ -117,7 +120,8 @@ impl Evaluation<'_> {
         (names, is_complete)
     }
 
-    /// The name of the object within which the names of a resource are unique.
+    /// Returns the hashed name of a resource's parent: the object within which the resource's name
+    /// is unique, such as a namespace or resource group.
     fn find_parent_name(&self, resource: &BlockInstance, rules: &ReferringType) -> Option<IdHash> {
         let argument = rules
             .list_parent_arguments()
@@ -126,7 +130,9 @@ impl Evaluation<'_> {
         if let Some(text) = self.argument_at(resource, argument).to_visible_text() {
             return read_parent(&text);
         }
-        // A state has the generated id of a parent, which its name would not equal.
+        // The fallback below uses the `name` of the referenced parent. Skip it if we know what has
+        // been applied, because state records the parent's generated ID, which wouldn't match that
+        // name.
         if self.stack.knows_all_rows() {
             return None;
         }
@@ -137,7 +143,8 @@ impl Evaluation<'_> {
         read_parent(&name.to_visible_text()?)
     }
 
-    /// Adds the tags of a resource to its names. Returns whether all tags are known.
+    /// Appends a resource's tags to `names`, skipping unknown and secret ones. Returns whether all
+    /// tags are known.
     fn add_tag_names(&self, resource: &BlockInstance, names: &mut Vec<OwnName>) -> bool {
         let argument = resource.block.tag_scheme().own;
         let tags = self.argument(resource, argument);

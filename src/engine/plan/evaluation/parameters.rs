@@ -1,4 +1,5 @@
-//! Evaluates the value that a data source reads from a parameter of another stack.
+//! Evaluates data sources that read a parameter written by another stack. Stacks often pass values
+//! through a parameter store instead of outputs:
 //!
 //! ```hcl
 //! # network
@@ -11,8 +12,8 @@
 //! data "aws_ssm_parameter" "vpc" { name = "/network/vpc" }
 //! ```
 //!
-//! In `app`, the `value` is the id from the state of `network`. Like the value of an output, it is
-//! known only if it is the id or the name of a resource.
+//! In `app`, the data source's `value` evaluates to the VPC ID found in the state of `network`. As
+//! with outputs, the value is only known if it is a resource's ID or name.
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::id_has_name;
@@ -23,7 +24,8 @@ use rustc_hash::FxHashMap;
 
 use super::{BlockInstance, Evaluation, Instance, PlannedObject};
 
-/// The id of each parameter in a state, by the address of its resource or data source.
+/// The ID of each parameter in the stack's state, keyed by the address of its resource or data
+/// source.
 struct RecordedParameters(FxHashMap<Address, ArcStr>);
 
 impl Evaluation<'_> {
@@ -33,7 +35,8 @@ impl Evaluation<'_> {
         {
             return Some(value.clone());
         }
-        // The provider calls the value sensitive, so a hover must not show it.
+        // An inspection gets no value: the provider marks it as sensitive, so a hover must not show
+        // it.
         if self.hides_outputs || self.is_inspection || self.stack.readable_states.is_empty() {
             return None;
         }
@@ -42,20 +45,21 @@ impl Evaluation<'_> {
             .stack
             .readable_states
             .get(&StateAddress::Parameter(id.clone()))?;
-        // Within one stack, Terraform reads the parameter after its update.
+        // If this stack also manages the parameter, Terraform reads it after updating it, so the
+        // value in the state may be stale.
         if state.owner == self.stack.id {
             return None;
         }
         state.parameter_value(&id)
     }
 
-    /// The id of the parameter that a block manages or reads.
+    /// Returns the ID of the parameter that a block manages or reads.
     pub(crate) fn find_parameter(&self, block: &BlockInstance) -> Option<ArcStr> {
         if !is_parameter(block.block.base().block().label()?) || block.block.base().is_opted_out() {
             return None;
         }
         let recorded = self.recorded_parameters();
-        // The recorded one counts until the block has another name.
+        // Use the ID from the state, unless the block is known to specify a different name.
         if let Some(id) = self
             .instance_address(block)
             .and_then(|it| recorded.get(&it))
@@ -69,7 +73,8 @@ impl Evaluation<'_> {
         self.object(block.clone()).predict_id()?.full_id().cloned()
     }
 
-    /// The ids of the parameters that any evaluation of the stack may read.
+    /// Lists the IDs of all parameters that the stack may read, according to either its state or
+    /// its configuration.
     pub(crate) fn list_read_parameters(&self) -> Vec<ArcStr> {
         let recorded = self
             .recorded_parameters()
@@ -99,7 +104,8 @@ impl Evaluation<'_> {
         ids
     }
 
-    /// The instances of the resources, or of the data sources, of all parameters.
+    /// Lists the instances of all parameter resources or all parameter data sources, depending on
+    /// `mode`.
     pub(crate) fn list_parameters(&self, mode: Mode) -> Vec<(Address, BlockInstance<'_>)> {
         let mut found = Vec::new();
         for (node, module_node) in self.tree.current_nodes() {

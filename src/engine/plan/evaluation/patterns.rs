@@ -1,4 +1,5 @@
-//! Finds the known parts of a text whose value is unknown.
+//! Extracts the known parts of a string whose full value is unknown, so that it can still be
+//! compared with other strings.
 //!
 //! ```hcl
 //! variable "project" {}
@@ -6,8 +7,8 @@
 //! resource "aws_cloudwatch_log_group" "web" { name = "${local.prefix}/web" }
 //! ```
 //!
-//! The name has the pattern `/*/web`. So it is never `/shop/app`, whichever value the variable
-//! gets.
+//! The log group's name matches the pattern `/*/web`. That proves it can't be `/shop/app`, whatever
+//! value the variable has.
 
 use std::cell::RefCell;
 
@@ -19,12 +20,13 @@ use rustc_hash::FxHashMap;
 use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, Repetition};
 
-/// The patterns of variables and locals, by module instance. Most names share a few of them.
+/// Caches the patterns of variables, locals and outputs per module instance, since most names are
+/// built from the same few symbols.
 pub(super) type SymbolPatterns = RefCell<FxHashMap<(InstanceId, ModuleSymbol), TextPattern>>;
 
 impl Evaluation<'_> {
-    /// The known parts of an argument. `None` if it is not set. A value that may be null has no
-    /// known parts.
+    /// Returns the known parts of an argument, or `None` if it isn't set. A value that may be null
+    /// has no known parts.
     pub(crate) fn argument_pattern(
         &self,
         instance: &BlockInstance,
@@ -39,7 +41,7 @@ impl Evaluation<'_> {
         ))
     }
 
-    /// The known parts of an expression.
+    /// Returns the known parts of an expression, evaluated in the given module and block instance.
     pub(crate) fn pattern_in(
         &self,
         instance: InstanceId,
@@ -62,7 +64,7 @@ impl Evaluation<'_> {
         if let Some(known) = self.symbol_patterns.borrow().get(&key) {
             return pattern.append(known);
         }
-        // Marks the symbol while it is read, so that a cycle ends here.
+        // Cache an unknown pattern first, so that a cyclic definition terminates.
         self.symbol_patterns
             .borrow_mut()
             .insert(key.clone(), TextPattern::unknown());
@@ -72,7 +74,8 @@ impl Evaluation<'_> {
         self.symbol_patterns.borrow_mut().insert(key, found);
     }
 
-    /// The text of a value, or else its known parts.
+    /// Returns a literal pattern if `value` is a known, non-sensitive string, and otherwise falls
+    /// back to `parts`.
     fn known_or(
         &self,
         value: Option<&Value>,
@@ -82,7 +85,8 @@ impl Evaluation<'_> {
             return TextPattern::from(&*text);
         }
         if self.is_inspection && value.is_some_and(Value::is_sensitive) {
-            // Its definition can have the secret without a mark.
+            // Looking at the definition could reveal the secret, which may not be marked as
+            // sensitive there.
             return TextPattern::unknown();
         }
         parts()
@@ -109,7 +113,7 @@ impl Evaluation<'_> {
     }
 }
 
-/// Whether the conversion to a type leaves every text as it is.
+/// Whether converting a string to this type constraint leaves it unchanged.
 fn keeps_text(constraint: &Expression) -> bool {
     matches!(&constraint.kind, ExpressionKind::Variable(name) if matches!(&**name, "string" | "any"))
 }
@@ -137,8 +141,9 @@ impl EvaluationScope<'_> {
         self.evaluation.report_refusal(self.instance, location);
     }
 
-    /// Appends the known parts of an expression to a pattern. Plain templates and symbols bypass
-    /// the evaluator, which also records where values come from.
+    /// Appends the known parts of an expression to `pattern`. Templates without directives and
+    /// plain symbol references bypass the evaluator, which would do the extra work of tracking
+    /// where values come from.
     fn append_parts(&self, expression: &Expression, pattern: &mut TextPattern) {
         if let ExpressionKind::Template(template) = &expression.kind
             && !template.parts.iter().any(is_directive)

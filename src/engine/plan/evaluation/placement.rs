@@ -1,5 +1,6 @@
-//! Finds the placement of a provider configuration, such as its account and its region. Each part
-//! comes from the provider block, or else from the resources in the state.
+//! Determines a provider configuration's *placement*: where it creates objects, such as the account
+//! and region. Each part comes from the provider block if possible, and is otherwise inferred from
+//! the rows (resource instances) in the stack's state.
 //!
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }
@@ -9,8 +10,8 @@
 //! resource "aws_sns_topic" "refunds" { name = "refunds" } # new
 //! ```
 //!
-//! The block gives the region, and the applied topic shows the account. So the ARN of the new topic
-//! is known before its apply.
+//! Here the provider block sets the region and the existing topic reveals the account, which lets
+//! us predict the new topic's ARN before it is created.
 
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
@@ -29,56 +30,62 @@ use crate::model::{Endpoint, ScopeKey};
 
 use super::{BlockInstance, Evaluation, InstanceId, Repetition, ServingBlock};
 
-/// A configuration of a provider that has rules.
+/// A provider configuration and what its block says about placement. Only built for providers that
+/// have `ProviderRules`.
 pub(crate) struct PlacedProvider {
     pub key: ProviderKey,
     pub source: String,
     pub rules: &'static ProviderRules,
-    /// The parts that its block sets to known values.
+    /// The parts of the placement that the provider block sets to known values.
     pub configured: Placement,
-    /// Whether an endpoint may be outside of its cloud.
+    /// Whether the block may point the provider at an endpoint outside its cloud, such as an
+    /// emulator.
     pub may_be_emulated: bool,
-    /// `None` unless its scope is a cluster or a server.
+    /// The endpoint, for providers that are scoped to a cluster or server instead of an account.
     pub endpoint: Option<Endpoint>,
-    /// `None` for a block of a called module.
+    /// The key for this configuration in the `scopes` setting. `None` for a block in a child
+    /// module, unless it uses the same credentials as the root module's default configuration.
     pub(super) scope_key: Option<ScopeKey>,
     pub(super) setting: Option<ScopeSetting>,
-    /// Set when it is first needed.
+    /// The cached result of `Evaluation::inherited_scope`, computed on first use.
     pub(super) inherited_scope: RefCell<Option<CommonValue>>,
 }
 
-/// The module instance, position and key of a provider block. `None` without a block.
+/// Identifies a provider block by its module instance, its position in that module and its instance
+/// key. `None` is the implicit configuration, which has no block.
 type ProviderKey = Option<(InstanceId, usize, Option<InstanceKey>)>;
 
-/// A module instance, and a reference to a provider in it.
+/// A provider reference, together with the module instance in which it is resolved.
 type ProviderInModule = (InstanceId, ProviderRef);
 
-/// The name of a provider, and a part of its placement.
+/// A provider name and one part of its placement.
 type PartKey = (&'static str, PlacementPart);
 
-/// The value on which some rows agree. `None` if they have none, or several.
+/// The value shared by a group of resource instances, or `None` if they have no value or disagree.
 type CommonValue = Option<Arc<str>>;
 
 #[derive(Default)]
 pub(super) struct PlacementCache {
     providers: RefCell<FxHashMap<ProviderInModule, Option<Rc<PlacedProvider>>>>,
-    /// The same configurations by their block. Many modules use one.
+    /// The same configurations keyed by provider block, since many modules share one block.
     blocks: RefCell<FxHashMap<ProviderKey, Rc<PlacedProvider>>>,
-    /// The tags that each configuration gives to all its resources.
+    /// The default tags that each provider configuration applies to its resources.
     pub(super) inherited_tags: RefCell<FxHashMap<ProviderKey, Option<Value>>>,
     of_stack: RefCell<FxHashMap<PartKey, CommonValue>>,
     by_provider: RefCell<FxHashMap<PartKey, FxHashMap<ProviderKey, CommonValue>>>,
-    /// The types of the rows that show their scope.
+    /// The resource types for which some instance in the state records its scope.
     pub(super) types_with_scope: OnceCell<FxHashSet<ArcStr>>,
 }
 
 impl<'a> Evaluation<'a> {
-    /// The configuration that serves a resource. `None` if it is unknown, or has no rules.
+    /// Returns the provider configuration that a resource uses, or `None` if it is unknown or the
+    /// provider has no `ProviderRules`.
     pub(crate) fn placed_provider(&self, resource: &BlockInstance) -> Option<Rc<PlacedProvider>> {
         self.named_provider(resource.module_instance, &self.provider_of(resource)?)
     }
 
-    /// Whether the provider of a resource has rules. Its configuration can be unknown.
+    /// Whether we have `ProviderRules` for a resource's provider, even if its configuration is
+    /// unknown.
     pub(crate) fn has_provider_rules(&self, resource: &BlockInstance) -> bool {
         let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
         let source = self
@@ -87,8 +94,8 @@ impl<'a> Evaluation<'a> {
         source.is_some_and(|source| ProviderRules::in_any_registry(&source).is_some())
     }
 
-    /// The configuration for an address. Without a block, it is the default configuration of the
-    /// root module.
+    /// Returns the provider configuration for a resource address. If no block declares the address,
+    /// this falls back to the root module's default configuration.
     pub(crate) fn provider_at(&self, address: &Address) -> Option<Rc<PlacedProvider>> {
         if let Some(resource) = self.resource_at(address) {
             return self.placed_provider(&resource);
@@ -97,7 +104,8 @@ impl<'a> Evaluation<'a> {
         self.named_provider(InstanceId::ROOT, &ProviderRef::from_name(default))
     }
 
-    /// The configuration that a reference in a module instance leads to.
+    /// Resolves a provider reference, such as `aws.dns`, within a module instance. The result is
+    /// cached.
     pub(crate) fn named_provider(
         &self,
         instance: InstanceId,
@@ -108,7 +116,7 @@ impl<'a> Evaluation<'a> {
         if let Some(known) = cache.borrow().get(&key) {
             return known.clone();
         }
-        // Marks the configuration while it is evaluated, so that a cycle ends here.
+        // Cache `None` first, so that a cyclic provider configuration terminates.
         cache.borrow_mut().insert(key.clone(), None);
         let provider = self.read_provider(key.0, &key.1);
         cache.borrow_mut().insert(key, provider.clone());
@@ -167,7 +175,9 @@ impl<'a> Evaluation<'a> {
             })
     }
 
-    /// A part of the placement: the configured one, else the only one in the provider's rows.
+    /// Returns one part of a provider configuration's placement, ignoring the `scopes` setting. A
+    /// value in the provider block takes precedence. Otherwise, the configuration's resource
+    /// instances in the state must all agree on one.
     pub(crate) fn shown_placement(
         &self,
         provider: &PlacedProvider,
@@ -179,7 +189,8 @@ impl<'a> Evaluation<'a> {
         let cache = &self.placements.by_provider;
         let key = (provider.rules.name, part);
         if !cache.borrow().contains_key(&key) {
-            // The key of a provider may depend on a placement. Such a cycle ends here.
+            // Identifying a provider block may itself require a placement, so cache an empty map
+            // first to break the cycle.
             cache.borrow_mut().insert(key, FxHashMap::default());
             self.recorded_values(provider.rules, part).next()?;
             let values = self.values_by_provider(provider.rules, part);
@@ -188,8 +199,9 @@ impl<'a> Evaluation<'a> {
         cache.borrow().get(&key)?.get(&provider.key)?.clone()
     }
 
-    /// Finds a part of the placement like [`Self::shown_placement`], but only if the result does
-    /// not need the block of every row.
+    /// A cheaper version of [`Self::shown_placement`] that uses just the provider block and values
+    /// that hold for the whole stack. It doesn't resolve the provider configuration of every
+    /// resource instance.
     pub(super) fn evident_placement(
         &self,
         provider: &PlacedProvider,
@@ -203,14 +215,17 @@ impl<'a> Evaluation<'a> {
         if let Some(known) = cache.borrow().get(&key) {
             return known.clone();
         }
-        // The argument of a resource may depend on the placement. Such a cycle ends here.
+        // A resource's argument may itself depend on the placement, so cache `None` first to break
+        // the cycle.
         cache.borrow_mut().insert(key, None);
         let value = self.value_of_stack(provider.rules, part);
         cache.borrow_mut().insert(key, value.clone());
         value
     }
 
-    /// The value that holds for the whole stack.
+    /// Infers a placement value for the whole stack, if all of the provider's resource instances in
+    /// the state agree. Except for the partition, this requires that the provider has a single
+    /// configuration.
     fn value_of_stack(&self, rules: &'static ProviderRules, part: PlacementPart) -> CommonValue {
         if part != PlacementPart::Partition && !self.has_one_configuration(rules) {
             return None;
@@ -234,7 +249,8 @@ impl<'a> Evaluation<'a> {
         value.clone()
     }
 
-    /// The block of a row, if it certainly takes this part of its placement from its provider.
+    /// Returns the block of a resource instance in the state, provided that it is known to inherit
+    /// `part` from its provider instead of overriding it.
     pub(super) fn inheriting_block(
         &self,
         rules: &ProviderRules,
@@ -258,7 +274,8 @@ impl<'a> Evaluation<'a> {
         inherits.then_some(resource)
     }
 
-    /// Whether the default configuration of the root module is the only one.
+    /// Whether the root module's default configuration is this provider's only one. Any provider
+    /// block in a child module makes this false.
     fn has_one_configuration(&self, rules: &ProviderRules) -> bool {
         self.tree.nodes().iter().all(|node| {
             node.module.providers().iter().all(|provider| {
@@ -270,7 +287,8 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// All configurations of a provider. `None` if a called module has its own.
+    /// Lists all configurations of a provider, or returns `None` if a child module declares any
+    /// provider block.
     pub(crate) fn root_configurations(&self, rules: &ProviderRules) -> Option<Vec<ProviderRef>> {
         let (root, called) = self.tree.nodes().split_first()?;
         if called
@@ -314,8 +332,9 @@ impl<'a> Evaluation<'a> {
                 common.take_if(|common| **common != *value);
             }
         }
-        // Ignores a value that a root provider block names. An edit may have moved that block's
-        // rows to another provider configuration.
+        // Discard a value that a provider block in the root module sets explicitly. The resources
+        // may have been created through that block and then switched to another configuration by an
+        // edit.
         for block in self.tree.root_module().providers() {
             let named = self
                 .configured_placement(rules, &self.block_instance(InstanceId::ROOT, block, &None));
@@ -324,14 +343,16 @@ impl<'a> Evaluation<'a> {
         values
     }
 
-    /// The rows of a provider that show a part of their placement, with its value.
+    /// Iterates over the provider's resource instances in the state that reveal `part` of their
+    /// placement, paired with its value.
     fn recorded_values(
         &self,
         rules: &'static ProviderRules,
         part: PlacementPart,
     ) -> impl Iterator<Item = (&'a StateRow, &'a str)> {
         let rows = self.stack.records().map(|record| &record.row);
-        // An assumed row has the placement of a provider block that may be gone.
+        // Ignore assumed state, which is predicted from the base revision. Its placement comes from
+        // provider blocks that may no longer exist.
         let rows = rows.take_while(|_| self.stack.assumed.is_none());
         rows.filter(|row| rules.has_source(&row.provider))
             .filter_map(move |row| Some((row, rules.behavior.recorded_placement(row, part)?)))

@@ -1,4 +1,5 @@
-//! Finds the [`Place`] of a block: the account and the region in which its names hold.
+//! Finds a block's [`Place`]: the account and region (or their equivalents) in which its names are
+//! resolved. Equal names in different places refer to different objects.
 //!
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }
@@ -9,8 +10,8 @@
 //! }
 //! ```
 //!
-//! The block's own `region` wins. So it does not read a queue `jobs` that another stack has in
-//! `eu-west-1`.
+//! The data source's own `region` overrides the provider's, so it doesn't read a `jobs` queue that
+//! another stack manages in `eu-west-1`.
 
 use gantrycd_identity::mention::WordHash;
 use gantrycd_identity::search::TextHash;
@@ -22,8 +23,9 @@ use crate::model::{Endpoint, EndpointProof, Place, PlaceScope};
 use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider};
 
 impl Evaluations<'_> {
-    /// The provider configurations of the root module whose scope the code or the settings name. It
-    /// reads no row, so it is fast enough for each key press.
+    /// Lists the places of the root module's provider configurations whose scope is stated in the
+    /// code or the settings. This doesn't scan the state, so it is fast enough to run on every
+    /// keystroke.
     pub(crate) fn list_provider_places(&self) -> Vec<Place> {
         let mut references = self.with_defaults.root_providers();
         if !self.stack.scopes.is_empty() {
@@ -44,7 +46,7 @@ impl Evaluations<'_> {
         places
     }
 
-    /// The place of a resource or a data source.
+    /// Returns the place of a resource or data source, leaving out the parts that are unknown.
     pub(crate) fn find_place(&self, address: &Address, block: &MergedBlock) -> Place {
         self.prove(Place::is_known, |evaluation| {
             let resource = evaluation.instance_at(address, block);
@@ -53,7 +55,8 @@ impl Evaluations<'_> {
         })
     }
 
-    /// The name of the first cloud that the root module configures or uses. Empty without one.
+    /// Returns the name of the first cloud that the root module configures or uses, or an empty
+    /// string if there is none.
     pub(crate) fn find_main_cloud(&self) -> &'static str {
         let root = self.tree.root_module();
         let blocks = root.providers().iter().map(provider_name);
@@ -68,7 +71,7 @@ impl Evaluations<'_> {
         cloud.map_or("", |cloud| cloud.name)
     }
 
-    /// The place of the default configuration of a provider in the root module.
+    /// Returns the place of a provider's default configuration in the root module.
     pub(crate) fn find_default_place(&self, provider: &str) -> Place {
         self.prove(Place::is_known, |evaluation| {
             match evaluation.named_provider(InstanceId::ROOT, &ProviderRef::from_name(provider)) {
@@ -123,11 +126,13 @@ impl Evaluation<'_> {
         place
     }
 
-    /// The scope that the block of a provider or the settings name.
+    /// Returns the scope stated in the provider block or the settings, as opposed to one inferred
+    /// from state.
     fn find_named_scope(&self, provider: &PlacedProvider) -> Option<PlaceScope> {
         let to_id = |id: &str| Some(PlaceScope::Id(TextHash::new(id)));
         match &provider.endpoint {
-            // All customers of a service share its default address.
+            // A service's default address is shared by all of its customers, so it doesn't identify
+            // a scope.
             Some(Endpoint::Known(_, EndpointProof::Default)) => return None,
             Some(endpoint) => return to_id(endpoint.scope()?),
             None => {}

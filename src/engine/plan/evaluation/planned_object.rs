@@ -1,8 +1,9 @@
-//! Derives the id and the conflict of an object from its arguments, whether these come
-//! from its block or from a real plan.
+//! Predicts facts about an object from its arguments. The [`PlannedObject`] trait lets the same
+//! logic work on a resource block and on a saved Terraform plan.
 //!
-//! For example, `bucket = "logs"` gives the id `arn:aws:s3:::logs`. The conflict is the result of
-//! the apply if that object exists already: the provider may fail, or take it over.
+//! For example, `bucket = "logs"` implies the ID `arn:aws:s3:::logs`. The arguments can also
+//! determine what happens if that object already exists: the provider may fail, or it may take the
+//! object over.
 
 use std::sync::Arc;
 
@@ -17,22 +18,25 @@ use crate::model::ObjectScope;
 
 use super::{BlockInstance, Evaluation};
 
-/// An object as the next apply leaves it.
+/// An object as it will be after the next apply.
 pub(crate) trait PlannedObject {
     fn resource_type(&self) -> &str;
 
-    /// An argument, or the nested blocks with this keyword. It is null if it is not set.
+    /// Returns the argument or the nested blocks called `name`, or null if neither is set.
     fn argument(&self, name: &str) -> Value;
 
     fn placement(&self, part: PlacementPart) -> Option<Arc<str>>;
 
-    /// The stand-in for the label of its scope.
+    /// Returns a placeholder such as `‹prod›` if the user has assigned a label to the object's
+    /// scope. Predicted IDs use it when the account is unknown.
     fn label(&self) -> Option<Arc<str>>;
 
-    /// The provider that gives the object its id. `None` if it is unknown, or may use an emulator.
+    /// Returns the provider that determines the object's ID, or `None` if the provider is unknown
+    /// or may be using an emulator.
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior>;
 
-    /// Its account and its region. Its own arguments win over those of its provider.
+    /// Returns the object's account and region. The resource's own arguments override the provider
+    /// configuration.
     fn scope(&self) -> ObjectScope {
         let behavior = ProviderRules::for_type(self.resource_type()).behavior;
         [PlacementPart::Account, PlacementPart::Region].map(|part| {
@@ -46,14 +50,16 @@ pub(crate) trait PlannedObject {
         })
     }
 
-    /// The name of the object within which its own name is unique.
+    /// Returns the hashed name of the parent within which this object's name is unique, such as a
+    /// resource group.
     fn parent(&self) -> Option<IdHash> {
         let names = ReferringType::new(Mode::Managed, self.resource_type()).list_parent_arguments();
         let mut values = names.into_iter().map(|name| self.argument(name));
         read_parent(&values.find(|value| !value.is_null())?.to_visible_text()?)
     }
 
-    /// The attributes with the id of a new or renamed object, if that id is certain.
+    /// Predicts the ID of a new or renamed object, in the form of the attributes that its state
+    /// will contain. Returns `None` unless the ID is certain.
     fn predict_id(&self) -> Option<RowAttributes> {
         let argument = |name: &str| self.argument(name);
         let placement = |part| {
@@ -64,13 +70,15 @@ pub(crate) trait PlannedObject {
             .predict_id(self.resource_type(), &argument, &placement)
     }
 
-    /// The host names and addresses of a new object, as far as they are certain.
+    /// Returns the hashes of a new object's host names and addresses, omitting any that aren't
+    /// certain.
     fn predict_unique_names(&self) -> Vec<IdHash> {
         let known = ResourceType::find(self.resource_type());
         known.fill_names(&|name| self.argument(name), &|part| self.placement(part))
     }
 
-    /// Whether the arguments would decide the id if its provider and placement were known.
+    /// Whether the ID is unknown just because the provider or its placement (account, region and so
+    /// on) is unknown.
     fn lacks_only_placement(&self) -> bool {
         let known = ResourceType::find(self.resource_type());
         let argument = |name: &str| self.argument(name);
@@ -78,20 +86,21 @@ pub(crate) trait PlannedObject {
         self.predict_id().is_none() && known.fill_id(&argument, &placement).is_some()
     }
 
-    /// The result of the apply if a new object already exists. `None` if it is unknown.
+    /// Returns what the apply does if the object it tries to create already exists, or `None` if
+    /// that is unknown.
     fn on_conflict(&self) -> Option<OnConflict> {
         ResourceType::find(self.resource_type()).on_conflict(&|name| self.argument(name))
     }
 }
 
-/// The object of a resource block.
+/// A [`PlannedObject`] whose arguments are evaluated from a resource block.
 pub(crate) struct ConfiguredObject<'a> {
     pub evaluation: &'a Evaluation<'a>,
     pub resource: BlockInstance<'a>,
 }
 
 impl Evaluation<'_> {
-    /// The object of the resource at an address. `None` if no block declares it.
+    /// Returns the configured object at a resource address, or `None` if no block declares it.
     pub(crate) fn object_at(&self, address: &Address) -> Option<ConfiguredObject<'_>> {
         Some(self.object(self.resource_at(address)?))
     }

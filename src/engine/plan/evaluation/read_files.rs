@@ -1,5 +1,6 @@
-//! Finds the files that any expression of a stack reads. Planning does not find them all, because
-//! it evaluates only a few expressions.
+//! Finds the files that a stack reads through functions such as `file` and `templatefile`, so that
+//! editing one of them marks the stack as affected. This needs a separate pass, because planning
+//! only evaluates the few expressions it needs.
 //!
 //! ```hcl
 //! resource "aws_instance" "web" {
@@ -7,7 +8,7 @@
 //! }
 //! ```
 //!
-//! If `role` is unknown, an edit of any file that matches `scripts/*.sh` can affect the stack.
+//! If `role` is unknown, editing any file that matches `scripts/*.sh` may affect the stack.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
@@ -22,12 +23,13 @@ use crate::model::StackContext;
 
 use super::{BlockInstances, Evaluation, Repetition};
 
-/// Matches code that may call a function for files. It only skips work. A comment can stand between
-/// a function and its parenthesis.
+/// A prefilter for source text that may call a file function. False positives just cost time. It
+/// also accepts `/` and `#`, because a comment may separate the function name from its parenthesis.
 static FILE_CALL: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?-u)file\w*\s*[(/#]").expect("the pattern is valid"));
 
-/// The files of all calls of `file`, `templatefile`, `fileset`, `filemd5` and the like.
+/// Finds the files read by all calls to `file`, `templatefile`, `fileset`, `filemd5` and similar
+/// functions in a stack.
 pub(crate) fn find_read_files(stack: &StackContext) -> BTreeSet<ReadFiles> {
     let mut found = BTreeSet::new();
     let Some(tree) = &stack.tree else {
@@ -51,7 +53,7 @@ pub(crate) fn find_read_files(stack: &StackContext) -> BTreeSet<ReadFiles> {
 }
 
 impl Evaluation<'_> {
-    /// The paths that all instances of a block read.
+    /// Returns a glob for each path that any instance of a block reads.
     fn path_patterns(
         &self,
         node: NodeId,
@@ -68,7 +70,8 @@ impl Evaluation<'_> {
             "module" => block.label().and_then(|name| module.calls.get(name)),
             _ => module.declared_resource(file, block),
         };
-        // A deleted file can be the reason why no instance is left.
+        // Having no instances may be the result of deleting a file, so evaluate a generic instance
+        // in that case.
         let instances = match self.module_instances(node).filter(|it| !it.is_empty()) {
             Some(instances) => instances
                 .into_iter()
@@ -100,7 +103,7 @@ impl Evaluation<'_> {
     }
 }
 
-/// The calls of functions that read files.
+/// Collects the calls to file-reading functions in a block body.
 fn calls_in_body(body: &Body) -> Vec<&Call> {
     let paths = body
         .argument_paths()

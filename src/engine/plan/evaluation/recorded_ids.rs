@@ -1,7 +1,8 @@
-//! Gives an inspection the ids that the stack's own state records. So a hover over
-//! `aws_vpc.main.id` shows the same id that the readers of the stack's outputs see.
+//! Supplies IDs from the stack's own state to an *inspection*, which is an evaluation for display
+//! to the user. A hover over `aws_vpc.main.id` therefore shows the same ID that downstream stacks
+//! see in this stack's outputs.
 //!
-//! No prediction may use these ids, because the next apply can replace the object.
+//! Predictions must not use these IDs, because the next apply may replace the object.
 
 use std::cell::{OnceCell, RefCell};
 
@@ -16,28 +17,31 @@ use super::{BlockInstance, Evaluation, InspectedExpression};
 
 #[derive(Default)]
 pub(super) struct RecordedIds {
-    /// The positions of the rows in the state.
+    /// The index in the state of each resource instance that is neither deposed nor has a sensitive
+    /// name.
     rows: OnceCell<FxHashMap<Address, usize>>,
-    /// The ids that only the outputs have, by the position of their row.
+    /// The IDs that are only stored with the outputs, keyed by the index of their resource
+    /// instance.
     short_ids: OnceCell<FxHashMap<usize, ArcStr>>,
-    /// The texts that the inspection has taken from the state.
+    /// The strings that this inspection has read from the state.
     read: RefCell<FxHashSet<Box<str>>>,
 }
 
 impl RecordedIds {
-    /// Whether a text is a recorded id.
+    /// Whether `text` is an ID that was read from the state.
     pub(super) fn is_id(&self, text: &str) -> bool {
         self.read.borrow().contains(text)
     }
 
-    /// Whether a text is a recorded id, or was built from one.
+    /// Whether `text` equals or contains an ID that was read from the state.
     pub(super) fn is_in(&self, text: &str) -> bool {
         self.is_id(text) || self.read.borrow().iter().any(|id| text.contains(&**id))
     }
 }
 
 impl Evaluation<'_> {
-    /// The recorded value of an attribute that names the object. `None` outside of an inspection.
+    /// Looks up an identifying attribute, such as `id`, in the state. Returns `None` outside an
+    /// inspection.
     pub(super) fn recorded_id(&self, resource: &BlockInstance, attribute: &str) -> Option<Value> {
         if !self.is_inspection || !NAMING_ATTRIBUTES.contains(&attribute) {
             return None;
@@ -72,18 +76,20 @@ impl Evaluation<'_> {
         Some(Value::text(text))
     }
 
-    /// The attributes of an instance that [`Self::recorded_id`] knows.
+    /// Lists the computed attributes of a resource instance that [`Self::recorded_id`] can resolve.
     pub(super) fn list_recorded_ids(&self, resource: &BlockInstance) -> Vec<&'static str> {
         let names = NAMING_ATTRIBUTES.into_iter();
-        // The argument wins, and its text must not count as recorded.
+        // A configured argument takes precedence. Looking it up here would wrongly mark its value
+        // as read from the state.
         let computed = names.filter(|name| resource.block.attribute(name).is_none());
         computed
             .filter(|name| self.recorded_id(resource, name).is_some())
             .collect()
     }
 
-    /// Completes the value of a root module's output with the recorded one. Its module may be
-    /// unread.
+    /// Fills in the unknown parts of a root module output from the value in the state. This helps
+    /// when the value comes from a module that couldn't be read. Other expressions' values are
+    /// returned unchanged.
     pub(super) fn complete_output(
         &self,
         node: NodeId,

@@ -1,4 +1,5 @@
-//! Takes the unknown parts of a remote state's address from the last apply of its data source.
+//! Recovers the address of a remote state from what its data source recorded during the last apply,
+//! for when the configuration alone isn't enough.
 //!
 //! ```hcl
 //! variable "state_bucket" {} # Only the pipeline sets it.
@@ -9,7 +10,8 @@
 //! }
 //! ```
 //!
-//! The reader's own state records the `config` of the data source, and so supplies the bucket.
+//! We can't evaluate the bucket here, but this stack's own state records the data source's
+//! `config`, which includes it.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -25,8 +27,9 @@ use crate::model::{PossibleRead, StackContext, Uncertainty};
 use super::output_sources::{OutputSource, StateLocation, config_pattern};
 use super::{BlockInstance, Evaluation};
 
-/// Fills the unknown arguments of a location with the recorded ones. Returns `None` if the address
-/// stays unknown, or if the known parts of an argument show an edit.
+/// Fills in the unknown arguments of `location` from the data source's entry in the state. Returns
+/// `None` if the address is still unknown, or if the known parts of an argument contradict the
+/// recorded value, which means that it has been edited.
 pub(super) fn complete_from_state(
     evaluation: &Evaluation,
     data: &BlockInstance,
@@ -36,7 +39,7 @@ pub(super) fn complete_from_state(
     let mut rows = evaluation.stack.records().map(|record| &record.row);
     let recorded = &rows.find(|row| row.address == address)?.attributes;
     let config = read_recorded_config(recorded, &address.resource_type);
-    // An older release has stored the state.
+    // State cached by an older release doesn't include the `config`.
     if config.is_empty() {
         return None;
     }
@@ -72,8 +75,8 @@ pub(super) fn complete_from_state(
     Some(completed)
 }
 
-/// The reads of a stack without a configuration. Its state shows which states it reads, but not
-/// which of their outputs it needs.
+/// Lists the remote states read by a stack whose configuration isn't available. Its own state shows
+/// which states it reads, but not which outputs it uses.
 pub fn find_recorded_reads(stack: &StackContext) -> BTreeSet<PossibleRead> {
     let records = stack
         .records()
@@ -102,7 +105,7 @@ fn find_recorded_state(stack: &StackContext, row: &StateRow) -> Option<StateAddr
     let mut state = location
         .locate_from(directory.as_deref().unwrap_or(&stack.directory))
         .ok()?;
-    // The endpoint of a backend is not stored, because it can have a login.
+    // The backend's endpoint isn't cached, because it may contain credentials, so match any server.
     if let StateAddress::Remote(values) = &mut state
         && let [_, server, ..] = &mut **values
     {
@@ -111,7 +114,8 @@ fn find_recorded_state(stack: &StackContext, row: &StateRow) -> Option<StateAddr
     Some(state)
 }
 
-/// The directory that an inventory in another checkout stands for. A local path starts there.
+/// Finds the stack's directory in the checkout that contains its cached state. Local state paths
+/// are relative to that directory.
 fn find_stored_directory(stack: &StackContext) -> Option<PathBuf> {
     let state = stack.state.as_ref()?;
     let root = state
@@ -122,14 +126,16 @@ fn find_stored_directory(stack: &StackContext) -> Option<PathBuf> {
 }
 
 fn read_recorded_workspace(recorded: &RowAttributes) -> Option<Value> {
-    // A sensitive text is stored as a placeholder, and an unset one not at all.
+    // A sensitive workspace is cached as a placeholder, so a missing one really means the default
+    // workspace.
     Some(Value::text(match recorded.text("workspace") {
         Some(_) => OverlapType::recorded_reference(recorded, "workspace")?,
         None => DEFAULT_WORKSPACE,
     }))
 }
 
-/// A recorded value, unless the known parts of its expression exclude it.
+/// Returns the recorded value, unless it contradicts `pattern`, the known parts of the current
+/// expression.
 fn confirm(recorded: Value, pattern: Option<TextPattern>) -> Option<Value> {
     match (recorded.as_text(), pattern) {
         (Some(text), Some(pattern)) if !pattern.may_match(text) => None,
@@ -137,7 +143,8 @@ fn confirm(recorded: Value, pattern: Option<TextPattern>) -> Option<Value> {
     }
 }
 
-/// The entries of `config`. `tfe_outputs` has them as arguments.
+/// Rebuilds the backend `config` entries from a data source's attributes in the state. For
+/// `tfe_outputs`, they are top-level arguments.
 fn read_recorded_config(recorded: &RowAttributes, data_type: &str) -> Vec<ValueEntry> {
     let mut config = Vec::new();
     let mut workspaces = Vec::new();

@@ -1,4 +1,5 @@
-//! Shows where the ids of a stack's own resources arrive, whatever the next apply does to them.
+//! Tracks which arguments receive the IDs of the stack's own resources, so that the planner can
+//! cascade a replacement to the resources that depend on it.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
@@ -6,11 +7,13 @@
 //! resource "aws_subnet" "a" { vpc_id = local.vpc_id }
 //! ```
 //!
-//! The id arrives in `vpc_id`, so an apply that replaces the VPC replaces the subnet too.
+//! The VPC's ID flows into the subnet's `vpc_id`, so an apply that replaces the VPC also replaces
+//! the subnet.
 //!
-//! `aws_vpc.main.id` evaluates to the recorded id, followed by an [opaque](Value::opaque) text that
-//! names the resource. So one evaluation serves before and after the planner finds its replacement.
-//! The recorded id comes first, because the order of a set depends on it.
+//! `aws_vpc.main.id` evaluates to the ID in the state, followed by an [opaque](Value::opaque)
+//! marker that identifies the resource. The same evaluation thus stays valid whether or not the
+//! planner later finds that the VPC is replaced. The ID comes first because it determines the
+//! element order in a set.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -24,24 +27,28 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{BlockInstance, Evaluation};
 
-/// The state of a stack, as its expressions see it.
+/// The parts of a stack's state that its expressions can refer to, and a log of the IDs that they
+/// have read.
 pub(crate) struct RecordedReferences<'a> {
-    /// By their address after `moved` blocks.
+    /// The resource instances in the state, keyed by their address after applying `moved` blocks.
     rows: FxHashMap<&'a Address, (RowId, &'a StateRow)>,
-    /// The data sources with stable results whose arguments are the recorded ones.
+    /// The data sources whose results are stable and whose arguments still match the state.
     unedited_reads: FxHashSet<RowId>,
-    /// Each resource whose id an expression has read, with the length of its recorded id.
+    /// For each read of an ID, the resource and the length of its recorded ID. An opaque marker
+    /// holds an index into this list.
     read_ids: RefCell<Vec<(Address, usize)>>,
 }
 
-/// A text with the id of one resource.
+/// A string that contains the ID of exactly one resource.
 pub(crate) struct IdReference {
     pub resource: Address,
-    /// Whether the text is nothing but that id.
+    /// Whether the string consists of just the ID.
     pub is_whole: bool,
-    /// The text while the resource keeps its object. `None` if no rule has stored its id.
+    /// The string's value as long as the resource isn't replaced. `None` if the ID isn't in the
+    /// cached state.
     pub recorded_text: Option<String>,
-    /// The resources whose new id would make the text unknown too, as in `compact(ids)[0]`.
+    /// Other resources whose replacement would also make the string unknown, as in
+    /// `compact(ids)[0]`.
     pub peers: Vec<Address>,
 }
 
@@ -78,7 +85,8 @@ impl<'a> RecordedReferences<'a> {
 }
 
 impl<'a> Evaluation<'a> {
-    /// An evaluation with the same inputs that resolves these references.
+    /// Returns an evaluation with the same inputs that resolves resource IDs and stable data source
+    /// results through `references`.
     pub(crate) fn with_references(&self, references: Rc<RecordedReferences<'a>>) -> Self {
         Self {
             recorded_references: Some(references),
@@ -86,7 +94,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The attributes of a block that [`Self::recorded_attribute`] may know.
+    /// Lists the attributes of a resource type that [`Self::recorded_attribute`] may be able to
+    /// resolve.
     pub(super) fn recorded_attributes(&self, mode: Mode, resource_type: &str) -> &[&'static str] {
         match (&self.recorded_references, mode) {
             (None, _) => &[],
@@ -114,8 +123,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Finds the resource whose id is in a value. Returns `None` unless the value is a text with
-    /// the id of exactly one resource.
+    /// Finds the resource whose ID a value contains. Returns `None` unless the value is a string
+    /// containing exactly one resource's ID.
     pub(super) fn find_id_reference(&self, value: &Value) -> Option<IdReference> {
         let [before, name, after] = value.split_opaque()?;
         let read_ids = self.recorded_references.as_ref()?.read_ids.borrow();

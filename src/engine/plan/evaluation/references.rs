@@ -1,12 +1,14 @@
-//! Resolves references to resources and module outputs.
+//! Evaluates references to resources, data sources and module outputs without running a provider. A
+//! reference to a configured argument resolves to that argument's value when we can trust the
+//! provider to store it unchanged.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! resource "aws_sqs_queue" "failed" { name = "${aws_sqs_queue.jobs.name}-failed" }
 //! ```
 //!
-//! The second name is `jobs-failed`, because a provider keeps a configured text. It would be
-//! unknown if the first block had `ignore_changes = [name]`.
+//! The second name evaluates to `jobs-failed`, because providers preserve configured strings. It
+//! would be unknown if the first block had `ignore_changes = [name]`.
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{InstanceKey, Mode, ResourceType, SensitiveAttributes};
@@ -18,7 +20,9 @@ use super::instances::{BlockInstances, Repetition, is_repeated};
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, block_key};
 
 impl Evaluation<'_> {
-    /// An evaluation in which a search for sources also finds the resource behind a known name.
+    /// Returns an evaluation in which all attributes of managed resources are unknown. Tracing a
+    /// value's sources then finds the resource behind it even if the attribute, such as a name,
+    /// could have been evaluated.
     pub(crate) fn without_resources(&self) -> Self {
         Self {
             hides_resources: true,
@@ -26,15 +30,17 @@ impl Evaluation<'_> {
         }
     }
 
-    /// The value of one `attribute` of a resource, or of the whole resource, as far as the
-    /// configuration defines it.
+    /// Resolves a reference to a resource or data source, as far as its value can be determined.
+    /// The result is just `attribute` if one is given and the block has a single instance.
+    /// Otherwise it is the whole resource, and the evaluator applies the rest of the reference.
     pub(super) fn resource_value(
         &self,
         instance: InstanceId,
         (mode, resource_type, name): (Mode, &str, &str),
         attribute: Option<&str>,
     ) -> Option<ResolvedReference> {
-        // `data.type.name.attribute`
+        // The number of names consumed after the root of the reference: `name` in `type.name`, or
+        // `type.name` in `data.type.name`.
         let name_count = match mode {
             Mode::Managed => 1,
             Mode::Data => 2,
@@ -63,7 +69,8 @@ impl Evaluation<'_> {
         Some(ResolvedReference::new(value, name_count))
     }
 
-    /// The values of all instances of a block. `None` if the instances are unknown.
+    /// Combines the values of all instances of a block that has `count` or `for_each`. Returns
+    /// `None` if the instances are unknown.
     fn repeated_value(
         &self,
         instance: InstanceId,
@@ -86,7 +93,9 @@ impl Evaluation<'_> {
         )
     }
 
-    /// The configured arguments of a resource. The provider adds the other attributes.
+    /// Builds the value of a resource instance from its configured arguments and the computed
+    /// attributes that we can resolve. The object is partial, because the provider adds more
+    /// attributes.
     fn resource_object(
         &self,
         instance: InstanceId,
@@ -152,7 +161,8 @@ impl Evaluation<'_> {
         let Some(argument) = resource.attribute(attribute) else {
             return computed();
         };
-        // With `ignore_changes`, the value in the state counts.
+        // With `ignore_changes`, Terraform keeps the value in the state, which may differ from the
+        // configuration.
         if resource.may_ignore_changes(&|name, _| name == attribute) {
             return Value::unknown();
         }
@@ -168,19 +178,19 @@ impl Evaluation<'_> {
             }
             self.has_read_argument.set(true);
         }
-        // Providers keep strings, unless the attribute has another type. They may complete other
-        // values.
+        // Providers preserve strings, unless they convert them to the attribute's type. They may
+        // add to other values, so most of those are unknown.
         match &value.data {
             ValueData::Null(_) => computed(),
             ValueData::Text(text) if !reads_as_another_type(text) => value,
-            // No provider stands between the input and the state.
+            // `terraform_data` stores its input as is, with no provider to alter it.
             _ if value.is_collection()
                 && resource.base().block().label() == Some("terraform_data") =>
             {
                 value
             }
-            // Providers add no tags. Whether `tags` is a map, and of which type, depends on the
-            // provider.
+            // Providers don't add entries to `tags`, but its exact type, and even whether it is a
+            // map, depends on the provider.
             _ if attribute == "tags" && mode == Some(Mode::Managed) => recorded_tags(&value),
             ValueData::Object(_) | ValueData::Partial(..) if is_kept_whole(resource, attribute) => {
                 value
@@ -219,8 +229,8 @@ impl Evaluation<'_> {
             return None;
         }
         let value = match (is_repeated, names.first()) {
-            // Evaluates only this output, because the others may depend on the referring
-            // expression.
+            // Evaluate just this output, because the others may depend on the referring expression
+            // and form a cycle.
             (false, Some(output)) => {
                 let inner = self.intern_instance(instance, child, |_| Repetition::Single);
                 let value = self.symbol_value(inner, ModuleSymbol::Output((*output).into()))?;
@@ -233,7 +243,8 @@ impl Evaluation<'_> {
     }
 }
 
-/// Whether the table of types says that the state repeats an argument with all its parts.
+/// Whether the resource type table says that the state stores `argument` exactly as configured,
+/// including its nested values.
 fn is_kept_whole(resource: &MergedBlock, argument: &str) -> bool {
     let known = resource
         .base()
@@ -246,7 +257,8 @@ fn is_kept_whole(resource: &MergedBlock, argument: &str) -> bool {
     })
 }
 
-/// The tags that a provider records. It removes null entries, and may turn other values into text.
+/// Predicts how a provider stores `tags`. Null entries are dropped, and bools and numbers become
+/// unknown because they may be converted to strings.
 fn recorded_tags(value: &Value) -> Value {
     let may_have_more = match &value.data {
         ValueData::Object(_) | ValueData::Map(..) => false,
@@ -268,7 +280,8 @@ fn reads_as_another_type(text: &str) -> bool {
     matches!(text, "true" | "false") || text.parse::<f64>().is_ok()
 }
 
-/// Combines the values of all instances into a tuple or an object.
+/// Combines the values of a block's instances into a tuple for `count`, or an object for
+/// `for_each`.
 fn combine_instances(block: &MergedBlock, instances: Vec<(&Repetition, Value)>) -> Value {
     let instances = instances.into_iter();
     if block.attribute("count").is_some() {

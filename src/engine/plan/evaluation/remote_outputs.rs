@@ -1,4 +1,4 @@
-//! Evaluates the outputs that a stack reads from the states of other stacks.
+//! Evaluates references to other stacks' outputs by looking them up in those stacks' state.
 //!
 //! ```hcl
 //! # network
@@ -8,8 +8,8 @@
 //! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! The subnet gets the id that the state of `network` has. The outputs of a Terragrunt `dependency`
-//! reach the root variables in the same way.
+//! The subnet's `vpc_id` evaluates to the ID in the state of `network`. Outputs of a Terragrunt
+//! `dependency` are resolved the same way and passed to the root module's variables.
 
 use std::path::Path;
 
@@ -26,8 +26,11 @@ use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation, InstanceId, Repetition};
 
 impl Evaluation<'_> {
-    /// An evaluation without the outputs of other stacks. `None` if the stack reads none. The apply
-    /// that removes an object also changes the output with its id, so that id proves no harm.
+    /// Returns an evaluation in which other stacks' outputs and parameters are unknown, or `None`
+    /// if this stack can't read any.
+    ///
+    /// An apply that removes an object also updates the output containing its ID, so an ID obtained
+    /// from an output doesn't prove a breaking change.
     pub(crate) fn without_outputs(&self) -> Option<Self> {
         (!self.stack.readable_states.is_empty()).then(|| Self {
             hides_outputs: true,
@@ -35,7 +38,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// An evaluation that asks whether the stack fails with the next outputs of other stacks.
+    /// Returns an evaluation for testing whether this stack would fail with its upstream stacks'
+    /// next outputs. Entries in `open_inputs` override the root variables of the same name.
     pub(crate) fn for_simulation(&self, open_inputs: Option<Value>) -> Self {
         Self {
             simulated_inputs: Some(open_inputs.unwrap_or_else(Value::unknown)),
@@ -43,8 +47,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Evaluates an expression, and also returns whether Terraform may report an error although the
-    /// result is a value. See [`evaluate_with_uncertainty`].
+    /// Evaluates an expression, and also returns whether Terraform might report an error even
+    /// though we produced a value. See [`evaluate_with_uncertainty`].
     pub(crate) fn evaluate_with_uncertainty(
         &self,
         (instance, repetition): (InstanceId, &Repetition),
@@ -62,7 +66,8 @@ impl Evaluation<'_> {
         evaluate_with_uncertainty(expression, &scope, &file.path)
     }
 
-    /// The attribute of a data source that has the outputs of a state. `None` if they are unknown.
+    /// Evaluates a data source attribute that exposes another stack's outputs, such as `outputs`.
+    /// Returns `None` for other attributes, or if the outputs are unknown.
     pub(super) fn remote_outputs(&self, data: &BlockInstance, attribute: &str) -> Option<Value> {
         let states = &self.stack.readable_states;
         let source = OutputSource::from_block(data.block)
@@ -89,7 +94,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// The input of a root variable, with the outputs of Terragrunt's dependencies.
+    /// Returns the value passed to a root variable, resolving any outputs of Terragrunt
+    /// dependencies that it uses.
     pub(super) fn root_input(&self, name: &str) -> Option<Value> {
         if let Some(value) = self
             .simulated_inputs
@@ -109,7 +115,8 @@ impl Evaluation<'_> {
         value.flatten().or_else(|| self.inputs.input(name))
     }
 
-    /// The address that Terragrunt writes into a generated file, from an output of a dependency.
+    /// Resolves a cluster or server address that Terragrunt interpolates into a generated file from
+    /// a dependency's output. Returns `None` unless this evaluation tracks addresses.
     pub(super) fn generated_address(&self, path: &Path, span: Span) -> Option<Value> {
         self.followed_addresses?;
         let unit = self.stack.unit.as_ref()?;
@@ -130,7 +137,6 @@ impl Evaluation<'_> {
             .filter(Value::is_opaque)
     }
 
-    /// The value of an output of the root module.
     pub(crate) fn root_output(&self, name: &str) -> Option<Value> {
         self.output_value(InstanceId::ROOT, name)
     }

@@ -1,7 +1,9 @@
-//! Resolves names, paths and files for an expression.
+//! Connects the generic HCL evaluator to a stack by implementing its `Scope` trait.
 //!
-//! The evaluator of HCL knows no stack. It asks this scope for `var.env`, `each.key`, `path.module`
-//! or the content behind `file("policy.json")`.
+//! The evaluator knows nothing about modules or directories. It calls into this file to resolve
+//! references such as `var.env`, `each.key` and `path.module`, and to read files for calls such as
+//! `file("policy.json")`. File access is confined to the repository, and is logged so that results
+//! are recomputed when those files change.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -23,17 +25,19 @@ use super::instances::Repetition;
 use super::stored_paths::{install_path, stored_path};
 use super::{Evaluation, InstanceId, ModuleSymbol};
 
-/// The cost of listing a file or a directory.
+/// The evaluation steps charged to the budget for each entry in a directory listing.
 const STEPS_PER_ENTRY: usize = 20;
 
-/// The scope of an expression in a block of a module instance.
+/// The context in which an expression is evaluated: its module instance, block instance, file and
+/// loop variables.
 #[derive(Clone, Copy)]
 pub(crate) struct EvaluationScope<'a> {
     pub(crate) evaluation: &'a Evaluation<'a>,
     pub(crate) instance: InstanceId,
     pub(crate) repetition: &'a Repetition,
     pub(crate) file: &'a ConfigFile,
-    /// The variables of enclosing `dynamic` blocks and `for` expressions, the innermost last.
+    /// The variables of the enclosing `dynamic` blocks and `for` expressions, with the innermost
+    /// last.
     pub(crate) loop_variables: &'a [ValueEntry],
 }
 
@@ -130,8 +134,9 @@ impl Scope for EvaluationScope<'_> {
         self.find_file(path).is_some()
     }
 
-    /// Reads a file of the configuration. A missing file is unknown, because it may be created
-    /// before Terraform runs.
+    /// Reads a file for a function such as `file`. A missing file is treated as unknown instead of
+    /// an error, because it may be created before Terraform runs. Oversized and encrypted files are
+    /// unknown too.
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {
         let (path, size) = self.find_file(path)?;
         if !self.evaluation.budget().check(Limit::FileSize, size) {
@@ -155,7 +160,8 @@ impl Scope for EvaluationScope<'_> {
         if let Some(unit) = &self.evaluation.stack.unit
             && *unit.directory != *root
         {
-            // Terragrunt mixes the files of two directories.
+            // Terragrunt merges the unit's directory with the module's, so give up if the unit
+            // contains this directory too.
             let beside = unit.directory.join(directory);
             self.evaluation.depend_on(&beside);
             (!beside.exists()).then_some(())?;
@@ -163,7 +169,8 @@ impl Scope for EvaluationScope<'_> {
         self.evaluation.depend_on(&start);
         self.check_boundary(&start)?;
         let budget = self.evaluation.budget();
-        // A cached stack must see the directories as its first plan did.
+        // A stack loaded from the cache must see the same directory listings as when it was first
+        // planned.
         if let Some((files, count)) = self
             .evaluation
             .stack
@@ -216,14 +223,15 @@ impl Scope for EvaluationScope<'_> {
     }
 
     fn working_directory(&self) -> Option<&Path> {
-        // Terragrunt runs Terraform in a copy.
+        // Terragrunt runs Terraform in a copy of the module, whose path we don't know.
         let is_known = self.evaluation.stack.unit.is_none();
         is_known.then(|| self.evaluation.working_directory())
     }
 }
 
 impl EvaluationScope<'_> {
-    /// The path and the size of a regular file of the repository.
+    /// Returns the path and size of a file, provided that it is a regular file within the
+    /// repository.
     fn find_file(&self, path: &str) -> Option<(PathBuf, usize)> {
         let path = self.evaluation.locate_file(path);
         self.evaluation.depend_on(&path);
@@ -232,8 +240,8 @@ impl EvaluationScope<'_> {
         Some((path, usize::try_from(stamp.length).unwrap_or(usize::MAX)))
     }
 
-    /// Checks that a function may read a path. Returns `None` for a path outside of the repository,
-    /// which the coverage then names as a gap.
+    /// Checks that file functions may read `path`. A path outside the repository yields `None`, and
+    /// is recorded so that the coverage report can list it as not checked.
     fn check_boundary(&self, path: &Path) -> Option<()> {
         if self.evaluation.may_read(path) {
             return Some(());
@@ -244,7 +252,8 @@ impl EvaluationScope<'_> {
 }
 
 impl Evaluation<'_> {
-    /// The absolute form of a path. A file beside `terragrunt.hcl` replaces that of the source.
+    /// Resolves the path passed to a file function to an absolute path. In a Terragrunt unit, a
+    /// file next to `terragrunt.hcl` takes precedence over the one in the module source.
     fn locate_file(&self, path: &str) -> PathBuf {
         let in_module = self.working_directory().join(path);
         if let Some(stored) = stored_path(self.tree, &in_module) {
@@ -265,13 +274,13 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Records that results depend on a file or a directory.
+    /// Records that the stack's results depend on a file or directory.
     fn depend_on(&self, path: &Path) {
         self.stack.read_log.record(path);
     }
 
-    /// The value of `path.module`: the sources of the local calls, or the directory of an installed
-    /// module.
+    /// Computes `path.module`: the joined `source` paths for a local module, or the installation
+    /// directory for a remote one.
     fn module_path(&self, node: NodeId) -> Option<String> {
         let module_node = &self.tree.nodes()[node];
         let Some((caller, _)) = module_node.caller else {
@@ -293,7 +302,8 @@ impl Evaluation<'_> {
     }
 }
 
-/// Joins two paths without looking at the disk.
+/// Appends a module `source` to `base` and normalizes the result, without accessing the file
+/// system.
 pub fn join_module_path(base: &str, source: &str) -> String {
     clean_path(&format!("{base}/{}", source.replace('\\', "/")))
 }

@@ -1,4 +1,5 @@
-//! Completes the placement of a provider configuration with the setting `scopes`.
+//! Determines a provider configuration's *scope* (its account, project, subscription or endpoint),
+//! falling back to the `scopes` setting.
 //!
 //! ```hcl
 //! # gantrycd.hcl
@@ -7,12 +8,15 @@
 //! }
 //! ```
 //!
-//! A scope is an account, a project, a subscription or an endpoint. Code often leaves it to the
-//! login, so the user gives its id, or a label such as `prod`. A predicted ARN then has `‹prod›` in
-//! place of the account.
+//! Terraform code often leaves the scope to the credentials in the environment, which we can't see.
+//! The user can then supply its ID, or a label such as `prod`. With a label, a predicted ARN
+//! contains the placeholder `‹prod›` instead of the account ID.
 //!
-//! The provider block and the state win over the setting. A label counts only in ids and keys: no
-//! expression can read it.
+//! The provider block and the state take precedence over the setting. Labels only appear in
+//! predicted IDs and comparison keys, and expressions can't read them.
+//!
+//! This file also fingerprints each configuration's *login*: the arguments that select its
+//! credentials, such as `profile`.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -29,8 +33,9 @@ use crate::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope}
 use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ServingBlock};
 
 impl Evaluation<'_> {
-    /// The key of a configuration and its setting. No key names a block of a called module that has
-    /// its own login, because each call can give it another scope.
+    /// Returns a provider configuration's key in the `scopes` setting, and the matching entry if
+    /// there is one. A child module's block that selects its own credentials has no key, because
+    /// each module call could use a different scope.
     pub(super) fn find_scope_setting(
         &self,
         rules: &ProviderRules,
@@ -57,8 +62,8 @@ impl Evaluation<'_> {
         (Some(usual), setting.cloned())
     }
 
-    /// Whether a block of a called module and the default configuration both leave the scope to the
-    /// environment.
+    /// Whether a child module's provider block uses the same credentials as the root module's
+    /// default configuration, because both leave the credentials and scope to the environment.
     fn has_login_of_stack(&self, rules: &ProviderRules, block: &BlockInstance) -> bool {
         let is_inherited = |it: &BlockInstance| {
             it.block.is_complete()
@@ -83,7 +88,8 @@ impl Evaluation<'_> {
             }
     }
 
-    /// A part of the placement, also from the settings.
+    /// Returns one part of a provider configuration's placement, such as its account or region,
+    /// taking the `scopes` setting into account.
     pub(crate) fn placement(
         &self,
         provider: &PlacedProvider,
@@ -110,10 +116,11 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The stand-in for the label of a provider configuration.
+    /// Returns the placeholder, such as `‹prod›`, for a provider configuration's scope label.
     ///
-    /// A type has none if one of its rows shows a scope. Its new ids would differ from the recorded
-    /// ones, so that a moved object would look lost.
+    /// Returns `None` if an instance of `resource_type` in the state records a real scope. IDs
+    /// predicted with the placeholder would differ from the recorded ones, making a moved object
+    /// look lost.
     pub(crate) fn label(&self, provider: &PlacedProvider, resource_type: &str) -> Option<Arc<str>> {
         if provider.endpoint.is_some() {
             return None;
@@ -127,7 +134,8 @@ impl Evaluation<'_> {
         (!types.contains(resource_type)).then(|| placeholder(label).into())
     }
 
-    /// The scope that the block or the state of a provider configuration shows.
+    /// Returns the scope revealed by the provider block or the state, ignoring the `scopes`
+    /// setting.
     fn shown_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
         self.shown_placement(provider, PlacementPart::Account)
             .or_else(|| self.inherited_scope(provider))
@@ -145,7 +153,8 @@ impl Evaluation<'_> {
         if let Some(known) = &*provider.inherited_scope.borrow() {
             return known.clone();
         }
-        // The argument of a resource may depend on the scope. Such a cycle ends here.
+        // A resource's argument may itself depend on the scope, so cache `None` first to break the
+        // cycle.
         provider.inherited_scope.replace(Some(None));
         let rows = self.stack.records().map(|record| &record.row);
         let rows = rows.filter(|row| rules.has_source(&row.provider));
@@ -161,7 +170,8 @@ impl Evaluation<'_> {
         scope
     }
 
-    /// The scope that a row will show once it is imported, if its provider has a setting.
+    /// Returns the scope that a resource instance will have once it is imported, for comparison
+    /// with its provider's `scopes` entry. Returns `None` if there is no such entry.
     pub(crate) fn find_imported_scope(&self, row: &StateRow) -> Option<ShownScope> {
         if self.stack.scopes.is_empty() {
             return None;
@@ -178,7 +188,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The configurations of the clouds in the root module, also those without a block.
+    /// Lists the root module's provider blocks, plus the implicit default configuration of each
+    /// cloud that doesn't have one.
     pub(super) fn root_providers(&self) -> Vec<ProviderRef> {
         let mut references: Vec<_> = self
             .tree
@@ -205,7 +216,8 @@ impl Evaluation<'_> {
         self.named_provider(InstanceId::ROOT, wanted)
     }
 
-    /// The scope that the block or the state of each configuration of the root module shows.
+    /// Lists the scope of each provider configuration in the root module, where the block or the
+    /// state reveals it.
     pub(crate) fn list_login_scopes(&self) -> Vec<(ScopeKey, Arc<str>)> {
         let scopes = self.root_providers().into_iter().filter_map(|wanted| {
             let provider = self.root_provider(&wanted)?;
@@ -214,12 +226,12 @@ impl Evaluation<'_> {
         scopes.collect()
     }
 
-    /// The key of the provider configuration that a resource or data source uses.
+    /// Returns the `scopes` key of the provider configuration that a resource or data source uses.
     pub(crate) fn find_scope_key(&self, address: &Address) -> Option<ScopeKey> {
         self.provider_at(address)?.scope_key.clone()
     }
 
-    /// How each configuration of the root module logs in.
+    /// Describes how each provider configuration in the root module selects its credentials.
     pub(crate) fn list_logins(&self) -> Box<[ProviderLogin]> {
         let logins = self.root_providers().into_iter().filter_map(|wanted| {
             let provider = self.root_provider(&wanted)?;
@@ -246,8 +258,8 @@ impl Evaluation<'_> {
         logins.collect()
     }
 
-    /// Hashes all arguments of a provider block into one login. Each argument may choose the
-    /// server, such as the context of a kubeconfig file.
+    /// Hashes all of a provider block's arguments into a single value. For a cluster or server
+    /// provider, any argument may select the server, such as a kubeconfig context.
     fn whole_login(&self, provider: &BlockInstance) -> LoginValue {
         let values = provider.block.provider_arguments().into_iter().map(|name| {
             (
@@ -262,8 +274,9 @@ impl Evaluation<'_> {
         )
     }
 
-    /// Evaluates an argument that decides a login, such as `profile`. `path` can be `keyword.name`.
-    /// Returns `None` if the block does not set the argument.
+    /// Evaluates an argument that selects credentials, such as `profile`. A `path` of the form
+    /// `keyword.name` refers to an argument in a nested block. Returns `None` if the argument isn't
+    /// set.
     fn login(&self, provider: &BlockInstance, path: &str) -> Option<LoginValue> {
         let (value, code) = match path.split_once('.') {
             Some((keyword, name)) => {
@@ -291,16 +304,17 @@ impl Evaluation<'_> {
     }
 }
 
-/// The value of an argument that decides a login.
+/// The value of a provider argument that selects credentials.
 #[derive(Hash)]
 enum LoginValue {
     Known(Arc<str>),
-    /// The expression of an unknown value.
+    /// The expression's source text, used when its value is unknown or sensitive.
     Code(String),
 }
 
 impl Evaluations<'_> {
-    /// The settings that the provider blocks or the state can confirm or contradict.
+    /// Pairs each `scopes` entry with the scope revealed by the provider block or the state, so
+    /// that a mismatch can be reported. Entries with no such evidence are omitted.
     pub(crate) fn find_shown_scopes(&self) -> Vec<ShownScope> {
         let certain = self.without_defaults;
         if certain.stack.scopes.is_empty() {
@@ -309,7 +323,7 @@ impl Evaluations<'_> {
         let shown = certain.root_providers().into_iter().filter_map(|wanted| {
             let provider = certain.root_provider(&wanted)?;
             let find = |it: &Evaluation| it.shown_scope(&*it.root_provider(&wanted)?);
-            // An id in the settings is stronger evidence than the default of a variable.
+            // An explicit ID in the settings is stronger evidence than a variable's default.
             let id = if provider.rules.behavior.is_scope_id(provider.set_scope()?) {
                 find(certain)
             } else {
@@ -327,7 +341,7 @@ impl Evaluations<'_> {
 }
 
 impl PlacedProvider {
-    /// The id or the label that the user sets.
+    /// The scope ID or label from the `scopes` setting.
     pub(crate) fn set_scope(&self) -> Option<&Arc<str>> {
         self.setting.as_ref()?.value.as_ref()
     }
@@ -336,18 +350,20 @@ impl PlacedProvider {
         self.setting.as_ref().is_some_and(ScopeSetting::is_assumed)
     }
 
-    /// Whether the user sets its scope to `null`.
+    /// Whether the user has set this configuration's scope to `null`.
     pub(crate) fn is_turned_off(&self) -> bool {
         self.setting.is_some() && self.set_scope().is_none()
     }
 
-    /// `NAME` or `NAME.ALIAS`. `None` for a block of a called module.
+    /// The configuration's key as `NAME` or `NAME.ALIAS`, using the provider's canonical name.
+    /// Returns `None` if it has no `scope_key`.
     pub(crate) fn key_in_state(&self) -> Option<String> {
         let key = self.scope_key.as_ref()?;
         Some(key.as_str().replacen(key.provider(), self.rules.name, 1))
     }
 
-    /// The key that the settings lack. One scope cannot stand for all instances of `for_each`.
+    /// Returns the key that the user could add to `scopes`, unless it is already set. A provider
+    /// block with `for_each` has none, because one scope can't cover all of its instances.
     pub(crate) fn missing_scope(&self) -> Option<&ScopeKey> {
         let is_repeated = matches!(self.key, Some((_, _, Some(_))));
         let key = self.scope_key.as_ref();

@@ -1,4 +1,5 @@
-//! Finds the locals and variables whose values go into a sensitive variable, output or argument.
+//! Finds the locals and variables that flow into a sensitive variable, output or argument, so that
+//! hovers don't reveal a secret at its source.
 //!
 //! ```hcl
 //! locals {
@@ -11,23 +12,23 @@
 //! }
 //! ```
 //!
-//! Terraform hides the value only from `password` on. A hover must hide it at its source too:
-//! `local.db` shows `user`, but not `word`.
+//! Terraform only treats the value as sensitive once it reaches `password`. A hover has to hide it
+//! earlier, so `local.db` shows `user` but not `word`.
 //!
-//! - A **receiver** is an argument that gets a secret, here `password`.
-//! - A **path** has the keys that lead to the secret in a value, here `[word]` in `local.db`.
-//! - A **piece** is a value that may be only a part of a secret, here `var.stage` and
-//!   `local.db.word`. If a piece is an entire variable or local that an ordinary argument uses too,
-//!   it stays visible. So `identifier` keeps `var.stage` visible.
+//! - A **receiver** is an argument that is assigned a secret, here `password`.
+//! - A **path** is the sequence of keys that leads to the secret within a value, here `[word]` in
+//!   `local.db`.
+//! - A **piece** is a value that may be just part of a secret, here `var.stage` and
+//!   `local.db.word`. A piece stays visible if it is an entire variable or local that an ordinary
+//!   argument also uses. `var.stage` is therefore shown, because `identifier` uses it.
 //!
-//! The search reads the syntax of one module backwards, and evaluates nothing:
+//! The search works backward through one module's syntax, without evaluating anything. First,
+//! `SecretSources::new` lists the receivers. `follow` then walks each receiver's expression down to
+//! the variables and locals it refers to. Finally, `follow_symbols` records those symbols and calls
+//! `follow` on the definition of each local.
 //!
-//! 1. `SecretSources::new` lists the receivers.
-//! 2. `follow` walks the expression of each receiver down to the variables and locals in it.
-//! 3. `follow_symbols` records these, and repeats step 2 for the definition of each local.
-//!
-//! The search ends at a variable. The search of the calling module goes on from there, with the
-//! argument for that variable as a receiver.
+//! The search stops at variables. The calling module's search continues from there, treating the
+//! argument passed to the variable as a receiver.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -44,44 +45,48 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::ModuleSymbol;
 use super::definitions::named_symbol;
 
-/// The maximum length of a path. A longer path is cut, which hides more. That also ends a cycle
-/// such as `a = local.a.b`.
+/// The maximum length of a [`SecretPath`]. Longer paths are truncated, which errs on the side of
+/// hiding more. The limit also terminates cycles such as `a = local.a.b`.
 const MAX_KEYS: usize = 4;
 
-/// The functions whose result has the keys of their arguments.
+/// The functions whose result preserves the structure of their arguments, so that a path into the
+/// result also applies to each argument.
 const PASSING_FUNCTIONS: &str =
     "coalesce concat merge nonsensitive sensitive tolist tomap toset tostring trimspace try";
 
-/// The keys that lead to a secret in a value. `None` stands for any key or index, so
-/// `local.users[var.name].word` gives `[None, Some("word")]` for `local.users`. An empty path means
-/// the entire value.
+/// The keys that lead to a secret within a value, where `None` matches any key or index. For
+/// example, `local.users[var.name].word` produces `[None, Some("word")]` for `local.users`. An
+/// empty path means the entire value.
 type SecretPath = Vec<Option<CompactString>>;
 
-/// The result of the search in one module node: the values that a hover must hide.
+/// The values that hovers must hide in one module of the module tree.
 #[derive(Default)]
 pub(super) struct SecretSources {
     /// The paths to hide in each variable and local.
     symbols: FxHashMap<ModuleSymbol, Vec<SecretPath>>,
-    /// The symbols that have a whole secret, and not only a piece. The search of the calling module
-    /// needs this to go on from a variable.
+    /// The symbols that contain a complete secret, as opposed to a piece of one. The calling
+    /// module's search needs this to continue from a variable.
     whole: FxHashSet<ModuleSymbol>,
-    /// The paths to hide in each expression on the way to a receiver. A user can also ask about an
-    /// expression, such as one entry of a local.
+    /// The paths to hide in each expression that flows into a receiver. These are needed because
+    /// the user can also inspect a subexpression, such as one entry of a local.
     expressions: FxHashMap<Location, Vec<SecretPath>>,
 }
 
 impl SecretSources {
-    /// Lists the receivers of a module, and follows each one to its sources. `sources_of` gives the
-    /// result for a called module, which can pass a variable on to a receiver of its own.
+    /// Finds the arguments in a module that receive a secret, and traces each back to its sources.
+    /// `sources_of` returns the result for a child module, which may pass a variable on to a
+    /// receiver of its own.
     pub(super) fn new(
         tree: &ModuleTree,
         node: NodeId,
         sources_of: &dyn Fn(NodeId) -> Rc<Self>,
     ) -> Self {
         let module = &*tree.nodes()[node].module;
-        // Each entry has an argument, the block that gives it `each`, the path, and `is_piece`.
+        // Each entry holds the argument, the block that defines its `each`, the secret's path and
+        // `is_piece`.
         let mut receivers = Vec::new();
-        // An input of a call is a receiver if its variable is sensitive, or reaches a receiver.
+        // A module call's argument is a receiver if the variable is sensitive, or flows into a
+        // receiver in the child module.
         for child in tree.nodes()[node].children() {
             let called = &tree.nodes()[child];
             let inner = sources_of(child);
@@ -109,8 +114,9 @@ impl SecretSources {
             );
         }
         for block in module.resources().iter().chain(module.providers()) {
-            // The provider calls the `value` of each `aws_ssm_parameter` sensitive, also if it is
-            // only the name of the stage. So the sources of a sensitive argument count as pieces.
+            // The provider marks the `value` of every `aws_ssm_parameter` as sensitive, even if it
+            // is just the stage name. The sources of a sensitive argument are therefore treated as
+            // pieces.
             for (argument, path) in list_sensitive_arguments(block) {
                 receivers.push((argument, Some(block), path, true));
             }
@@ -131,24 +137,26 @@ impl SecretSources {
         search.found
     }
 
-    /// Marks the secret parts in the value of a variable or a local as sensitive.
+    /// Marks the secret parts of a variable's or local's value as sensitive.
     pub(super) fn hide_in_symbol(&self, symbol: &ModuleSymbol, value: Value) -> Value {
         hide(value, self.symbols.get(symbol))
     }
 
-    /// Marks the secret parts in the value of the expression at a location as sensitive.
+    /// Marks the secret parts of an expression's value as sensitive. The expression is identified
+    /// by its location.
     pub(super) fn hide_in_expression(&self, expression: &Location, value: Value) -> Value {
         hide(value, self.expressions.get(expression))
     }
 }
 
-/// Whether a `variable` or `output` block is sensitive or ephemeral. A block with a syntax error
-/// counts too.
+/// Whether a `variable` or `output` block is sensitive or ephemeral. A block with a syntax error is
+/// assumed to be.
 fn is_secret(receiver: &MergedBlock) -> bool {
     receiver.secret_mark().is_sensitive()
 }
 
-/// The arguments that the provider calls sensitive, each with the path to the secret in its value.
+/// Lists a block's arguments that the provider marks as sensitive, each with the path to the secret
+/// within its value.
 fn list_sensitive_arguments(block: &MergedBlock) -> Vec<(Argument<'_>, SecretPath)> {
     let mut found = Vec::new();
     let sensitive = block
@@ -164,8 +172,8 @@ fn list_sensitive_arguments(block: &MergedBlock) -> Vec<(Argument<'_>, SecretPat
     found
 }
 
-/// Collects the arguments at a path of the provider's schema. Its first names can be nested blocks.
-/// The names after that of the argument are the path to the secret in its value.
+/// Collects the arguments that match a path in the provider's schema. Leading segments may name
+/// nested blocks, and any segments after the argument's name locate the secret within its value.
 fn collect_arguments<'a>(
     file: &'a Arc<ConfigFile>,
     body: &Body,
@@ -181,7 +189,8 @@ fn collect_arguments<'a>(
             file,
             value: attribute.value.clone(),
         };
-        // Nested attributes are in one object, or in a list of objects.
+        // Nested attributes may be written as a single object or as a list of objects, so cover
+        // both.
         if !keys.is_empty() {
             found.push((argument.clone(), [&[None], &keys[..]].concat()));
         }
@@ -195,7 +204,7 @@ fn collect_arguments<'a>(
         if nested.is_dynamic() {
             let count = found.len();
             collect_arguments(file, &nested.body, &[&["content"], rest].concat(), found);
-            // The secret can come from any part of the collection.
+            // The secret may come from any part of the `for_each` collection.
             if found.len() > count {
                 collect_arguments(file, &nested.body, &["for_each"], found);
             }
@@ -214,25 +223,25 @@ fn hide(value: Value, paths: Option<&Vec<SecretPath>>) -> Value {
     paths.fold(value, |value, path| value.hidden_at(path))
 }
 
-/// The file of an expression, and the block that gives it `each`.
+/// The file that contains an expression, and the block whose `for_each` defines `each` there.
 type Context<'a> = (&'a ConfigFile, Option<&'a MergedBlock>);
 
-/// The walk from the receivers of one module back to their sources.
+/// Traces one module's secret-receiving arguments back to the variables and locals that they use.
 ///
-/// Its methods pass on `is_piece`, which is true if the value may be only a part of the secret, as
-/// `var.stage` is in `"${var.stage}-${local.word}"`.
+/// The methods pass along `is_piece`, which is true if the value may be just part of the secret,
+/// like `var.stage` in `"${var.stage}-${local.word}"`.
 struct SourceSearch<'a> {
     module: &'a Module,
-    /// The arguments that get a secret.
+    /// The locations of the arguments that receive a secret.
     receivers: Vec<Location>,
     found: SecretSources,
-    /// The variables and locals that wait for `follow_symbols`, each with its path and `is_piece`.
+    /// The variables and locals queued for `follow_symbols`, each with its path and `is_piece`.
     pending: Vec<(ModuleSymbol, SecretPath, bool)>,
 }
 
 impl SourceSearch<'_> {
-    /// Records each pending symbol as a source, unless it is an openly used piece. The definition
-    /// of a local is followed too, which can add further symbols.
+    /// Records each pending symbol as a source, unless it is just a piece of a secret and is also
+    /// used in a non-secret argument. Following a local's definition may queue more symbols.
     fn follow_symbols(&mut self) {
         let mut seen = FxHashSet::default();
         while let Some(next) = self.pending.pop() {
@@ -240,7 +249,8 @@ impl SourceSearch<'_> {
                 continue;
             }
             let (symbol, path, is_piece) = next;
-            // In "${var.stage}-${local.word}", the stage is no secret if it also names resources.
+            // In `"${var.stage}-${local.word}"`, the stage isn't secret if it is also used in
+            // resource names.
             if is_piece && path.is_empty() && self.is_used_openly(&symbol) {
                 continue;
             }
@@ -256,7 +266,7 @@ impl SourceSearch<'_> {
         }
     }
 
-    /// Whether the symbol also reaches an argument that is no secret.
+    /// Whether `symbol` also flows into an argument that isn't secret.
     fn is_used_openly(&self, symbol: &ModuleSymbol) -> bool {
         let (root, name) = match symbol {
             ModuleSymbol::Variable(name) => ("var", name),
@@ -268,7 +278,7 @@ impl SourceSearch<'_> {
             let is_receiver = |it: &Location| it.path == used.path && it.span.contains(used.span);
             let file = self.module.files.iter().find(|file| file.path == used.path);
             let is_open = |file: &Arc<ConfigFile>| {
-                // The validation of a variable shows nothing.
+                // A use in a variable's validation doesn't expose the value.
                 file.block_at(used.span.start)
                     .is_some_and(|it| it.keyword != "variable")
                     && (file.attribute_at(used.span.start))
@@ -278,11 +288,11 @@ impl SourceSearch<'_> {
         })
     }
 
-    /// Follows the part at `path` of an expression to its sources. It records the expressions on
-    /// the way, and adds each variable and local to `pending`.
+    /// Traces the part of `expression` at `path` back to its sources, recording the subexpressions
+    /// along the way and adding variables and locals to `pending`.
     ///
-    /// A selection makes the path longer: `local.db.word` leads to `[word]` in `local.db`. A
-    /// written object makes it shorter: `[word]` in `{ word = var.a }` leads to all of `var.a`.
+    /// Attribute or index access extends the path: `local.db.word` leads to `[word]` in `local.db`.
+    /// An object literal shortens it: `[word]` in `{ word = var.a }` leads to all of `var.a`.
     fn follow(
         &mut self,
         context: Context,
@@ -322,7 +332,7 @@ impl SourceSearch<'_> {
                 self.follow(context, source, &literal(key), is_piece)
             }
             ExpressionKind::Parenthesis(inner) => self.follow(context, inner, path, is_piece),
-            // Either result can be the secret, but the condition is no part of it.
+            // Either branch may be the secret, but the condition isn't part of it.
             ExpressionKind::Conditional(parts) => {
                 for choice in &parts[1..] {
                     self.follow(context, choice, path, is_piece);
@@ -352,7 +362,8 @@ impl SourceSearch<'_> {
                     self.follow(context, child, path, is_piece);
                 }
             }
-            // Any other expression builds a new value, so each entire operand is a piece.
+            // Any other expression computes a new value, so each operand as a whole is a piece of
+            // the secret.
             _ => {
                 for child in expression.children() {
                     self.follow(context, child, &[], true);
@@ -361,7 +372,7 @@ impl SourceSearch<'_> {
         }
     }
 
-    /// Follows an entry or an element, unless `path` selects another one.
+    /// Follows an object entry or tuple element, unless `path` selects a different key.
     fn follow_child(
         &mut self,
         context: Context,
@@ -378,8 +389,8 @@ impl SourceSearch<'_> {
     }
 }
 
-/// Whether the value of an expression is that of its children, as in `"${local.word}"` or
-/// `try(a, b)`.
+/// Whether an expression passes its operands through with their structure intact, as
+/// `"${local.word}"` and `try(a, b)` do.
 fn passes_value(expression: &Expression) -> bool {
     match &expression.kind {
         ExpressionKind::Template(template) => {

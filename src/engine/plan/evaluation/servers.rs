@@ -1,4 +1,5 @@
-//! Finds the server of each resource from the endpoints of its provider configuration.
+//! Determines whether each resource lives in its provider's own cloud or on another server, based
+//! on the custom endpoints in its provider configuration.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -7,8 +8,8 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "logs" }
 //! ```
 //!
-//! This bucket has the same ARN as a bucket `logs` in AWS. Only its server shows that it is another
-//! object.
+//! This bucket has the same ARN as an AWS bucket named `logs`. Without knowing its server, we would
+//! mistake the two for the same object.
 
 use gantrycd_identity::{CLOUDS, ProviderRules, Server};
 use gantrycd_inputs::config::ProviderRef;
@@ -24,6 +25,8 @@ use super::blocks::ServingBlock;
 use super::defaults::Evaluations;
 use super::instances::InstanceId;
 
+/// Finds the server of each resource instance in `rows`. Variable defaults are used only if the
+/// server is unknown without them and they can be trusted for this stack.
 pub(crate) fn find_servers(
     tree: &ModuleTree,
     evaluations: &Evaluations,
@@ -67,7 +70,7 @@ fn may_set_endpoints(tree: &ModuleTree) -> bool {
 
 struct ServerFinder<'a> {
     evaluation: &'a Evaluation<'a>,
-    /// The value of the blocks with endpoints, by the reference to their provider in a module.
+    /// Caches the evaluated endpoint blocks for each provider reference in a module instance.
     endpoints: FxHashMap<(InstanceId, ProviderRef), Value>,
 }
 
@@ -80,7 +83,8 @@ impl<'a> ServerFinder<'a> {
         }
     }
 
-    /// Finds the server that has the object of a row. Returns `None` if it is unknown.
+    /// Finds the server that hosts a resource instance's object, or returns `None` if it is
+    /// unknown.
     fn find(&mut self, row: &ResolvedRow) -> Option<Server> {
         let evaluation = self.evaluation;
         let address = row.planned_address();
@@ -93,7 +97,8 @@ impl<'a> ServerFinder<'a> {
         let service = (rules.service)(&address.resource_type, identity.map(|it| &*it.id))?;
         let (instance, configurations) = match evaluation.resource_at(address) {
             Some(block) => (block.module_instance, vec![evaluation.provider_of(&block)?]),
-            // A row without a block may have had any configuration.
+            // Without a block, the resource may have used any provider configuration, so they must
+            // all agree.
             None => (InstanceId::ROOT, evaluation.root_configurations(provider)?),
         };
         let keyword = rules.block?;

@@ -1,7 +1,8 @@
-//! Applies the limits to one stack, and records where it exceeds them.
+//! Enforces the limits on evaluating one stack, such as its number of instances and the files it
+//! may read, and records where they were exceeded.
 //!
-//! For example, `count = 1000000000` must not freeze the editor. The instances of that block become
-//! unknown, and its location is kept for the report.
+//! For example, `count = 1000000000` must not freeze the editor. The block's instances become
+//! unknown instead, and its location is saved so that it can be reported.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ use crate::model::ExceededLimits;
 
 use super::{Evaluation, InstanceId};
 
-/// Shared by the evaluations that plan one stack.
+/// The budget and limit violations shared by all evaluations that plan one stack.
 #[derive(Default)]
 pub(super) struct StackLimits {
     budget: Budget,
@@ -31,23 +32,25 @@ impl Evaluation<'_> {
         &self.limits.budget
     }
 
-    /// The limits that the evaluations of the stack have exceeded.
+    /// Returns and clears the limits exceeded by any of the stack's evaluations.
     pub(crate) fn take_exceeded_limits(&self) -> ExceededLimits {
-        // No expression reports a refusal that follows the last one.
+        // If the budget ran out after the last expression was evaluated, nothing has reported it
+        // yet.
         if let Some(limit) = self.budget().take_exceeded() {
             self.report_stack_limit(limit);
         }
         self.limits.exceeded.take()
     }
 
-    /// Records a limit for which no single expression is to blame.
+    /// Records an exceeded limit that can't be attributed to a single expression.
     pub(crate) fn report_stack_limit(&self, limit: Limit) {
         if let Some(location) = self.stack.location() {
             self.report_limit(limit, InstanceId::ROOT, location);
         }
     }
 
-    /// Records that a limit makes the code at a location in a module instance unknown.
+    /// Records that the code at `location` is unknown because it exceeds `limit`. Only the first
+    /// location is kept for each limit.
     pub(crate) fn report_limit(&self, limit: Limit, instance: InstanceId, location: Location) {
         if limit == Limit::EvaluationDepth {
             self.count_truncation();
@@ -60,21 +63,22 @@ impl Evaluation<'_> {
         });
     }
 
-    /// Reports the limit that caused the budget's last refusal, if there was one.
+    /// If the budget has refused any work since the last report, records the exceeded limit at
+    /// `location`.
     pub(crate) fn report_refusal(&self, instance: InstanceId, location: impl FnOnce() -> Location) {
         if let Some(limit) = self.budget().take_exceeded() {
             self.report_limit(limit, instance, location());
         }
     }
 
-    /// Whether a function may read a file, or list a directory.
+    /// Whether file functions may read the file or list the directory at `path`.
     pub(super) fn may_read(&self, path: &Path) -> bool {
         let boundary = (self.limits.boundary).get_or_init(|| self.stack.file_boundary());
         boundary.contains(path, &self.stack.overlay)
     }
 
-    /// Records that a function in the file `reader` has asked for a path that it may not read. The
-    /// path itself is not kept, because it can come from a sensitive value.
+    /// Records that a function call in the file `reader` tried to access a disallowed path. The
+    /// path itself isn't stored, because it may be derived from a sensitive value.
     pub(super) fn report_outside_read(&self, instance: InstanceId, reader: &Arc<Path>) {
         let location = Location::new(reader, Span::empty_at(0));
         let editable = (self.tree).editable_location(self.module_node(instance), location);
@@ -86,7 +90,8 @@ impl Evaluation<'_> {
         self.limits.outside_readers.take()
     }
 
-    /// Returns the value if it fits within the limits, and otherwise an unknown value.
+    /// Charges a value against the budget and returns it, or returns an unknown value if it doesn't
+    /// fit.
     pub(super) fn keep(&self, value: Value) -> Value {
         if self.budget().keep(&value) {
             value
@@ -95,7 +100,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Counts new instances. Returns false if the stack would have too many.
+    /// Adds `count` to the stack's instance total. Returns `false` and leaves the total unchanged
+    /// if that would exceed the limit.
     pub(crate) fn add_instances(&self, count: usize) -> bool {
         let total = self.instance_count.get().saturating_add(count);
         let fits = self.budget().check(Limit::Instances, total);

@@ -1,6 +1,8 @@
-//! Evaluates an argument or the instances of a block of a planned stack.
+//! Entry points for one-off questions about a stack that has already been planned, such as the
+//! `bucket` of `aws_s3_bucket.logs` or how many instances a block has.
 //!
-//! Other crates use it for single questions, such as the `bucket` of `aws_s3_bucket.logs`.
+//! A planned `Stack` doesn't keep its evaluator, so each function here creates a fresh `Evaluation`
+//! for callers in other crates.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::ResourceId;
@@ -10,7 +12,8 @@ use crate::model::Stack;
 
 use super::Evaluation;
 
-/// The value of an argument at each address. `None` where the stack does not have it.
+/// Evaluates the argument `name` at each address. Yields `None` where the resource isn't declared
+/// or doesn't set the argument.
 pub fn argument_values<'a>(
     stack: &'a Stack,
     addresses: impl IntoIterator<Item = &'a Address>,
@@ -26,16 +29,18 @@ pub fn argument_values<'a>(
     })
 }
 
-/// The value of an argument, or of the nested blocks with this name.
+/// Evaluates a resource's argument or nested blocks called `name`. Returns `None` if the resource
+/// isn't declared.
 pub fn argument_or_blocks_value(stack: &Stack, address: &Address, name: &str) -> Option<Value> {
     let evaluation = Evaluation::new(stack.tree.as_ref()?, &stack.input_variables, stack);
     Some(evaluation.argument_or_blocks(&evaluation.resource_at(address)?, name))
 }
 
-/// The number of instances that a resource block declares. `None` if it is unknown.
+/// Counts a resource block's instances across all instances of its module. Returns `None` if the
+/// number is unknown.
 pub fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
-    // The user may have overridden a default, so a remote state may have instances that were not
-    // read.
+    // Don't trust variable defaults here. The user may have overridden them, so a remote state that
+    // we haven't read may contain other instances.
     let inputs = if stack.completeness.state.is_partial()
         && stack
             .rows_of_resource(id)

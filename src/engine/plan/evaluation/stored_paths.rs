@@ -1,8 +1,9 @@
-//! Lets a stored package seem to be where `init` would install it. So `path.module` has the value
-//! that Terraform gives it, and still leads to the files of the package.
+//! Maps between the directory where `terraform init` would install a remote module and the
+//! directory that holds our own download of it (its *package*). This lets `path.module` evaluate as
+//! it does in Terraform, while file functions still find the module's files.
 //!
-//! For example, a downloaded module `vpc` calls `file("${path.module}/policy.json")`. That path is
-//! `.terraform/modules/vpc/policy.json`, but the file is read from our own download.
+//! For example, if the remote module `vpc` calls `file("${path.module}/policy.json")`, the path
+//! evaluates to `.terraform/modules/vpc/policy.json`, but the file is read from our download.
 
 use std::path::{Path, PathBuf};
 
@@ -12,8 +13,8 @@ use gantrycd_inputs::project::{ModuleTree, NodeId};
 
 const INSTALL_DIRECTORY: &str = ".terraform/modules";
 
-/// The directory in which `init` would install the module of a remote call, relative to the root
-/// module. `None` unless the module is in a stored package.
+/// Returns the directory where `init` would install a remote module, relative to the root module.
+/// Returns `None` unless the module comes from one of our downloads.
 pub(super) fn install_path(tree: &ModuleTree, node: NodeId) -> Option<String> {
     let directory = &tree.nodes()[node].module.directory;
     let below = relative(package_root(directory)?, directory);
@@ -21,7 +22,8 @@ pub(super) fn install_path(tree: &ModuleTree, node: NodeId) -> Option<String> {
     Some(clean_path(&format!("{INSTALL_DIRECTORY}/{key}/{below}")))
 }
 
-/// The stored file or directory that `init` would install at an absolute path.
+/// Translates an absolute path under `.terraform/modules` to the corresponding path in our
+/// download, if there is one.
 pub(super) fn stored_path(tree: &ModuleTree, path: &Path) -> Option<PathBuf> {
     let path = normalize(path);
     let installed = tree.root_module().directory.join(INSTALL_DIRECTORY);

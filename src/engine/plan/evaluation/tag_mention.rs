@@ -1,7 +1,8 @@
-//! Finds out whether the configuration of a stack can set a gantrycd tag.
+//! Cheaply determines whether a stack's configuration could set a gantrycd tag, such as
+//! `gantrycd:resource-identity`, which overrides a resource's identity.
 //!
-//! Most stacks have no key such as `"gantrycd:resource-identity"` in their code or variables, and
-//! decode no file that could have one. Most of their tags then need no evaluation.
+//! Most stacks don't mention these tags in their code or variables, and don't decode a data file
+//! that might contain one. The planner can then skip evaluating most of their tags.
 
 use gantrycd_inputs::config::mentions_gantrycd_tag;
 use gantrycd_inputs::project::{InputVariables, ModuleTree};

@@ -1,4 +1,5 @@
-//! Finds the resources that `replace_triggered_by` names.
+//! Resolves `replace_triggered_by` to the resource instances and attributes that it refers to, so
+//! that the planner can predict the replacements it causes.
 //!
 //! ```hcl
 //! resource "aws_instance" "web" {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The trigger of `web[1]` is the `id` of `aws_ebs_volume.data[1]`. So a new volume replaces that
-//! instance, although none of its arguments changes.
+//! `web[1]` is triggered by the `id` of `aws_ebs_volume.data[1]`. Replacing that volume therefore
+//! replaces `web[1]` too, even though none of its own arguments change.
 
 use gantrycd_identity::{InstanceKey, Mode};
 use gantrycd_inputs::config::ConfigFile;
@@ -20,8 +21,8 @@ use crate::model::TRIGGER;
 use super::{BlockInstance, BlockInstances, Evaluation, SourceAttribute, is_repeated};
 
 impl Evaluation<'_> {
-    /// The resource instances, each with the path of its attribute. `None` if one of them is
-    /// unknown.
+    /// Lists the resource instances in a resource's `replace_triggered_by`, each with the
+    /// referenced attribute path. Returns `None` if any of them can't be resolved.
     pub(crate) fn find_triggers(&self, resource: &BlockInstance) -> Option<Vec<SourceAttribute>> {
         let mut triggers = Vec::new();
         let Some(argument) = resource.block.lifecycle(TRIGGER) else {
@@ -37,8 +38,8 @@ impl Evaluation<'_> {
         Some(triggers)
     }
 
-    /// Splits a reference into its names and evaluated keys: `[aws_x, web, 0, id]` for
-    /// `aws_x.web[count.index].id`.
+    /// Splits a reference into its names and evaluated keys. For example,
+    /// `aws_x.web[count.index].id` becomes `[aws_x, web, 0, id]` in the first instance.
     fn list_steps(
         &self,
         resource: &BlockInstance,
@@ -77,8 +78,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Finds the resource instances that the steps of a reference name. A reference without a key
-    /// stands for all instances of its block.
+    /// Resolves the steps of a reference to resource instances. A reference without an instance key
+    /// covers all instances of its block.
     fn find_instances(
         &self,
         resource: &BlockInstance,

@@ -1,10 +1,9 @@
-//! Explains why the value of a tag is unknown: collects the references that cause it.
+//! Explains why a value is unknown by collecting the references responsible. For
+//! `"${local.team}-${var.env}"`, a hover can then point out that `var.env` has no value.
 //!
-//! For `"${local.team}-${var.env}"`, a hover can then say that `var.env` has no value.
-//!
-//! If a reference is unknown for a reason of its own, such as a variable without a value, it gets a
-//! mark. The evaluator passes the mark to every value that depends on the reference. The list may
-//! be incomplete, so an empty list proves nothing.
+//! Each reference that is a root cause, such as an unset variable, is assigned a numbered mark,
+//! which the evaluator propagates to every value derived from it. A result's marks thus identify
+//! its causes. The list may be incomplete, so an empty list doesn't prove anything.
 
 use gantrycd_base::text::Span;
 use gantrycd_inputs::config::MergedBlock;
@@ -16,17 +15,18 @@ use super::instances::is_repeated;
 use super::scope::EvaluationScope;
 use super::{Evaluation, OutputSource};
 
-/// The maximum length of the list.
+/// The maximum number of references reported for one value.
 const MAX_REFERENCES: usize = 5;
 
 impl Evaluation<'_> {
-    /// From now on, collects the references that make values unknown. This costs time, so it is
-    /// only for explanations.
+    /// Starts collecting the references that make values unknown. This slows down evaluation, so it
+    /// is reserved for explanations.
     pub(crate) fn collect_unknown_references(&self) {
         self.unknown_references.replace(Some(Vec::new()));
     }
 
-    /// The collected references that gave a value its marks.
+    /// Returns the collected references that correspond to a value's `marks`, sorted and limited to
+    /// [`MAX_REFERENCES`].
     pub(crate) fn unknown_references(&self, marks: Marks) -> Vec<UnknownReference> {
         let collected = self.unknown_references.borrow();
         let collected = collected.as_deref().unwrap_or_default();
@@ -39,7 +39,8 @@ impl Evaluation<'_> {
 }
 
 impl EvaluationScope<'_> {
-    /// Collects a reference and returns its mark. Equal references have the same mark.
+    /// Records an unknown reference and returns its mark, which is the same for equal references.
+    /// Returns no mark if collection is off or the reference isn't the root cause.
     pub(super) fn collect_reference(&self, root: &str, names: &[&str], span: Span) -> Marks {
         if self.evaluation.unknown_references.borrow().is_none() {
             return Marks::default();
@@ -60,8 +61,8 @@ impl EvaluationScope<'_> {
         }))
     }
 
-    /// The reference and why it is unknown. `None` if the reference itself is not the cause, as in
-    /// a cycle.
+    /// Determines why a reference is unknown. Returns `None` if the reference isn't itself the
+    /// cause, as in a cycle.
     fn find_reason(&self, root: &str, names: &[&str], span: Span) -> Option<UnknownReference> {
         let evaluation = self.evaluation;
         let instance = evaluation.instance_data(self.instance);

@@ -1,7 +1,9 @@
-//! Describes the way from a source to the argument that gets its value.
+//! Describes how a value travels from its source, such as another resource's ID, to the argument
+//! that uses it. The search in `value_sources` builds a [`Flow`] as it descends into an expression,
+//! so that callers can tell where in the argument a dependency ends up and how certain it is.
 //!
-//! In `{ vpc = aws_vpc.main.id }`, the id certainly arrives under the key `vpc`. In
-//! `var.is_new ? aws_vpc.main.id : null` with an unknown variable, it may not arrive at all.
+//! In `{ vpc = aws_vpc.main.id }`, the ID definitely ends up under the key `vpc`. In
+//! `var.is_new ? aws_vpc.main.id : null` with an unknown variable, it may not be used at all.
 
 use std::rc::Rc;
 
@@ -9,29 +11,32 @@ use gantrycd_identity::InstanceKey;
 
 #[derive(Clone, Default)]
 pub(crate) struct Flow {
-    /// The keys of the objects and lists that are written around the source, the outermost first.
+    /// The keys of the object and list literals that enclose the source, outermost first.
     pub keys: Vec<InstanceKey>,
-    /// The number of `keys` outside of the first expression that builds a new shape.
+    /// The number of `keys` that lie outside the first reshaping expression, such as `flatten`.
+    /// Later keys don't describe the argument's final value.
     reshaped_at: Option<usize>,
-    /// Set if only a part of the source arrives, as in `split(",", a)[0]`. It has the known keys.
+    /// Set if only part of the source is used, as in `split(",", a)[0]`. Holds the selecting keys
+    /// that are known.
     pub selection: Option<Vec<InstanceKey>>,
-    /// Whether the argument may get another value in its place.
+    /// Whether the argument may end up with another value instead of the source.
     pub is_uncertain: bool,
-    /// Whether a template file gets the source. It may take only a part of it.
+    /// Whether the source is passed to a template file, which may use just part of it.
     pub is_in_template: bool,
-    /// The text of a template file, if the next key is one of its variables.
+    /// The contents of a template file, set while the next key names one of the template's
+    /// variables.
     template: Option<Rc<str>>,
 }
 
 impl Flow {
-    /// The keys that lead to the source in the value of the argument, as far as they are known.
+    /// The known prefix of the keys that lead to the source within the argument's value.
     pub(crate) fn position(&self) -> &[InstanceKey] {
         self.reshaped_at
             .and_then(|end| self.keys.get(..end))
             .unwrap_or(&self.keys)
     }
 
-    /// The way from an entry or an element. `None` stands for an unknown key.
+    /// Descends into an object entry or list element. `key` is `None` if it is unknown.
     pub(super) fn below(&self, key: Option<InstanceKey>) -> Self {
         let mut flow = if key.is_some() {
             self.clone()
@@ -39,16 +44,17 @@ impl Flow {
             self.reshaped()
         };
         if let (Some(text), Some(InstanceKey::Name(variable))) = (flow.template.take(), &key) {
-            // Several templates often share one map of variables.
+            // Templates often share one map of variables, so this template may not use the
+            // variable.
             flow.is_uncertain |= !text.contains(variable.as_str());
         }
         flow.keys.extend(key);
-        // The selection may take another entry.
+        // An enclosing selection may pick a different entry.
         flow.is_uncertain |= self.selection.is_some();
         flow
     }
 
-    /// The way through an expression that builds a new shape, such as `flatten`.
+    /// Descends through an expression that changes the value's structure, such as `flatten`.
     pub(super) fn reshaped(&self) -> Self {
         Self {
             reshaped_at: Some(self.position().len()),
@@ -56,7 +62,8 @@ impl Flow {
         }
     }
 
-    /// The way from the collection of a loop that keeps the keys, but builds new values.
+    /// Descends into the collection of a `for` expression that keeps the keys but builds new
+    /// values.
     pub(super) fn reshaped_below_keys(&self) -> Self {
         Self {
             reshaped_at: self.reshaped_at.or(Some(self.keys.len() + 1)),
@@ -64,7 +71,7 @@ impl Flow {
         }
     }
 
-    /// The way through an expression that takes only a part of its operand, such as `slice`.
+    /// Descends through an expression that selects part of its operand, such as `slice`.
     pub(super) fn selected(&self, keys: &[InstanceKey]) -> Self {
         let mut flow = self.reshaped();
         flow.selection
@@ -73,7 +80,8 @@ impl Flow {
         flow
     }
 
-    /// The way from the variables of a template file. `text` is `None` if that cannot be read.
+    /// Descends into the variables passed to `templatefile`. `text` is the template's contents, or
+    /// `None` if it can't be read.
     pub(super) fn through_template(&self, text: Option<&str>) -> Self {
         Self {
             is_in_template: true,

@@ -1,4 +1,6 @@
-//! Finds the resources and data sources that supply the unknown parts of an argument.
+//! Traces an argument back to its *sources*: the known values and the resource or data source
+//! attributes that it is built from. This reveals dependencies even when the argument's value is
+//! unknown until the apply.
 //!
 //! ```hcl
 //! data "aws_subnet" "a" { tags = { Name = "a" } }
@@ -6,11 +8,11 @@
 //! resource "aws_lb" "web" { subnets = local.subnets }
 //! ```
 //!
-//! `subnets` consists of one known text and the `id` of `data.aws_subnet.a`. So the load balancer
-//! needs the subnet that the data source finds, although its id is unknown.
+//! `subnets` consists of one known string and the `id` of `data.aws_subnet.a`. The load balancer
+//! therefore depends on whichever subnet the data source finds, even though we don't know its ID.
 //!
-//! The result is complete: an expression that is not followed counts as another source. The search
-//! goes on beside it, so that it lists all known parts.
+//! Nothing is dropped silently: an expression that can't be followed sets `has_other_source`, and
+//! the search continues with its siblings so that the known parts are still listed.
 
 mod expressions;
 mod references;
@@ -34,57 +36,64 @@ use crate::model::QueryCache;
 
 use super::{BlockInstance, Evaluation, EvaluationScope, Flow, InstanceId, Repetition};
 
-/// Everything that an argument is made of.
+/// The values and attributes that an argument is built from.
 #[derive(Default)]
 pub(crate) struct ValueSources {
-    /// After the limit, it also has the partly known values that were not searched.
+    /// The fully known parts. If the search was truncated, this also includes the partly known
+    /// values that it didn't finish.
     pub known: Vec<Rc<SourceValue>>,
     pub attributes: Vec<SourceAttribute>,
-    /// The references that lead to no definition, such as an unset variable: the root, then the
-    /// keys.
+    /// References that couldn't be followed to a definition, such as an unset variable. Each is
+    /// stored as its root name followed by its keys.
     pub open_references: Vec<(Vec<InstanceKey>, Flow)>,
-    /// Whether the search has ended at its limit.
+    /// Whether the search stopped early because it reached its step limit.
     pub is_truncated: bool,
-    /// Whether it also needs an unset variable, an unread module, the time or the like.
+    /// Whether the argument also depends on something that couldn't be traced, such as an unset
+    /// variable, an unread module or the current time.
     pub has_other_source: bool,
-    /// Whether a template or a function may build new texts from these parts.
+    /// Whether a template or function may build new strings from the sources, instead of passing
+    /// them through unchanged.
     pub is_transformed: bool,
 }
 
-/// The value of an expression. Each instance of a block can lead to one large map, so they share
-/// it.
+/// The value of an expression. It is shared because every instance of a block may refer to the same
+/// large map.
 pub(crate) struct SourceValue {
     pub value: Value,
-    /// The results that follow from the value alone.
+    /// Caches results that depend on nothing but this value.
     pub query_cache: QueryCache,
 }
 
-/// The values that need neither `each` nor `count`, by module instance and code.
+/// Caches the values of expressions that use neither `each` nor `count`, keyed by module instance
+/// and expression.
 pub(super) type SourceValues = RefCell<FxHashMap<(InstanceId, SourceCode), Rc<SourceValue>>>;
 
+/// Identifies an expression in [`SourceValues`].
 #[derive(PartialEq, Eq, Hash)]
 pub(super) enum SourceCode {
-    /// Many blocks can have one reference, such as `local.sites`.
+    /// The source text of an attribute access such as `local.sites`, so that all blocks using it
+    /// share one entry.
     Text(CompactString),
-    /// The address of a file, and a span in it.
+    /// The file's address in memory, and the expression's span within the file.
     Location(usize, Span),
 }
 
-/// A part of a resource or a data source that only its provider knows.
+/// An attribute of a resource or data source whose value comes from the provider.
 pub(crate) struct SourceAttribute {
     pub address: Address,
-    /// The attribute, followed by the keys in it. Empty for the whole object.
+    /// The attribute name followed by the keys within it. Empty if the whole object is referenced.
     pub path: Vec<InstanceKey>,
     pub flow: Flow,
 }
 
 impl SourceAttribute {
-    /// Empty for the whole object.
+    /// The top-level attribute name, or an empty string if the whole object is referenced.
     pub(crate) fn attribute(&self) -> &str {
         split_name(&self.path).map_or("", |(name, _)| name)
     }
 
-    /// Whether it is a name or an id of the object, and so lasts as long as that object.
+    /// Whether the attribute is the object's name or ID, and is therefore valid for as long as the
+    /// object exists.
     pub(crate) fn names_object(&self) -> bool {
         let resource_type = &self.address.resource_type;
         let name = self.attribute();
@@ -108,14 +117,14 @@ impl SourceAttribute {
 }
 
 impl Evaluation<'_> {
-    /// The sources of an argument or of nested blocks. `path` can continue in them:
-    /// `metadata.name`.
+    /// Finds the sources of an argument or of nested blocks. `path` may name an argument inside a
+    /// nested block, as in `metadata.name`.
     pub(crate) fn find_sources(&self, resource: &BlockInstance, path: &str) -> ValueSources {
         self.search_sources(resource, path, false)
     }
 
-    /// Finds the sources of an argument, and goes on into the arguments of a data source that only
-    /// builds a text, such as a policy or a script.
+    /// Like `find_sources`, but continues into the arguments of data sources that merely render a
+    /// document, such as a policy or script.
     pub(crate) fn find_sources_through_templates(
         &self,
         resource: &BlockInstance,
@@ -124,7 +133,7 @@ impl Evaluation<'_> {
         self.search_sources(resource, path, true)
     }
 
-    /// The sources of all expressions in a module.
+    /// Lists the resource and data source attributes used by any expression in a module.
     pub(crate) fn find_module_sources(&self, node: NodeId) -> Vec<SourceAttribute> {
         let mut found = Vec::new();
         let instance = self.any_instance(node);
@@ -203,11 +212,11 @@ impl Evaluation<'_> {
     }
 }
 
-/// The surroundings of an expression.
+/// The scope of the expression being searched, and how its value reaches the argument.
 #[derive(Clone, Copy)]
 struct SourceContext<'a> {
     scope: EvaluationScope<'a>,
-    /// The block that gives it `each`.
+    /// The block whose `for_each` defines `each` here.
     block: Option<&'a MergedBlock>,
     flow: &'a Flow,
 }
@@ -223,7 +232,8 @@ impl<'a> SourceContext<'a> {
 }
 
 impl EvaluationScope<'_> {
-    /// Evaluates an expression only once for all instances of a block, unless it needs their keys.
+    /// Evaluates an expression, sharing the result between all instances of a block unless it uses
+    /// `each` or `count`.
     pub(crate) fn evaluate_source(&self, expression: &Expression) -> Rc<SourceValue> {
         let evaluation = self.evaluation;
         let file = self.file;
@@ -262,15 +272,18 @@ impl EvaluationScope<'_> {
     }
 }
 
-/// The walk from one argument back to its sources. Its methods return `None` if they meet another
-/// source. Their `path` has the keys that the enclosing expressions select: it is `[id]` for the
-/// local in `local.network.id`.
+/// The state of the search from one argument back to its sources.
+///
+/// Methods that return `Option<()>` return `None` when they meet something that can't be traced.
+/// Their `path` parameter holds the keys selected by the enclosing expressions: in
+/// `local.network.id`, the local's definition is followed with the path `[id]`.
 struct SourceSearch<'a> {
     evaluation: &'a Evaluation<'a>,
     found: ValueSources,
     steps: usize,
     enters_templates: bool,
-    /// The expressions on the way to the current one, each with its module instance.
+    /// The stack of expressions being followed, each with its module instance. Used to detect
+    /// cycles.
     active: Vec<(InstanceId, *const Expression)>,
 }
 

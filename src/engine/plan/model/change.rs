@@ -1,7 +1,8 @@
-//! The change that the next apply makes to one resource.
+//! Describes what the next apply will do to one resource instance.
 //!
-//! It corresponds to a line of `terraform plan` such as "aws_vpc.main must be replaced", and adds
-//! the identity afterwards and the evidence.
+//! A [`Change`] corresponds to a line of `terraform plan` output, such as "aws_vpc.main must be
+//! replaced". It adds the resource's resulting identity (which cloud object it will manage), so
+//! that it can be compared with other stacks, and the evidence for the change.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -13,71 +14,74 @@ use serde::{Deserialize, Serialize};
 use super::reason::PlanReason;
 use super::replacement::Replacement;
 
-/// The change that the next apply makes to one resource.
+/// The change that the next apply makes to one resource instance.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change {
     pub action: Action,
     pub identity_after: IdentityAfter,
-    /// The result if the apply creates an object, and an object with `identity_after` exists.
+    /// What happens if the apply tries to create an object when one with `identity_after` already
+    /// exists.
     pub on_conflict: Option<OnConflict>,
     pub evidence: ChangeEvidence,
 }
 
-/// The action of the next apply on the object of a resource, or on an output.
+/// What the next apply does to a resource's object or to an output.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// The object stays in the stack, and no change is known.
+    /// The stack keeps the object, with no known change.
     Keep,
-    /// The object stays in the stack, and gets other settings.
+    /// The object is updated in place.
     Update,
-    /// The object stays in the stack, and gets another name.
+    /// The object is renamed in place.
     Rename,
     Create,
-    /// The stack starts to manage an object that exists.
+    /// The stack starts managing an existing object.
     Import,
-    /// The object is destroyed, and the stack creates a new one at the same address.
+    /// The object is destroyed, and a new one is created at the same resource address.
     Replace,
     Destroy,
-    /// The object stays, but the stack no longer manages it.
+    /// The object is removed from the state without being destroyed.
     Forget,
-    /// The configuration or the tool that applies it is not known well enough.
+    /// We don't know enough about the configuration, or about whether Terraform or OpenTofu applies
+    /// it.
     Unknown,
 }
 
 /// The identity of a resource after the next apply.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum IdentityAfter {
-    /// As recorded, or no change is certain.
+    /// The identity is the same as in the state, or at least isn't known to change.
     Unchanged,
     Changed(Result<Identity, NoIdentity>),
-    /// The resource will get another id, which is unknown before the apply.
+    /// The resource will have a new ID that is unknown until the apply.
     UnknownId,
-    /// For a data source: it will read another object. `None` if that object is unknown.
+    /// The data source will read a different object. Holds `None` if that object is unknown.
     Reads(Option<Identity>),
-    /// The resource will not exist, or no longer belong to this stack.
+    /// The resource will no longer exist, or will no longer belong to this stack.
     Gone,
 }
 
-/// The source of a change.
+/// How we know about a [`Change`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ChangeEvidence {
-    /// It is predicted from the configuration and the state.
+    /// The change is predicted from the configuration and the state.
     Prediction(PlanReason),
-    /// It is predicted with the table of a provider, which can be wrong for some values.
+    /// The change is predicted from a provider's table of arguments that force replacement, which
+    /// may be wrong for some values.
     Table(Arc<Replacement>),
-    /// A real plan has it, or leaves the resource alone.
+    /// The change, or the absence of one, comes from a saved Terraform plan.
     Plan(PlanEvidence),
 }
 
-/// The cause that a real plan gives for a change.
+/// The reason for a change, as reported by a saved Terraform plan.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct PlanEvidence {
-    /// A clause after "because". The deletions of `-destroy` have none.
+    /// A clause that can follow "because". Deletions in a `-destroy` plan have none.
     pub(crate) cause: Option<ArcStr>,
 }
 
 impl Action {
-    /// The verb for the action, and its name in JSON output.
+    /// The action as a verb, which is also its name in JSON output.
     pub fn as_str(self) -> &'static str {
         match self {
             Action::Keep => "keep",
@@ -92,7 +96,7 @@ impl Action {
         }
     }
 
-    /// The verb after the name of a stack.
+    /// The verb form to use after a stack's name, such as "destroys".
     pub fn third_person(self) -> &'static str {
         match self {
             Action::Keep => "keeps",
@@ -107,7 +111,7 @@ impl Action {
         }
     }
 
-    /// Whether the recorded object no longer exists under its name afterwards.
+    /// Whether the object in the state will no longer exist under its current name.
     pub fn removes_object(self) -> bool {
         match self {
             Action::Destroy | Action::Replace | Action::Rename => true,
@@ -122,7 +126,7 @@ impl Action {
 }
 
 impl Change {
-    /// The reason of a predicted change.
+    /// The reason for a predicted change, or `None` if the change comes from a saved plan.
     pub fn reason(&self) -> Option<PlanReason> {
         match &self.evidence {
             ChangeEvidence::Prediction(reason) => Some(*reason),
@@ -131,7 +135,7 @@ impl Change {
         }
     }
 
-    /// The reason for a replacement. `None` unless the change rests on the table of a provider.
+    /// The details of a replacement, if it was predicted from a provider's table.
     pub fn replacement(&self) -> Option<&Arc<Replacement>> {
         match &self.evidence {
             ChangeEvidence::Table(replacement) => Some(replacement),
@@ -154,7 +158,7 @@ impl Change {
 }
 
 impl ChangeEvidence {
-    /// The cause of a destruction, a replacement or a new name, as a clause after "because".
+    /// Explains a destruction, replacement or rename in a clause that can follow "because".
     pub fn describe_cause(&self) -> Option<String> {
         match self {
             ChangeEvidence::Prediction(reason) => reason.describe_cause(),

@@ -1,6 +1,8 @@
 //! The evaluated tags of resources and provider blocks.
 //!
-//! A gantrycd tag in the `tags` of a resource wins over one in `default_tags` of its provider.
+//! Two gantrycd tags can override a resource's identity: the identity tag sets its ID, and the
+//! realm tag sets the namespace for that ID. Either may appear in the resource's own `tags` or in
+//! its provider's `default_tags`, and the resource's own tag takes precedence.
 
 use std::sync::Arc;
 
@@ -16,19 +18,19 @@ use super::tags::{SectionTags, Tag};
 #[derive(Clone, Debug)]
 pub struct ResourceConfig {
     pub resource_id: ResourceId,
-    /// Its row, if it has one.
+    /// The instance's row in the planned stack, if it has one.
     pub row: Option<RowId>,
-    /// The spelling of its tags.
+    /// The names that the provider uses for tag attributes and gantrycd tag keys.
     pub scheme: &'static TagScheme,
-    /// The resource's own tags.
+    /// The tags set on the resource itself, excluding provider defaults.
     pub own_tags: Arc<SectionTags>,
-    /// The gantrycd tags in `tag` blocks, which have no effect.
+    /// The gantrycd tags written in `tag` blocks, where they have no effect.
     pub block_tags: Box<[(&'static str, Tag)]>,
     pub provider: Arc<ServingProvider>,
 }
 
 impl ResourceConfig {
-    /// The identity tag that counts: its own before the default one.
+    /// The effective identity tag: the resource's own, or else the provider's default.
     pub fn identity_tag(&self) -> &Tag {
         if self.own_tags.identity.is_absent() {
             &self.provider.default_tags.identity
@@ -37,7 +39,8 @@ impl ResourceConfig {
         }
     }
 
-    /// The gantrycd tags in its `tags` argument and in its tag blocks, with their keys.
+    /// Iterates over the gantrycd tags in the resource's `tags` argument and `tag` blocks, along
+    /// with their keys.
     pub fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
         let in_blocks = self.block_tags.iter().map(|(key, tag)| (*key, tag));
         self.own_tags
@@ -46,7 +49,7 @@ impl ResourceConfig {
             .chain(in_blocks)
     }
 
-    /// The realm tag that counts: its own before the default one.
+    /// The effective realm tag: the resource's own, or else the provider's default.
     pub fn realm_tag(&self) -> &Tag {
         if self.own_tags.realm.is_absent() {
             &self.provider.default_tags.realm
@@ -61,24 +64,24 @@ impl ResourceConfig {
 pub struct ProviderConfig {
     pub module_node: NodeId,
     pub block: BlockRef,
-    /// The spelling of its tags.
+    /// The names that the provider uses for tag attributes and gantrycd tag keys.
     pub scheme: &'static TagScheme,
     pub default_tags: Arc<SectionTags>,
     pub ignored_tags: Arc<IgnoredTags>,
-    /// Its first endpoint that is an emulator.
+    /// The first of the block's endpoints that points to an emulator, and its location.
     pub emulator: Option<(Arc<str>, Location)>,
-    /// The full source of the provider, if it is known.
+    /// The provider's fully qualified source address, if known.
     pub source: Option<Arc<str>>,
 }
 
-/// The provider configuration that serves a resource.
+/// The tag settings of the provider configuration that a resource uses.
 #[derive(Debug)]
 pub struct ServingProvider {
     pub default_tags: Arc<SectionTags>,
-    /// `None` for the default configuration without a block.
+    /// The provider block, or `None` for an implicit default configuration.
     pub block: Option<BlockRef>,
-    /// Its `ignore_tags`.
+    /// The provider's `ignore_tags` settings.
     pub ignored_tags: Arc<IgnoredTags>,
-    /// The full source of the provider, if it is known.
+    /// The provider's fully qualified source address, if known.
     pub source: Option<Arc<str>>,
 }

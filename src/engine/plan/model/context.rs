@@ -1,7 +1,9 @@
-//! The part of a stack that exists before it is planned.
+//! Everything we know about a stack before predicting its next apply.
 //!
-//! It has the modules, the variables and the state, and knows whether Terraform or OpenTofu applies
-//! them, and with which provider versions.
+//! A [`StackContext`] wraps the stack's modules, variables and state, and lazily determines its
+//! *toolchain*: whether Terraform or OpenTofu applies it, and with which provider versions. It also
+//! caches facts derived from the state's rows (resource instances), so that they survive edits to
+//! the configuration.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -23,34 +25,37 @@ use smallvec::SmallVec;
 
 use super::query_cache::QueryCache;
 
-/// The inputs of a stack, and the facts that follow from its state and its tool alone.
+/// A stack's inputs, plus cached facts that depend just on its state and toolchain.
 #[derive(Clone, Debug)]
 pub struct StackContext {
     pub input: StackInput,
-    /// The rows of the state. The workspace shares that state, so it must not keep them unpacked.
+    /// The resource instances in the state. This is a private copy, so that unpacking them doesn't
+    /// keep them in memory in the state that the workspace shares.
     pub(crate) records: RecordedRows,
-    /// The tag support of the types in the state.
+    /// What the state reveals about each resource type's support for tags.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
-    /// The results that follow from the state alone, so that an edit leaves them valid.
+    /// Caches results that depend only on the state, and therefore remain valid after an edit.
     pub(crate) state_query_cache: Arc<QueryCache>,
-    /// Read when a result first depends on it, also a result of a copy.
+    /// Read from disk the first time a result depends on it, and shared with clones of this
+    /// context.
     toolchain: Arc<OnceLock<Toolchain>>,
-    /// By the name of the cloud, as far as they were needed.
+    /// Provider versions by cloud name, filled in on demand.
     provider_versions: Arc<Mutex<FxHashMap<&'static str, ProviderVersion>>>,
 }
 
-/// The value on which all rows of a provider agree, as far as it was needed.
+/// For each provider and placement part (such as the region), the value that all its resource
+/// instances in the state agree on. Filled in on demand.
 type StatePlacement = Mutex<FxHashMap<(&'static str, PlacementPart), Option<Arc<str>>>>;
 
-/// A recorded row that shows whether its type takes tags.
+/// A resource instance in the state that shows whether its type supports tags.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum TagObservation {
     Taken { record: RowId },
     NotTaken { record: RowId },
 }
 
-/// The fields of the input can be used like those of the context.
+/// Exposes the fields of `StackInput` directly on the context.
 impl Deref for StackContext {
     type Target = StackInput;
 
@@ -60,7 +65,8 @@ impl Deref for StackContext {
 }
 
 impl StackContext {
-    /// Creates the context. It shares the facts from `before` an edit if the state is the same.
+    /// Creates a context. `before` is the context from before an edit, and its cached facts are
+    /// reused if the state hasn't changed.
     pub(crate) fn new(input: StackInput, before: Option<&Self>) -> Self {
         let before = before.filter(|it| input.has_same_state(it));
         let observed_types = before.map(|it| it.observed_types.clone());
@@ -81,7 +87,8 @@ impl StackContext {
         }
     }
 
-    /// A context that serves only to evaluate expressions. It does not load the rows of the state.
+    /// Creates a cheaper context that is only suitable for evaluating expressions. Unlike `new`,
+    /// this doesn't unpack the state.
     pub(crate) fn without_observed_types(input: StackInput) -> Self {
         Self {
             records: input.temporary_records(),
@@ -94,7 +101,7 @@ impl StackContext {
         }
     }
 
-    /// Sets a toolchain that was read earlier.
+    /// Uses a previously read toolchain instead of reading it again.
     pub(crate) fn with_toolchain(self, toolchain: &Toolchain) -> Self {
         Self {
             toolchain: Arc::new(toolchain.clone().into()),
@@ -106,7 +113,8 @@ impl StackContext {
         self.toolchain.get_or_init(|| self.read_toolchain())
     }
 
-    /// The version that the next apply uses. `None` for a type of no cloud.
+    /// Returns the provider version that the next apply will use for a resource type, or `None` if
+    /// the provider has no `ReplacementTable`.
     pub(crate) fn provider_version(&self, resource_type: &str) -> Option<ProviderVersion> {
         let table = ReplacementTable::for_type(resource_type)?;
         let rules = ProviderRules::for_type(resource_type);
@@ -120,7 +128,8 @@ impl StackContext {
         )
     }
 
-    /// The arguments that can replace an object at this address, with the provider in use.
+    /// Lists the arguments that can force replacement of the resource at `address`, given the
+    /// provider version in use.
     pub(crate) fn list_compared_arguments(
         &self,
         address: &Address,
@@ -130,7 +139,8 @@ impl StackContext {
             .filter_map(|it| it.in_version(|| self.provider_version(&address.resource_type)))
     }
 
-    /// The arguments that can replace the object of a row, each with its recorded values.
+    /// Lists the arguments that can force replacement of a resource instance, each with the digests
+    /// of its values in the state.
     pub(crate) fn list_recorded_arguments(
         &self,
         row: &StateRow,
@@ -141,49 +151,54 @@ impl StackContext {
         })
     }
 
-    /// Starts the digest of values that other stacks read. It stays equal after most edits of the
-    /// code. A value can be a password from a variable, so the digest covers all variables: like
-    /// the key of the stack in the cache, it confirms only a guess of all of them.
+    /// Starts a digest for values that other stacks read, such as outputs. Its seed is unaffected
+    /// by most code edits.
+    ///
+    /// A value may be a password taken from a variable, so the digest is seeded with all of the
+    /// stack's variables. As with the stack's cache key, it can then only confirm a guess of every
+    /// variable at once.
     pub fn start_value_digest(&self) -> DigestBuilder {
         let mut builder = DigestBuilder::default();
         builder.add((self.id, self.input_variables.digest()));
         builder
     }
 
-    /// The tool that applies the stack. `None` if only `PATH` decides.
+    /// Whether Terraform or OpenTofu applies this stack, or `None` if that just depends on `PATH`.
     pub fn tool(&self) -> Option<StackTool> {
         self.toolchain().tool
     }
 
-    /// Whether the results so far are valid for the toolchain that the files name now.
+    /// Whether the results so far are still valid for the toolchain on disk, because it is
+    /// unchanged or was never consulted.
     pub fn suits_current_toolchain(&self) -> bool {
         let used = self.toolchain.get();
         used.is_none_or(|used| *used == self.read_toolchain())
     }
 
-    /// The recorded row. `None` for a row that the next apply will create.
+    /// Returns a row's entry in the state, or `None` if the next apply will add the row.
     #[inline]
     pub fn record(&self, row: RowId) -> Option<&RecordedRow> {
         self.records.get(row.index())
     }
 
-    /// The rows of the state. This call unpacks all of them. See
-    /// [`Stack::temporary`](super::Stack::temporary).
+    /// Iterates over the resource instances in the state. This unpacks all of them, so consider
+    /// calling it on [`Stack::temporary`](super::Stack::temporary).
     pub fn records(&self) -> std::slice::Iter<'_, RecordedRow> {
         self.records.unpack_all().iter()
     }
 
-    /// The recorded rows with their ids.
+    /// Like `records`, but also yields each `RowId`.
     pub fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
         (0..).map(RowId::new).zip(self.records())
     }
 
-    /// Whether an ignore comment opts out a resource.
+    /// Whether an ignore comment opts the resource out of having an identity.
     pub fn is_ignored(&self, resource_id: Option<ResourceId>) -> bool {
         resource_id.is_some_and(|id| self.resource(id).base().is_opted_out())
     }
 
-    /// The `import` blocks that may name an address, in its module and in those above it.
+    /// Lists the `import` blocks that may target `address`, from its own module and the modules
+    /// above it.
     pub fn imports_of(&self, address: &Address) -> Vec<BlockRef> {
         let blocks = self
             .tree
@@ -193,7 +208,8 @@ impl StackContext {
     }
 }
 
-/// Finds a row for each resource type that shows whether the type takes tags.
+/// Finds, for each resource type, an instance in the state that shows whether the type supports
+/// tags. An instance with `tags_all` takes precedence over one without.
 fn observe_types(records: &[RecordedRow]) -> FxHashMap<ArcStr, TagObservation> {
     let mut observed = FxHashMap::default();
     for (record, RecordedRow { row, .. }) in (0..).map(RowId::new).zip(records) {

@@ -1,7 +1,9 @@
-//! The cluster or server of a provider configuration.
+//! Identifies the cluster or server that a provider configuration connects to. For providers that
+//! aren't scoped to a cloud account, two stacks can only manage the same object if they use the
+//! same endpoint.
 //!
-//! For `provider "kubernetes"`, that is the cluster behind `host`, or the one that the setting
-//! `scopes` names.
+//! For `provider "kubernetes"`, the endpoint is the cluster behind `host`, or the one named in the
+//! `scopes` setting.
 
 use std::sync::Arc;
 
@@ -9,21 +11,24 @@ use super::ScopeKey;
 
 #[derive(Clone, PartialEq, Debug)]
 pub enum Endpoint {
-    /// Has the text for keys, and the proof.
+    /// The endpoint is identified. Holds the string used to compare resources across stacks, and
+    /// where it came from.
     Known(Arc<str>, EndpointProof),
-    /// The block has no address, or a private one.
+    /// The provider block has no address, or a private one that doesn't identify a server.
     Unnamed,
-    /// The address is an unknown value.
+    /// The address can't be evaluated.
     Unknown,
-    /// The user sets its scope to `null`.
+    /// The user has set the scope to `null`.
     TurnedOff,
 }
 
+/// How a known [`Endpoint`] was determined.
 #[derive(Clone, PartialEq, Debug)]
 pub enum EndpointProof {
-    /// Has the value in `scopes`.
+    /// The `scopes` setting names the endpoint with this value.
     Setting(Arc<str>),
-    /// Has the resource whose address the provider block uses, with its stack.
+    /// The provider block takes its address from a resource, such as a cluster. Holds a description
+    /// of that resource and its stack.
     Object(Box<str>),
     Url,
     Default,
@@ -32,7 +37,7 @@ pub enum EndpointProof {
 /// The endpoint of one resource.
 pub struct ResourceEndpoint {
     pub endpoint: Endpoint,
-    /// The setting that would declare it.
+    /// The `scopes` key that the user could add to declare the endpoint.
     pub missing_scope: Option<ScopeKey>,
 }
 

@@ -1,7 +1,9 @@
-//! The data files, variables and limits that the plan of a stack has used.
+//! Records what happened while a stack was evaluated: which data files it decoded, which variables
+//! it lacked and which limits it exceeded. Later stages use this to locate findings and to explain
+//! what couldn't be checked.
 //!
-//! For example, it has the file behind `yamldecode(file("sites.yaml"))`, and `env` if a name needed
-//! `var.env` and found no value.
+//! For example, a [`Footprint`] contains the file behind `yamldecode(file("sites.yaml"))`, and
+//! lists `env` if a resource name needed `var.env` but the variable had no value.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -14,34 +16,35 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Footprint {
-    /// The decoded YAML files. Findings can be located in them.
+    /// The decoded YAML files, kept so that findings can point into them.
     pub data_files: DataFiles,
-    /// The root variables that a result needed, and that have no known value.
+    /// The root variables that were needed but have no known value.
     pub unset_variables: BTreeSet<Box<str>>,
-    /// The files in which a function asks for a path outside of the repository.
+    /// The files containing a function call that tried to access a path outside the repository.
     pub outside_readers: BTreeSet<Arc<Path>>,
     pub exceeded_limits: ExceededLimits,
 }
 
-/// Where a stack mentions gantrycd.
+/// Whether a stack mentions gantrycd in a way that could set one of its tags.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) enum TagMention {
-    /// Most tags need no evaluation.
+    /// The stack doesn't mention gantrycd, so most tags don't need to be evaluated.
     #[default]
     None,
-    /// Only in comments and unused locals. The checks of ignore comments need the tags.
+    /// The only mentions are in comments and unused locals. The checks on ignore comments still
+    /// need the evaluated tags.
     WithoutEffect,
-    /// An expression or an input variable mentions a gantrycd tag, or a data file may have one.
+    /// An expression or input variable mentions a gantrycd tag, or a data file may contain one.
     InCode,
 }
 
-/// The saved text of each data file, by its absolute path.
+/// The contents of each data file as saved on disk, keyed by absolute path.
 pub type DataFiles = BTreeMap<Arc<Path>, Source>;
 
 /// The first location at which a stack exceeds each limit.
 pub type ExceededLimits = BTreeMap<Limit, Location>;
 
-/// The result of a search in one stack. It is complete only if `limits` is empty.
+/// The result of searching one stack, which is incomplete if any `limits` were exceeded.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Limited<T> {
     pub found: T,

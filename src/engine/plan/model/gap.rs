@@ -1,7 +1,8 @@
-//! The reasons why a resource is not compared with other stacks.
+//! The reasons why a resource couldn't be compared with other stacks, which we call *gaps*.
 //!
-//! For example, its module is not downloaded, or its name needs an unset variable. `check` reports
-//! such gaps, so that an unchecked resource does not look clean.
+//! For example, the resource's module hasn't been downloaded, or its name depends on an unset
+//! variable. `check` reports gaps as "not checked", so that an unchecked resource isn't mistaken
+//! for one without problems.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,81 +14,87 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::ScopeKey;
 
-/// Why resources are not compared, or why their next apply is unknown.
+/// Why some resources couldn't be compared, or why their next apply can't be predicted.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum GapReason {
     NoState,
-    /// The state is outdated, or a part of it is missing.
+    /// The state is outdated or incomplete.
     OldState,
-    /// An older release stored the state, without the ids that its resources mention.
+    /// The state was cached by an older release, without the IDs that its resources refer to.
     UnknownUses,
-    /// An older release stored the state, without the digests of the arguments that replace
-    /// objects.
+    /// The state was cached by an older release, without the digests of the arguments that force
+    /// replacement.
     UnknownReplacements,
-    /// The stack has a state, but its directory has no configuration.
+    /// The stack has state, but its directory contains no configuration.
     NoConfiguration,
-    /// A remote module is not downloaded, or the download is another version.
+    /// A remote module hasn't been downloaded, or the download is of a different version.
     ModuleNotInstalled,
-    /// The source of a module is unknown, or its directory is missing or excluded.
+    /// A module's source is unknown, or its directory is missing or excluded.
     ModuleNotFound,
-    /// The source of a module is a path into the download of another call.
+    /// A module's source is a path inside another module call's download.
     ModuleInDownload,
-    /// A file has a syntax error, or cannot be opened.
+    /// A file has a syntax error or can't be opened.
     UnreadableFile,
-    /// A variable file or a backend file cannot be opened.
+    /// A variable file or backend configuration file can't be opened.
     UnreadableValues,
     EncryptedFile,
-    /// Terragrunt may give Terraform other files than those that were read.
+    /// Terragrunt may run Terraform on different files from the ones we read.
     UnitFiles(UnitGap),
-    /// A Terragrunt stack file may have more units than were found.
+    /// A Terragrunt stack file may define more units than we found.
     UnreadUnits,
-    /// A directory with resources is probably applied, but nothing shows that it is a stack.
+    /// A directory with resources is probably applied, but nothing confirms that it is a stack.
     UnnamedStack,
-    /// A directory with resources may be a stack, or a module without a caller.
+    /// A directory with resources could be either a stack or a module that nothing calls.
     StackOrModule,
     EmptySubmodule,
     SparseCheckout,
-    /// Files of another tool define stacks or dependencies.
+    /// Stacks or dependencies are defined in another tool's files, which we don't read.
     UnreadFormat,
-    /// The account, project or subscription of a new resource is unknown, and `scopes` can name it.
+    /// A new resource's account, project or subscription is unknown, and can be supplied through
+    /// the `scopes` setting.
     UnknownScope,
-    /// The scope of a new resource is unknown, and only the provider block can name it, for example
-    /// in a called module.
+    /// A new resource's scope is unknown and can only be set in the provider block, for example
+    /// because that block is in a child module.
     UnknownScopeWithoutKey,
-    /// The provider block of a new resource has no `region`.
+    /// A new resource's provider block doesn't set `region`.
     UnknownRegion,
     UnknownZone,
-    /// The cluster, server or organization of a resource is unknown.
+    /// A resource's cluster, server or organization is unknown.
     UnknownEndpoint,
     /// A name, `count` or `for_each` is unknown.
     UnknownValue,
-    /// The id of a new resource needs the default of a variable, which the pipeline may override.
+    /// A new resource's ID depends on a variable default that the pipeline may override.
     UnconfirmedDefault,
-    /// The next apply may replace an object that another stack needs.
+    /// The next apply may replace an object that another stack depends on.
     MayReplace,
-    /// A block with a pending import sets an argument that the import may not read.
+    /// A resource that is about to be imported sets an argument that the import may not populate.
     UnconfirmedImport,
-    /// An apply removes or reshapes an output, and it is unknown whether a reader then fails.
+    /// An apply removes an output or changes its structure, and we can't tell whether a downstream
+    /// stack will fail as a result.
     UnknownRead,
-    /// An apply removes an object, and an unknown argument of another stack may have its id.
+    /// An apply removes an object, and an unknown argument in another stack may contain its ID.
     UnknownId,
-    /// An apply removes a parent, and a state hides the name of a parent of that type as sensitive.
+    /// An apply removes a parent object, such as a DNS zone, and a resource may be inside it, but
+    /// its state marks the parent's name as sensitive.
     HiddenParent,
-    /// The change under review deletes a stack without a state, so some of its ids are unknown.
+    /// The change under review deletes a stack whose state isn't available, so some of its IDs are
+    /// unknown.
     DeletedStack,
-    /// A gantrycd tag has an error, so that the resource has no identity.
+    /// A gantrycd tag is invalid, which leaves the resource without an identity.
     InvalidTag,
     UnsupportedProvider,
-    /// The state names its provider without a source.
+    /// The state refers to the provider by name, without a source address.
     LegacyProvider,
-    /// No rule gives the type an identity or a key, or predicts the id of a new object.
+    /// We have no rule that identifies or compares resources of this type, or that predicts a new
+    /// object's ID.
     NoRule,
-    /// A plan or a search has ended at a limit.
+    /// Planning or searching the stack was cut short by a limit.
     Limit,
 }
 
 impl GapReason {
-    /// Whether an argument of the provider block closes the gap, and no setting does.
+    /// Whether the fix is to set an argument in the provider block, because no setting can supply
+    /// the value.
     pub fn needs_provider_argument(self) -> bool {
         matches!(
             self,
@@ -95,8 +102,8 @@ impl GapReason {
         )
     }
 
-    /// Whether the gap is there with or without an edit, as a missing state is. The other gaps
-    /// concern one pending change.
+    /// Whether the gap comes from the project's setup and exists regardless of edits, like missing
+    /// state. The other gaps concern a specific pending change.
     pub fn is_of_setup(self) -> bool {
         !matches!(
             self,
@@ -110,7 +117,7 @@ impl GapReason {
         )
     }
 
-    /// Whether a current state closes it.
+    /// Whether fetching the current state would close the gap.
     pub fn needs_state(self) -> bool {
         matches!(
             self,
@@ -118,7 +125,8 @@ impl GapReason {
         )
     }
 
-    /// Whether the configuration does not give the id of a resource, which its state would have.
+    /// Whether the gap means that a resource's ID can't be derived from the configuration, although
+    /// its state would contain it.
     pub fn is_of_unknown_id(self) -> bool {
         self.needs_provider_argument()
             || matches!(
@@ -127,7 +135,8 @@ impl GapReason {
             )
     }
 
-    /// Whether blocks were not read, which may be edited, or use an object of another stack.
+    /// Whether the gap means that some blocks weren't read. They may have been edited, or may use
+    /// another stack's objects.
     pub fn hides_code(self) -> bool {
         matches!(
             self,
@@ -141,7 +150,7 @@ impl GapReason {
         )
     }
 
-    /// The name in JSON output. It must never change.
+    /// The reason's name in JSON output. These names are a stable interface and must not change.
     pub fn name(self) -> &'static str {
         match self {
             Self::NoState => "no-state",
@@ -168,7 +177,8 @@ impl GapReason {
             Self::MayReplace => "may-replace",
             Self::UnconfirmedImport => "unconfirmed-import",
             Self::UnknownRead => "unknown-read",
-            // Both say that a block may need a removed object. Only their remedies differ.
+            // Both mean that a block may depend on a removed object, and only their remedies
+            // differ.
             Self::UnknownId | Self::HiddenParent => "unknown-id",
             Self::DeletedStack => "deleted-stack",
             Self::InvalidTag => "invalid-tag",
@@ -188,23 +198,23 @@ impl From<UnitGap> for GapReason {
     }
 }
 
-/// The new instances of one block whose identity is unknown. Some of them may have a row for their
-/// keys.
+/// A block's new instances whose identity is unknown. Some of them may still have a row in the
+/// stack, so that they can be checked for overlaps with other resources.
 #[derive(Clone, Debug)]
 pub(crate) struct UnidentifiedInstances {
     pub block: ResourceId,
-    /// The number of instances, or 1 if they are unknown.
+    /// The number of instances, or 1 if the number is unknown.
     pub count: usize,
-    /// Whether a tag opts out every one of them.
+    /// Whether a tag opts all of the instances out of having an identity.
     pub are_opted_out: bool,
     pub gap: IdentityGap,
 }
 
-/// The reason why the identity of a new resource is unknown.
+/// Why a new resource's identity is unknown.
 #[derive(Clone, Debug)]
 pub(crate) struct IdentityGap {
     pub reason: GapReason,
-    /// The key of `scopes` or the variables that the user can set.
+    /// The `scopes` key or the variables that the user could set to close the gap.
     pub causes: Box<[Box<str>]>,
 }
 
@@ -215,12 +225,14 @@ impl From<GapReason> for IdentityGap {
     }
 }
 
-/// The reasons why the resources of providers without identities have no key, or no certain one.
+/// Why some resources lack a reliable overlap key, the hash used to match conflicting resources
+/// across stacks. This mainly concerns providers without identity rules, for which keys are the
+/// only means of comparison.
 #[derive(Clone, Default, Debug)]
 pub struct KeyGaps {
-    /// `None` if the user turns the comparison off.
+    /// The reason for each affected row, or `None` if the user has turned the comparison off.
     pub(crate) by_row: BTreeMap<RowId, Option<GapReason>>,
     pub missing_scopes: BTreeSet<ScopeKey>,
-    /// The contents of any provider whose state hides the name of their parent.
+    /// Resources of any provider whose state marks their parent's name as sensitive.
     pub(crate) hidden_parents: Vec<(RuleId, Address)>,
 }

@@ -1,4 +1,4 @@
-//! The tags that `ignore_tags` of a provider configuration hides from the state.
+//! Models a provider's `ignore_tags` block, which keeps matching tags out of the state.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -6,7 +6,8 @@
 //! }
 //! ```
 //!
-//! No gantrycd tag of this provider's resources reaches the state, so these tags have no effect.
+//! gantrycd reads its tags from the state, so with this configuration they have no effect on any of
+//! the provider's resources.
 //!
 //! See
 //! <https://registry.terraform.io/providers/hashicorp/aws/latest/docs#ignore_tags-configuration-block>.
@@ -21,12 +22,12 @@ use gantrycd_language::eval::{Location, Value, ValueData};
 pub struct IgnoredTags {
     keys: Vec<(Arc<str>, Option<Location>)>,
     prefixes: Vec<(Arc<str>, Option<Location>)>,
-    /// Whether it may have unknown entries.
+    /// Whether the lists may contain further entries that couldn't be evaluated.
     may_have_more: bool,
 }
 
 impl IgnoredTags {
-    /// Reads the arguments `keys` and `key_prefixes`.
+    /// Builds the lists from the evaluated `keys` and `key_prefixes` arguments.
     pub(crate) fn new(keys: &Value, prefixes: &Value) -> Self {
         let mut may_have_more = false;
         let mut texts = |value: &Value| {
@@ -56,7 +57,7 @@ impl IgnoredTags {
         }
     }
 
-    /// The entry that certainly hides a tag, with its location.
+    /// Returns the first known entry that matches the tag `key`, along with its location.
     pub fn matching_entry(&self, key: &str) -> Option<(&str, Option<&Location>)> {
         let keys = self.keys.iter().filter(|(entry, _)| **entry == *key);
         let prefixes = self
@@ -67,12 +68,12 @@ impl IgnoredTags {
         entry.map(|(text, location)| (&**text, location.as_ref()))
     }
 
-    /// Whether it may hide a tag.
+    /// Whether the tag `key` may be ignored, either by a known entry or by an unknown one.
     pub fn may_ignore(&self, key: &str) -> bool {
         self.may_have_more || self.matching_entry(key).is_some()
     }
 
-    /// Whether it may hide one of the two gantrycd tags.
+    /// Whether the identity tag or the realm tag may be ignored.
     pub fn may_ignore_gantrycd_tags(&self) -> bool {
         self.may_ignore(IDENTITY_TAG) || self.may_ignore(REALM_TAG)
     }

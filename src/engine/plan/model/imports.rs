@@ -1,7 +1,8 @@
-//! The `import` blocks of a stack that no apply has carried out yet.
+//! A stack's `import` blocks that haven't been applied yet, and the damage they may do.
 //!
-//! An import can do harm: if the `resource` block has another `cidr_block` than the imported VPC,
-//! the same apply replaces that VPC.
+//! An import isn't necessarily harmless. If the `resource` block's `cidr_block` differs from that
+//! of the VPC being imported, the same apply replaces the VPC. An argument that the provider can't
+//! read back during an import can have the same effect, or can overwrite a secret.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,38 +12,41 @@ use gantrycd_identity::{Address, UnreadArgument};
 #[derive(Clone, Default, Debug)]
 pub struct PendingImports {
     pub by_address: BTreeMap<Address, PendingImport>,
-    /// Whether a block has further instances, whose addresses are unknown.
+    /// Whether some `import` block has additional instances whose addresses are unknown.
     pub(crate) is_partial: bool,
 }
 
 #[derive(Clone, Default, Debug)]
 pub struct PendingImport {
-    /// The text that names the object. `None` if it is unknown.
+    /// The import ID, or `None` if it is unknown.
     pub id: Option<Arc<str>>,
-    /// Why the block does not fit the imported object, so that the same apply replaces it. It is a
-    /// clause after "because".
+    /// Why the `resource` block doesn't match the imported object, causing the same apply to
+    /// replace it. Phrased as a clause that can follow "because".
     pub replacement: Option<String>,
     pub risks: ImportRisks,
 }
 
-/// The arguments of one block that an import may not read, and that `ignore_changes` lacks.
+/// A block's arguments that an import may leave unpopulated and that `ignore_changes` doesn't
+/// cover.
 #[derive(Clone, Default, Debug)]
 pub struct ImportRisks {
-    /// The worst comes first.
+    /// The arguments that the import is known not to populate, most serious first.
     pub unread: Vec<UnreadUse>,
-    /// Nothing shows that they do harm, and no real import shows that they do not.
+    /// The arguments that aren't known to be harmful, but that no real import has shown to be safe.
     pub unconfirmed: Vec<&'static str>,
 }
 
+/// A configured argument that an import doesn't populate, so that the apply may replace the object
+/// or overwrite a secret.
 #[derive(Clone, Copy, Debug)]
 pub struct UnreadUse {
     pub argument: UnreadArgument,
-    /// Whether both the value and its harm are certain.
+    /// Whether both the argument's value and its harmful effect are certain.
     pub is_certain: bool,
 }
 
 impl PendingImports {
-    /// The imports whose apply replaces the object or overwrites its secret.
+    /// Iterates over the imports whose apply may replace the object or overwrite its secret.
     pub fn harmful(&self) -> impl Iterator<Item = (&Address, &PendingImport)> {
         self.by_address
             .iter()

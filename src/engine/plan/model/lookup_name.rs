@@ -1,7 +1,8 @@
-//! The name by which a data source asks for its object.
+//! The name that a data source looks up, as opposed to the object it found last time.
 //!
-//! `data "aws_sqs_queue" "jobs" { name = "jobs" }` finds any queue with this name, also a new one
-//! that takes the place of the recorded queue.
+//! `data "aws_sqs_queue" "jobs" { name = "jobs" }` finds any queue with that name. Keeping the name
+//! lets us tell whether the lookup still succeeds after another stack destroys the queue or
+//! replaces it with a new one.
 
 use std::sync::Arc;
 
@@ -13,15 +14,17 @@ use serde::{Deserialize, Serialize};
 use super::place::Place;
 use super::uncertainty::Uncertainty;
 
-/// The name or id by which a data source asks for its object after the next apply.
+/// The name or ID that a data source will look up in the next apply.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LookupName {
     pub text: ArcStr,
-    /// The reason why the data source may be gone, may search, or may ask for another object.
+    /// Why the lookup is uncertain: the data source may have been removed, may search by other
+    /// attributes, or may ask for a different object.
     pub uncertainty: Option<Uncertainty>,
-    /// The configured name, if only root variables make it unknown: `${var.env}-pages`.
+    /// The configured name as a template such as `${var.env}-pages`, if its only unknown parts are
+    /// root variables.
     pub template: Option<ArcStr>,
-    /// The place in which it asks.
+    /// Where the lookup happens, such as the account and region.
     pub place: Place,
 }
 
@@ -35,7 +38,8 @@ impl LookupName {
         }
     }
 
-    /// The name or id of the object that a data source has found, in place of an unknown one.
+    /// Falls back to the name or ID of the object that the data source last found, for when the
+    /// configured name is unknown.
     pub(crate) fn uncertain(
         object: &Identity,
         record: Option<&RecordedRow>,
@@ -49,7 +53,8 @@ impl LookupName {
         }
     }
 
-    /// The name of a recorded data source in a stack without configuration.
+    /// Returns the name of the object found by a data source in the state, for a stack whose
+    /// configuration isn't available.
     pub(crate) fn without_configuration(object: &Identity, record: &RecordedRow) -> Arc<Self> {
         Self::uncertain(object, Some(record), Uncertainty::NoConfiguration).into()
     }

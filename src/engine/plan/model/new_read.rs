@@ -1,7 +1,7 @@
-//! A block that asks for an object which the state does not record for it.
+//! Describes a lookup that appears in a stack's configuration but isn't recorded in its state.
 //!
-//! For example, the user adds `data "aws_iam_role" "ci" { name = "ci" }`. No state shows this
-//! dependency yet, but the plan fails if another stack destroys the role.
+//! For example, the user adds `data "aws_iam_role" "ci" { name = "ci" }`. No state reflects this
+//! dependency yet, but the stack's plan will fail if another stack destroys the role.
 
 use std::fmt;
 
@@ -13,27 +13,29 @@ use serde::{Deserialize, Serialize};
 
 use super::uncertainty::Uncertainty;
 
-/// A new or edited data source, or an ephemeral resource. It asks for one object by its name or id.
+/// A new or edited data source, or an ephemeral resource, that looks up one object by name or ID.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct NewRead {
-    /// An ephemeral resource has the mode of a data source here.
+    /// The block's address. Ephemeral resources use `Mode::Data` here.
     pub address: Address,
     pub block: ReadingBlock,
-    /// The row with the object that it has read before the edit.
+    /// The row that records which object the data source read before the edit.
     pub previous: Option<RowId>,
     pub name: ArcStr,
-    /// The id of an object with this name, if its scope is known. A generated part is `?`.
+    /// The ID that an object with this name would have, if the scope (such as the account) is
+    /// known. Generated parts are written as `?`.
     pub id: Option<ArcStr>,
-    /// Whether the name comes from an output of another stack, and so changes with that output.
+    /// Whether the name comes from another stack's output, and therefore changes along with it.
     pub(crate) follows_output: bool,
-    /// The reason why the block may have no instance.
+    /// Why the block may not have an instance at all.
     pub uncertainty: Option<Uncertainty>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum ReadingBlock {
     Data(ResourceId),
-    /// Has the position among the `ephemeral` blocks of the module.
+    /// An ephemeral resource, identified by its module and its index among that module's
+    /// `ephemeral` blocks.
     Ephemeral(NodeId, usize),
 }
 
@@ -57,7 +59,7 @@ impl NewRead {
     }
 }
 
-/// The address as Terraform prints it.
+/// Formats the address the way Terraform prints it.
 impl fmt::Display for NewRead {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.block.data_source().is_some() {

@@ -1,6 +1,8 @@
-//! The change of a resource, with the configuration behind it.
+//! The planner's full result for one resource instance: the predicted `Change`, together with the
+//! evaluated configuration it was derived from.
 //!
-//! With it, an explanation can show the `tags` and `default_tags` that lead to the next identity.
+//! Keeping the configuration lets an explanation show which `tags` and `default_tags` determine the
+//! resource's identity after the next apply.
 
 use gantrycd_identity::StateRow;
 
@@ -14,10 +16,10 @@ pub struct PlannedOutcome {
     pub change: Change,
     /// See [`RowExtras::uncertainty`](super::row_extras::RowExtras::uncertainty).
     pub(crate) uncertainty: Option<Uncertainty>,
-    /// The configuration of the resource, if it was needed.
+    /// The resource's evaluated tags, if the prediction needed them.
     pub config: Option<ResourceConfig>,
-    /// The row with its planned tags, if these decide its identity. Only an explanation has it if
-    /// the tags stay.
+    /// The resource instance as it will appear in the state, if its tags determine its identity.
+    /// When the tags don't change, this is only filled in for explanations.
     pub planned_row: Option<Box<StateRow>>,
 }
 
@@ -34,7 +36,8 @@ impl PlannedOutcome {
         Self::new(Action::Destroy, IdentityAfter::Gone, reason)
     }
 
-    /// An outcome whose action is unknown. Without proof of a change, the recorded identity counts.
+    /// An outcome whose action is unknown. With no proof of a change, the resource keeps the
+    /// identity it has in the state.
     pub(crate) fn unknown(reason: PlanReason, uncertainty: Uncertainty) -> Self {
         Self {
             uncertainty: Some(uncertainty),

@@ -1,4 +1,5 @@
-//! The outputs that a stack has, and those that it reads from other states.
+//! Describes both sides of a dependency through outputs: the outputs that a stack provides, and its
+//! references to other stacks' outputs.
 //!
 //! ```hcl
 //! # network: the state also has the output vpc_id, which the user has renamed.
@@ -8,8 +9,9 @@
 //! locals { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! `StackOutputs` says that the next apply of `network` removes `vpc_id`. An `OutputRead` says that
-//! the plan of `app` fails without it.
+//! Here the [`StackOutputs`] of `network` predict that its next apply removes `vpc_id`, and an
+//! [`OutputRead`] in `app` records that its plan fails without that output. Together they reveal a
+//! breaking change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,72 +28,73 @@ use super::context::StackContext;
 use super::uncertainty::Uncertainty;
 use super::unknown_reference::UnknownReference;
 
-/// A data source that reads the outputs of a known state.
+/// A data source that reads outputs from a state whose address is known.
 #[derive(Clone, Debug)]
 pub struct RemoteState {
-    /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
-    /// follow its references.
+    /// The data source's row, or `None` if the block isn't certain to have an instance. In that
+    /// case it isn't treated as a dependency, but editors can still navigate its references.
     pub row: Option<RowId>,
-    /// The state that it reads.
+    /// The state that the data source reads.
     pub address: StateAddress,
 }
 
-/// The state that one instance of a data source reads.
+/// The state that a data source instance reads, or the reason why we can't tell.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum ReadTarget {
     Known {
         state: StateAddress,
-        /// Whether a sensitive value is part of the address.
+        /// Whether the address includes a sensitive value.
         is_sensitive: bool,
     },
-    /// The arguments do not locate a state.
+    /// The arguments aren't sufficient to locate a state. Includes the unknown references
+    /// responsible.
     Gap(AddressGap, Vec<UnknownReference>),
-    /// The state is known, but not whether the block has an instance.
+    /// The state is known, but the block may have no instances.
     UnknownInstances(Vec<UnknownReference>),
-    /// The block has a syntax error, or the syntax of Terraform 0.11.
+    /// The block has a syntax error or uses Terraform 0.11 syntax.
     Unreadable,
     OutdatedModule,
 }
 
-/// The outputs of a stack's root module.
+/// A stack's root module outputs, and what the next apply does to them.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct StackOutputs {
-    /// The action of the next apply on each declared or recorded output.
+    /// The next apply's action for each output in the configuration or the state.
     pub actions: BTreeMap<ArcStr, Action>,
-    /// The names in `actions` that the state may not have yet, sorted.
+    /// The sorted names from `actions` that may not be in the state yet.
     pub unrecorded: Box<[ArcStr]>,
-    /// Whether the configuration certainly declares no other output.
+    /// Whether we are certain that the configuration declares no other outputs.
     pub is_complete: bool,
-    /// Whether the outputs in the state are known.
+    /// Whether we know which outputs the state contains.
     pub are_recorded: bool,
-    /// For a unit that was read except for one part: that part, and the outputs of all others.
+    /// For a Terragrunt unit that was fully read except for one part, such as a hook: that part,
+    /// and the outputs declared everywhere else.
     pub(crate) partial: Option<Box<(UnreadOutputs, BTreeSet<ArcStr>)>>,
 }
 
-/// A reference to an output of another state.
+/// A reference to an output in another stack's state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OutputRead {
     pub state: Arc<StateAddress>,
     pub name: ArcStr,
-    /// The name without quotes, or the expression that computes it.
+    /// The location of the output's name (without quotes), or of the expression that computes it.
     pub location: Location,
-    /// The whole reference, in the same file.
+    /// The span of the whole reference, in the same file as `location`.
     pub reference: Span,
-    /// Whether the name is written at `location`.
+    /// Whether the name appears literally at `location`.
     pub is_literal: bool,
-    /// Whether the reader's plan certainly fails without the output.
+    /// Whether the downstream stack's plan is certain to fail without the output.
     pub is_required: bool,
-    /// The reason why it is unknown whether the plan fails. `None` if the plan certainly fails or
-    /// certainly does not.
+    /// Why we can't tell whether the plan fails without the output. `None` if we know either way.
     pub uncertainty: Option<Uncertainty>,
-    /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
+    /// Whether Terragrunt substitutes a mock value when the state has no outputs at all.
     pub is_mocked_without_outputs: bool,
-    /// `None` for a reference in a Terragrunt file.
+    /// The module that contains the reference, or `None` if it is in a Terragrunt file.
     pub(crate) module_node: Option<NodeId>,
 }
 
 impl OutputRead {
-    /// The references of a unit to the outputs of its dependencies.
+    /// Lists a Terragrunt unit's references to its dependencies' outputs.
     pub(crate) fn find_in_unit(unit: &Unit) -> impl Iterator<Item = Self> {
         unit.output_reads.iter().map(|read| Self {
             state: Arc::new(StateAddress::Unit(read.directory.to_path_buf())),
@@ -112,14 +115,15 @@ impl OutputRead {
         })
     }
 
-    /// Whether only an unknown `enabled` of its dependency decides if the reader needs the output.
+    /// Whether the output is required provided that its Terragrunt dependency is enabled, and
+    /// `enabled` is unknown.
     pub fn fails_if_enabled(&self) -> bool {
         matches!(self.uncertainty, Some(Uncertainty::UnknownEnabled(_)))
     }
 }
 
 impl StackOutputs {
-    /// Compares the declared outputs with the recorded ones.
+    /// Predicts the action for each output by comparing the configuration with the state.
     pub(crate) fn predict(stack: &StackContext) -> Self {
         let state = stack.state.as_ref();
         let recorded = state.and_then(|state| state.file.outputs.as_deref());
@@ -176,7 +180,7 @@ impl StackOutputs {
         }
     }
 
-    /// The outputs that the state may have after the next apply, sorted.
+    /// The outputs that the state may contain after the next apply, in sorted order.
     pub fn planned(&self) -> impl Iterator<Item = &str> {
         let remaining = self
             .actions
@@ -185,27 +189,28 @@ impl StackOutputs {
         remaining.map(|(name, _)| name.as_str())
     }
 
-    /// The outputs that the next apply removes, sorted.
+    /// The outputs that the next apply removes, in sorted order.
     pub fn removed(&self) -> impl Iterator<Item = &ArcStr> {
         self.actions
             .iter()
             .filter_map(|(name, action)| (*action == Action::Destroy).then_some(name))
     }
 
-    /// Whether the state certainly lacks an output after the next apply.
+    /// Whether the output `name` is certain to be missing from the state after the next apply.
     pub fn will_lack(&self, name: &str) -> bool {
         self.actions
             .get(name)
             .map_or(self.is_complete, |action| *action == Action::Destroy)
     }
 
-    /// The part of a unit that was not read, if no other part declares an output.
+    /// Returns the unread part of a Terragrunt unit, if nothing else declares the output `name`.
     pub fn only_possible_source(&self, name: &str) -> Option<&UnreadOutputs> {
         let (unread, declared) = self.partial.as_deref()?;
         (!declared.contains(name)).then_some(unread)
     }
 
-    /// Whether no file that was read gives the state an output after the next apply.
+    /// Whether the output `name` will be missing after the next apply, judging by the files that we
+    /// could read.
     pub fn seems_to_lack(&self, name: &str) -> bool {
         self.will_lack(name) || self.only_possible_source(name).is_some()
     }

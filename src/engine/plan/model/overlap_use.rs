@@ -1,11 +1,13 @@
-//! The role of a resource in a slot, a list or a parent.
+//! Records a resource's part in a potential *overlap*: a conflict between different resources that
+//! act on the same cloud object. There are three kinds:
 //!
-//! - A slot has room for one resource, such as the policy of a bucket.
-//! - One resource can set a whole list to which others add entries, such as the routes of a table.
-//! - A parent has contents, such as a VPC with its subnets.
+//! - A *slot* can hold just one resource, such as a bucket's policy.
+//! - A *list* can be set as a whole by one resource while others add entries to it, such as a route
+//!   table's routes.
+//! - A *parent* contains other objects, such as a VPC and its subnets.
 //!
-//! Resources of two stacks overlap if their uses have the same key, which is a hash of values such
-//! as the name of the bucket.
+//! Each use has a *key*, a hash of identifying values such as the bucket name. Resources in two
+//! stacks can overlap when their uses have the same key.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -23,42 +25,48 @@ use super::change::Action;
 use super::scopes::KeyScope;
 use super::uncertainty::Uncertainty;
 
-/// One row has a role in one slot, list or parent.
+/// The role that one resource instance plays in one slot, list or parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct OverlapUse {
     pub row: RowId,
     pub key: OverlapKey,
     pub rule: RuleId,
-    /// The action on this use. A row whose key changes destroys one use and creates another.
+    /// What the next apply does to this use. A resource whose key changes destroys one use and
+    /// creates another.
     pub action: Action,
-    /// The effect of the rule, after the arguments that change it.
+    /// The rule's effect, adjusted for any arguments that modify it.
     pub effect: OverlapEffect,
     pub details: Option<Arc<UseDetails>>,
-    /// The reason why the next apply may end a recorded use, although no file shows that. For a
-    /// destroyed slot: the reason why the apply may fill it again. For a new content: the reason
-    /// why it may get another parent.
+    /// Why the prediction may be wrong. For a use in the state, the next apply may remove it even
+    /// though no file shows that. For a slot being emptied, the apply may fill it again. For a new
+    /// resource inside a parent, it may end up in a different parent.
     pub uncertainty: Option<Arc<Uncertainty>>,
 }
 
-/// The parts of a use that most uses lack.
+/// The rarely needed fields of an [`OverlapUse`], stored separately to keep it small.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct UseDetails {
-    /// The entries of a list, or those that a child stands for.
+    /// The entries of a whole list, or the entries that an individual resource contributes.
     pub entries: Box<[ListEntry]>,
-    /// The words for the key of a new use. Those of a recorded use follow from its row.
+    /// A human-readable description of a new use's key. For a use in the state, the description is
+    /// derived from the row instead.
     pub description: Box<str>,
-    /// Set for a slot whose key has a scope, and for any key with a label.
+    /// Set if this is a slot whose key includes a scope (such as an account), or if the key
+    /// includes a user-defined scope label.
     pub scope: Option<KeyScope>,
-    /// Whether a stand-in for the result of a data source was needed. No state has such a key.
+    /// Whether the key contains a placeholder for a data source's result. Keys derived from state
+    /// alone never do.
     pub has_lookup: bool,
-    /// Whether it is a second key of a slot, by which a new resource meets a recorded one.
+    /// Whether this is a slot's alternative key, which lets a new resource match an existing one
+    /// when a value is only known as a data source lookup or a hashed sensitive ID.
     pub is_further_key: bool,
-    /// For a key that ends: whether the object stays, and only gets another name.
+    /// For a key that goes away, whether the object is just renamed instead of destroyed.
     pub is_renamed: bool,
 }
 
 impl OverlapUse {
-    /// A use from the organization index, which stays. `None` if this release lacks its rule.
+    /// Converts a use that another repository published to the organization index, assuming that it
+    /// stays unchanged. Returns `None` if this release doesn't know its rule.
     pub fn from_published(row: RowId, published: &PublishedOverlap) -> Option<Self> {
         let details = (!published.entries.is_empty()).then(|| UseDetails {
             entries: published.entries[..].into(),
@@ -93,34 +101,37 @@ impl OverlapUse {
         self.details.as_ref()?.scope.as_ref()
     }
 
-    /// Whether the key has a label, so that it means nothing to other repositories.
+    /// Whether the key contains a user-defined scope label, which makes it meaningless to other
+    /// repositories.
     pub fn has_label(&self) -> bool {
         self.scope().is_some_and(|it| has_placeholder(&it.scope))
     }
 
-    /// Whether the key has a stand-in for the result of a data source.
+    /// Whether the key contains a placeholder for a data source's result.
     pub(crate) fn has_lookup(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.has_lookup)
     }
 
-    /// Whether it is a second key of a slot, by which a new resource meets a recorded one.
+    /// Whether this is a slot's alternative key, which lets a new resource match an existing one.
     pub fn is_further_key(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_further_key)
     }
 
-    /// Whether the key ends only because its object gets another name.
+    /// Whether the key goes away just because its object is renamed.
     pub fn is_renamed(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_renamed)
     }
 
-    /// Whether both uses are in a slot that resources with their entry can share.
+    /// Whether this is a slot use with the same non-empty entries as `other`, in which case the two
+    /// can share the slot without conflict.
     pub fn has_entry_of(&self, other: &Self) -> bool {
         !self.entries().is_empty()
             && self.role() == OverlapRole::Slot
             && self.entries() == other.entries()
     }
 
-    /// The same use in a realm.
+    /// Returns a copy whose keys are confined to `realm`, so that they don't match keys in other
+    /// realms.
     pub(crate) fn in_realm(&self, realm: &Realm) -> Self {
         let mut used = self.clone();
         used.key = used.key.in_realm(realm);
@@ -132,24 +143,25 @@ impl OverlapUse {
         used
     }
 
-    /// Whether the use starts with the next apply.
+    /// Whether the next apply introduces this use.
     pub fn is_new(&self) -> bool {
         matches!(self.action, Action::Create | Action::Import)
     }
 
-    /// Whether the next apply empties the slot or the list, or deletes the parent or the content.
+    /// Whether the next apply empties the slot or list, or deletes the parent or the contained
+    /// object.
     pub fn is_removal(&self) -> bool {
         self.action == Action::Destroy
             || self.action == Action::Replace && self.role() == OverlapRole::Parent
     }
 
-    /// Whether the stack has the use after its next apply, as far as is known.
+    /// Whether the use still exists after the next apply, as far as we know.
     pub fn stays(&self) -> bool {
         !matches!(self.action, Action::Destroy | Action::Forget)
     }
 }
 
-/// The uses of one row in a list that is sorted by row.
+/// Returns the uses that belong to `row`. `uses` must be sorted by row.
 pub fn overlap_uses_of_row(uses: &[OverlapUse], row: RowId) -> &[OverlapUse] {
     let rest = &uses[uses.partition_point(|used| used.row < row)..];
     &rest[..rest.partition_point(|used| used.row == row)]

@@ -1,7 +1,9 @@
-//! The account and the region within which a plain name means one object.
+//! Defines a [`Place`]: the account and region (or their equivalents) within which a plain name
+//! identifies one object. Comparing places keeps us from linking stacks that merely use the same
+//! name.
 //!
-//! Two queues `jobs` in `eu-west-1` and `us-east-1` are different objects. The name of an IAM role
-//! holds in all regions of its account.
+//! Queues named `jobs` in `eu-west-1` and `us-east-1` are different objects, whereas an IAM role
+//! name refers to the same role in every region of its account.
 
 use std::sync::Arc;
 
@@ -12,23 +14,23 @@ use gantrycd_identity::{
 };
 use serde::{Deserialize, Serialize};
 
-/// The account and the region of an object. A search sees only one of each.
+/// An object's account and region, in that order. A data source lookup only covers one of each.
 pub type ObjectScope = [Option<Arc<str>>; 2];
 
-/// Where a resource is, as far as that is known. Each part is a hash, because each name has a
-/// place.
+/// Where a resource is located, as far as we know. Every name carries a place, so the parts are
+/// hashed to keep it small.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
 pub struct Place {
-    /// Providers that talk to the same server have one value.
+    /// The provider's name. Providers that connect to the same kind of server share one value.
     pub provider: WordHash,
-    /// The alias of its provider block.
+    /// The alias of the provider configuration.
     pub alias: WordHash,
     pub scope: Option<PlaceScope>,
-    /// It is none if it is unknown, or if a name holds in all regions.
+    /// The region. Empty if it is unknown or the name is valid in all regions.
     pub region: WordHash,
-    /// The name of the parent in which a data source asks, such as a namespace. It can be none.
+    /// The name of the parent that a data source looks in, such as a namespace. May be empty.
     pub parent: WordHash,
 }
 
@@ -36,11 +38,11 @@ pub struct Place {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum PlaceScope {
     Id(TextHash),
-    /// The user's word for an unknown id.
+    /// A label that the user chose to represent an unknown ID.
     Label(TextHash),
 }
 
-/// Whether a name means the same object in two places.
+/// Whether a name refers to the same object in two places.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PlaceMatch {
     Same,
@@ -56,14 +58,14 @@ impl Place {
         }
     }
 
-    /// The unknown place of a resource.
+    /// Returns a place in which just the provider is known, derived from the resource type.
     pub(crate) fn for_type(resource_type: &str) -> Self {
         let rules = ProviderRules::for_type(resource_type);
         let (name, _) = resource_type.split_once('_').unwrap_or((resource_type, ""));
         Self::for_provider(rules.endpoint().map_or(name, |_| rules.scope_name()))
     }
 
-    /// Takes the known parts of the account and the region of a new object.
+    /// Fills in the known parts of a new object's account and region.
     pub(crate) fn with_scope(
         mut self,
         resource_type: &str,
@@ -91,7 +93,8 @@ impl Place {
         self.scope.is_some() && !self.region.is_none()
     }
 
-    /// The place of the names of a resource. Those of a role, for example, hold in all regions.
+    /// Adjusts the place for a resource's own names by clearing the region if they are global, as a
+    /// role's name is.
     pub(crate) fn for_own_names(mut self, address: &Address) -> Self {
         let known = ResourceType::find(&address.resource_type);
         let is_regional = if ProviderRules::for_type(&address.resource_type)
@@ -110,8 +113,8 @@ impl Place {
         self
     }
 
-    /// The place in which a block looks for a name. Its parent holds only for objects of its own
-    /// type.
+    /// Adjusts the place for a name that `block` refers to. The block's parent is kept only if the
+    /// name refers to an object of the block's own type.
     pub(crate) fn for_mention(mut self, block: &Address, mention: &Mention) -> Self {
         if !self.parent.is_none()
             && mention
@@ -138,12 +141,14 @@ impl Place {
         }
     }
 
-    /// Whether a data source here has left the place of its `old` object for that of a `new` one.
+    /// Whether a data source in this place can no longer see the `old` object, but may see the
+    /// `new` one.
     pub fn follows(self, old: Self, new: Self) -> bool {
         self.compare(old) == PlaceMatch::Apart && self.compare(new) != PlaceMatch::Apart
     }
 
-    /// Takes an unknown scope from the provider block or the settings.
+    /// Fills in an unknown scope from the entry in `providers` that has the same provider and
+    /// alias.
     pub fn completed_by(mut self, providers: &[Self]) -> Self {
         if self.scope.is_none() {
             let own = providers

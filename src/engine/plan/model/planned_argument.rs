@@ -1,4 +1,5 @@
-//! Turns an argument of a real plan into a value.
+//! Converts an argument from a saved Terraform plan into the evaluator's `Value`, so that provider
+//! rules can treat it like an argument from the configuration.
 //!
 //! An argument that `terraform plan` shows as "(known after apply)" becomes unknown, and a missing
 //! one becomes null.
@@ -6,7 +7,7 @@
 use gantrycd_inputs::state::saved_plan::ChangedObject;
 use gantrycd_language::eval::{Type, Value, json_to_value};
 
-/// An argument as the hooks of providers take it.
+/// Returns a planned object's argument in the form that provider rules expect.
 pub(crate) fn planned_argument(object: &ChangedObject, name: &str) -> Value {
     match object.arguments.get(name) {
         Some(Some(value)) => json_to_value(value),

@@ -1,4 +1,5 @@
-//! Predicts the gantrycd tags that the state will have after the next apply.
+//! Predicts which gantrycd tags a resource will have in the state after the next apply. These tags
+//! override the resource's identity, and they don't always match the configuration.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" {
@@ -7,11 +8,13 @@
 //! }
 //! ```
 //!
-//! The VPC keeps the id `net/main` in spite of the edit. Three steps decide the tags:
+//! Despite the edit, this VPC keeps the ID `net/main`. We model the three steps that determine the
+//! tags:
 //!
-//! 1. The refresh reports every tag of the object as its own, unless it equals a default tag.
-//! 2. The configured tags replace the own ones, except those in `ignore_changes`.
-//! 3. The provider adds the default tags, and hides those in `ignore_tags`.
+//! - First, the refresh reports each of the object's tags in `tags`, unless it equals a default
+//!   tag.
+//! - The configured tags then replace those, except where `ignore_changes` applies.
+//! - Finally, the provider adds the default tags and hides any that match `ignore_tags`.
 
 use arcstr::ArcStr;
 use gantrycd_identity::{RowAttributes, RowTags, StateRow, opts_out};
@@ -28,18 +31,18 @@ struct TagValues {
     all: Option<ArcStr>,
 }
 
-/// `tags` and `tags_all`, or why they are unknown.
+/// The predicted `tags` and `tags_all`, or the reason they are unknown.
 pub(crate) type PlannedTags = Result<(RowTags, RowTags), PlanReason>;
 
 /// An object that the apply updates in place.
 pub(crate) struct UpdatedObject<'a> {
     pub recorded: &'a RowAttributes,
     pub block: &'a MergedBlock,
-    /// Whether one of its tags may be empty, also one that is not gantrycd's.
+    /// Returns whether any of the object's tags may be empty, including tags unrelated to gantrycd.
     pub may_have_empty_tag: &'a dyn Fn() -> bool,
 }
 
-/// One of the two gantrycd tags.
+/// Selects either the identity tag or the realm tag, so that both can share the same logic.
 struct TagSelector {
     key: &'static str,
     configured: fn(&SectionTags) -> &Tag,
@@ -47,7 +50,8 @@ struct TagSelector {
 }
 
 impl ResourceConfig {
-    /// The tags after the next apply. Without `updated`, the object is new.
+    /// Predicts the gantrycd tags after the next apply. `updated` is `None` for a newly created
+    /// object.
     pub(crate) fn planned_tags(&self, updated: Option<&UpdatedObject>) -> PlannedTags {
         let identity = TagSelector {
             key: self.scheme.identity_key,
@@ -61,7 +65,7 @@ impl ResourceConfig {
         };
         let identity = self.planned_tag(&identity, updated)?;
         let realm = match self.planned_tag(&realm, updated) {
-            // The realm of an opted-out resource does not matter.
+            // The realm is irrelevant if the identity tag opts the resource out.
             Err(_) if identity.all.as_deref().is_some_and(opts_out) => TagValues::default(),
             realm => realm?,
         };
@@ -101,7 +105,7 @@ impl ResourceConfig {
         Some(TagValues { own, all })
     }
 
-    /// The recorded values after the refresh.
+    /// Predicts a tag's values after the refresh, or returns `None` if they are unknown.
     fn refreshed_tag(&self, tag: &TagSelector, recorded: &RowAttributes) -> Option<TagValues> {
         let mut own = recorded.tags.as_deref().and_then(tag.recorded);
         let all = own
@@ -121,21 +125,23 @@ impl ResourceConfig {
         let kept = match (keeps_own?, keeps_all?) {
             (false, false) => return configured,
             (true, false) => self.over_default(tag, refreshed()?.own)?,
-            // A new default tag is applied nevertheless if the object has an empty tag.
+            // If the object has an empty tag, a new default tag is applied anyway, so the result is
+            // only known if the default makes no difference.
             (true, true) => refreshed().filter(|values| {
                 self.over_default(tag, values.own.clone()).as_ref() == Some(values)
             })?,
-            // The plan shows a new own value, but the apply may not write it.
+            // The plan shows a new value in `tags`, but the apply may not write it, so the result
+            // is only known if the value is unchanged.
             (false, true) => refreshed()
                 .filter(|values| Some(&values.own) == configured.as_ref().map(|it| &it.own))?,
         };
-        // If tags change and one is empty, the provider applies the configured tags. The recorded
-        // values of other tags are not kept, so it is unknown whether they change.
+        // If any tag changes while one is empty, the provider applies the configured tags. We don't
+        // store the values of non-gantrycd tags, so we can't tell whether any change.
         (Some(&kept) == configured.as_ref() || !(object.may_have_empty_tag)()).then_some(kept)
     }
 }
 
-/// Whether `ignore_changes` covers one key of an attribute. `None` if it is unknown.
+/// Whether `ignore_changes` covers `key` within `attribute`, or `None` if we can't tell.
 fn is_ignored(block: &MergedBlock, attribute: &str, key: &str) -> Option<bool> {
     if block.ignore_changes_entry(attribute, key).is_some() {
         return Some(true);
@@ -145,8 +151,8 @@ fn is_ignored(block: &MergedBlock, attribute: &str, key: &str) -> Option<bool> {
     (!is_unknown).then_some(false)
 }
 
-/// Whether `ignore_changes` of a resource may cover a gantrycd tag: a whole map of tags, or the
-/// tag's entry in it.
+/// Whether a resource's `ignore_changes` may cover a gantrycd tag, through either the whole tag map
+/// or that tag's entry.
 pub fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
     let scheme = resource.tag_scheme();
     resource.may_ignore_changes(&|name, part| {

@@ -1,8 +1,8 @@
-//! Reads of outputs whose state or name is unknown.
+//! Describes reads of other stacks' outputs where the state address or the output name is unknown.
 //!
-//! For example, a stack passes all of `data.terraform_remote_state.network.outputs` to a module. A
-//! rehearsal then shows which outputs it needs: it evaluates the stack with the outputs that
-//! `network` has after its next apply.
+//! For example, a stack may pass all of `data.terraform_remote_state.network.outputs` to a module.
+//! To find out which outputs it really needs, an `OutputSimulation` evaluates it against the
+//! outputs that `network` will have after its next apply.
 
 use std::sync::Arc;
 
@@ -12,14 +12,16 @@ use serde::{Deserialize, Serialize};
 
 use super::uncertainty::Uncertainty;
 
-/// The outputs that a stack may need, although no reference certainly names one of them.
+/// Outputs that a stack may depend on, even though no reference definitely names them.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct PossibleRead {
-    /// The address of the state, with `*` for each unknown part.
+    /// The state address, with `*` for each unknown part.
     pub state: Arc<StateAddress>,
-    /// `None` if all outputs escape as one value.
+    /// The output's name, or `None` if any output may be read, as when they are all passed on as
+    /// one value.
     pub(crate) name: Option<ArcStr>,
-    /// `None` if a rehearsal decides whether the stack needs an output.
+    /// Why the read is uncertain, or `None` if an `OutputSimulation` decides whether an output is
+    /// needed.
     pub uncertainty: Option<Uncertainty>,
 }
 
@@ -32,7 +34,8 @@ impl PossibleRead {
         }
     }
 
-    /// Whether the loss of an output is worth a warning without a rehearsal.
+    /// Whether removing the output `name` from `state` warrants a warning without running a
+    /// simulation.
     pub fn may_read(&self, state: &StateAddress, name: &str) -> bool {
         self.uncertainty.is_some()
             && self.name.as_ref().is_none_or(|own| own == name)

@@ -1,6 +1,7 @@
-//! Keeps the results of slow queries, so that the owner of the results need not know the queries.
+//! A cache for expensive derived results, keyed by their Rust type. A stack or value can hold a
+//! [`QueryCache`] without knowing which queries other modules will run on it.
 //!
-//! For example, the list of the ids in a stack's arguments is built once, for all checks.
+//! For example, the list of IDs in a stack's arguments is built once and then shared by all checks.
 
 use std::any::{Any, TypeId};
 use std::fmt;
@@ -8,12 +9,13 @@ use std::sync::OnceLock;
 
 use elsa::sync::FrozenMap;
 
-/// At most one result of each type. So each query needs a result type of its own.
+/// Stores at most one value per type, so each query needs its own result type.
 #[derive(Default)]
 pub struct QueryCache(FrozenMap<TypeId, Box<dyn Any + Send + Sync>>);
 
 impl QueryCache {
-    /// Runs `query` if this is the first call for its type. It may ask for other answers.
+    /// Returns the cached `T`, running `query` on the first call. `query` may use the cache for
+    /// other types.
     pub fn get_or_init<T: Any + Send + Sync>(&self, query: impl FnOnce() -> T) -> &T {
         let key = TypeId::of::<T>();
         let cell = match self.0.get(&key) {
@@ -24,8 +26,11 @@ impl QueryCache {
         cell.expect("the type is the key").get_or_init(query)
     }
 
-    /// Like [`Self::get_or_init`], for a query that works in parallel. While a thread of the pool
-    /// waits, it takes on other tasks that may need the same answer, so it must hold no lock.
+    /// Like [`Self::get_or_init`], but holds no lock while `query` runs, so it may run more than
+    /// once.
+    ///
+    /// Use this for parallel queries. A waiting pool thread picks up other tasks, which would
+    /// deadlock if they needed the same result.
     pub fn get_or_compute<T: Any + Send + Sync>(&self, query: impl FnOnce() -> T) -> &T {
         self.get().unwrap_or_else(|| {
             let result = query();
@@ -33,7 +38,7 @@ impl QueryCache {
         })
     }
 
-    /// The stored result of a type. `None` if the query has not run yet.
+    /// Returns the cached `T`, or `None` if it hasn't been computed yet.
     pub fn get<T: Any>(&self) -> Option<&T> {
         let cell = self.0.get(&TypeId::of::<T>())?;
         cell.downcast_ref::<OnceLock<T>>()?.get()

@@ -1,73 +1,79 @@
-//! The reasons for predicted changes.
+//! The reasons behind our prediction of what the next apply does to a resource and to its identity.
 //!
-//! They provide the wording for findings and explanations, such as "`count` is 0".
+//! Each [`PlanReason`] has a name for JSON output and the wording used in findings and
+//! explanations, such as "`count` is 0". The *gantrycd tags* mentioned here are the two tags that
+//! override a resource's ID and realm.
 
 use gantrycd_identity as identity;
 use gantrycd_inputs::config::MissingFiles;
 
-/// Why a resource will have its planned identity.
+/// Why we predict a particular action and identity for a resource.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PlanReason {
-    /// Its configured tags are known and decide.
+    /// The resource's configured tags are known and determine its identity.
     Configured,
     /// A relevant tag is unknown.
     UnknownTags,
-    /// A relevant tag depends on the default of a variable. A recorded tag is stronger evidence.
+    /// A relevant tag depends on a variable's default, so the tag in the state is stronger
+    /// evidence.
     DefaultsOnly,
     /// The stack's configuration has no gantrycd tags.
     NoGantrycdTags,
-    /// Its type has no tags in the state.
+    /// The resource type doesn't record tags in the state.
     TakesNoTags,
-    /// Its block has `ignore_changes` for the tags.
+    /// The resource's `ignore_changes` covers the tags.
     IgnoresChanges,
-    /// Its provider has `ignore_tags` for the tags.
+    /// The provider's `ignore_tags` may cover the tags.
     IgnoresTags,
-    /// The inventory contains only the result of the identity rules.
+    /// The cached state contains the resulting identity, but not the tags it was derived from.
     Inventory,
-    /// A plan reads the data source again.
+    /// The resource is a data source, which every plan reads again.
     DataSource,
-    /// An argument of a data source has the id of its object.
+    /// One of the data source's arguments contains its object's ID.
     IdArgument,
     /// The apply removes a deposed object from the state.
     Deposed,
-    /// `count`, `for_each` or `enabled` of its block or of a module call excludes it.
+    /// The instance is excluded by `count`, `for_each` or `enabled`, on either its block or a
+    /// module call.
     InstanceExcluded(Exclusion),
-    /// A `removed` block covers it.
+    /// A `removed` block targets the resource.
     Removed,
-    /// The configuration does not declare it.
+    /// The configuration doesn't declare the resource.
     Undeclared,
-    /// Its block was not found, but some files could not be read.
+    /// The resource's block wasn't found, but may be in a file that we couldn't read.
     BlockNotFound(MissingFiles),
-    /// The installed module differs from the called one.
+    /// The installed module doesn't match the module call.
     OutdatedModule,
     /// The stack has no configuration.
     NoConfiguration,
-    /// It does not exist yet, and its own tag declares its id.
+    /// The resource is new, and its own tag declares its ID.
     Declared,
-    /// It does not exist yet, and an `import` block names its id.
+    /// The resource is new, and an `import` block specifies its ID.
     Imported,
-    /// It does not exist yet, and its arguments decide its id.
+    /// The resource is new, and its arguments determine its ID.
     Named,
-    /// It does not exist yet. Its arguments decide a slot, a list or a parent, but no id.
+    /// The resource is new and its ID is unknown, but its arguments can still be checked for
+    /// overlaps with other stacks' resources.
     OnlyKeys,
-    /// The apply replaces its tainted object.
+    /// The object is tainted, so the apply replaces it.
     Tainted,
-    /// The apply replaces its object, because this argument changes.
+    /// Changing this argument forces replacement.
     Replaced(&'static str),
-    /// The apply renames its object, because this argument changes.
+    /// Changing this argument renames the object.
     Renamed(&'static str),
-    /// Its provider has another region or account than its object.
+    /// The provider uses a different region or account from the existing object.
     OtherRegionOrAccount,
-    /// A module call above it gained or lost `count`, and the tool is unknown.
+    /// An enclosing module call gained or lost `count`. Terraform and OpenTofu handle that
+    /// differently, and we don't know which is used.
     UnknownTool,
-    /// Its block excludes it, but a file that could not be read may move it.
+    /// The configuration excludes the instance, but a file that we couldn't read may move it.
     UnreadFiles(MissingFiles),
-    /// The configuration asks to destroy its object, but `prevent_destroy` makes the plan fail.
+    /// The configuration would destroy the object, but `prevent_destroy` makes the plan fail.
     PreventDestroy,
 }
 
 impl PlanReason {
-    /// The name in JSON output.
+    /// The reason's name in JSON output.
     pub fn name(self) -> &'static str {
         match self {
             PlanReason::Configured => "configured",
@@ -101,7 +107,8 @@ impl PlanReason {
         }
     }
 
-    /// The cause of a destruction, a replacement or a new name, as a clause after "because".
+    /// Explains a destruction, replacement or rename in a clause that can follow "because". Returns
+    /// `None` if this reason has no such wording.
     pub(crate) fn describe_cause(self) -> Option<String> {
         let cause = match self {
             PlanReason::Deposed => "it is deposed",
@@ -117,7 +124,8 @@ impl PlanReason {
         Some(cause.to_owned())
     }
 
-    /// Describes the reason in a sentence without its full stop.
+    /// Describes the reason as a lowercase phrase with no final period. `scheme` determines whether
+    /// it says "tag" or "label".
     pub fn describe(self, scheme: &identity::TagScheme) -> String {
         let noun = scheme.noun;
         let text: &str = match self {
@@ -196,14 +204,14 @@ impl PlanReason {
     }
 }
 
-/// The argument that excludes a recorded instance.
+/// Why an instance in the state is no longer among its block's instances.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Exclusion {
     ZeroCount,
     Count,
     ForEach,
     Disabled,
-    /// The instance has a key, but the block is not repeated.
+    /// The instance has a key, but its block no longer uses `count` or `for_each`.
     NoRepetition,
     ModuleCall,
 }

@@ -1,4 +1,5 @@
-//! Groups the objects that one apply removes, if one is a setting or a part of the other.
+//! Groups the objects that one apply removes when one is a setting or a part of another, so that a
+//! fix can preserve them together.
 //!
 //! ```hcl
 //! # The user deletes both blocks.
@@ -6,7 +7,10 @@
 //! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```
 //!
-//! Both are in one group. A fix that saves only the bucket would still destroy its policy.
+//! These two rows (resource instances) form one group, because a fix that saved just the bucket
+//! would still destroy its policy. Rows are linked through containment, through a setting's
+//! identity, or because one records the other's ID. The groups are the connected components of
+//! those links.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
@@ -21,7 +25,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::change::Action;
 use super::stack::Stack;
 
-/// The sorted group of each row that has a related row.
+/// Maps each removed resource instance that is related to another to its sorted group.
 #[derive(Debug)]
 pub struct RelatedRemovals(FxHashMap<RowId, Arc<[RowId]>>);
 
@@ -34,15 +38,15 @@ impl RelatedRemovals {
         Self(links.into_groups())
     }
 
-    /// The group of a row, including that row. Empty if no other row is related.
+    /// Returns the group that contains `row`, or an empty slice if no other row is related to it.
     pub fn group(&self, row: RowId) -> &[RowId] {
         self.0.get(&row).map_or(&[], |group| group)
     }
 }
 
 impl Stack {
-    /// The further destroyed rows that some objects need: their settings, parts and parents, and
-    /// the objects whose ids they use, such as the key of a table.
+    /// Finds the other destroyed resource instances that `rows` depend on: their settings, parts
+    /// and parents, and the objects whose IDs they use, such as a table's encryption key.
     pub fn destroyed_parts(&self, rows: &BTreeSet<RowId>) -> BTreeSet<RowId> {
         let mut parts = BTreeSet::<RowId>::new();
         for row in rows {
@@ -57,7 +61,8 @@ impl Stack {
         needed.map(|(id, _)| id).collect()
     }
 
-    /// The ids of other objects that a recorded row needs.
+    /// Lists the IDs that a resource instance in the state refers to, excluding those that only
+    /// appear in permissions.
     pub(crate) fn used_ids(&self, row: RowId) -> impl Iterator<Item = IdHash> {
         let mentions = self
             .record(row)
@@ -69,12 +74,13 @@ impl Stack {
     }
 }
 
-/// The neighbours of each row.
+/// An undirected graph of related rows, stored as adjacency lists.
 #[derive(Default)]
 struct RowLinks(BTreeMap<RowId, Vec<RowId>>);
 
 impl RowLinks {
-    /// Links each part with the parent that has its key.
+    /// Links each part to the parent with the same key. Parents that share a key are linked to each
+    /// other.
     fn add<K: Eq + Hash>(
         &mut self,
         parents: impl Iterator<Item = (K, RowId)>,
@@ -99,7 +105,7 @@ impl RowLinks {
         }
     }
 
-    /// Links a parent with its contents, such as a VPC with its subnets.
+    /// Links a parent to the objects it contains, such as a VPC to its subnets.
     fn add_contents(&mut self, stack: &Stack) {
         let ending = |role| {
             stack
@@ -111,7 +117,8 @@ impl RowLinks {
         self.add(ending(OverlapRole::Parent), ending(OverlapRole::Content));
     }
 
-    /// Links an object with the settings whose identity names it.
+    /// Links an object to the settings whose identity is derived from it, such as a bucket to its
+    /// policy.
     fn add_settings(&mut self, stack: &Stack) {
         let members = destroyed_rows(stack).filter_map(|(id, row)| {
             let resource_type = &*row.address.resource_type;
@@ -125,7 +132,7 @@ impl RowLinks {
         self.add(parents, settings);
     }
 
-    /// Links a row with the rows that record its id, such as a key with its alias.
+    /// Links an object to the resources whose state contains its ID, such as a key to its alias.
     fn add_ids(&mut self, stack: &Stack) {
         let owners =
             destroyed_rows(stack).flat_map(|(id, row)| unique_ids(row).map(move |text| (text, id)));

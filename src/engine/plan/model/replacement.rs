@@ -1,25 +1,27 @@
-//! A replacement that the tables of the providers predict.
+//! Describes replacements that we predict from the providers' tables of arguments that force
+//! replacement, including those that cascade from another resource.
 //!
-//! For example, a new `cidr_block` replaces a VPC. Its subnets are replaced for their new `vpc_id`,
-//! and have the VPC as the origin of this cascade.
+//! For example, changing `cidr_block` replaces a VPC. Its subnets are then replaced because their
+//! `vpc_id` changes, and they record the VPC as their [`CascadeOrigin`] so that messages can name
+//! the root cause.
 
 use gantrycd_base::text::quote;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::RowId;
 
-/// Stands in place of an argument if the `lifecycle` block asks for the replacement.
+/// Used instead of an argument path when the `lifecycle` block triggers the replacement.
 pub(crate) const TRIGGER: &str = "replace_triggered_by";
 
-/// The reason why the next apply replaces an object whose name stays.
+/// Why the next apply replaces an object even though its name doesn't change.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Replacement {
-    /// The path of the argument that gets a new value, or [`TRIGGER`].
+    /// The path of the argument whose value changes, or [`TRIGGER`].
     pub argument: &'static str,
-    /// Set if the argument only follows another resource.
+    /// The root cause, if the argument changes just because another resource does.
     pub origin: Option<CascadeOrigin>,
 }
 
-/// The first resource in a chain of replacements.
+/// The resource that starts a chain of replacements.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CascadeOrigin {
     pub(crate) address: Address,
@@ -28,29 +30,29 @@ pub struct CascadeOrigin {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum OriginEvent {
-    /// This argument of this row changes.
+    /// An edit changes the given argument of the given row.
     Edited(RowId, &'static str),
     Tainted,
     Created,
 }
 
-/// The sign that the next apply may replace an object.
+/// Why the next apply might replace an object, when we can't be sure.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ReplacementUncertainty {
-    /// The configured or the recorded value of this argument is unknown.
+    /// The argument's value is unknown in either the configuration or the state.
     Unknown(&'static str),
-    /// This argument has another value than the state, but that proves no replacement.
+    /// The argument differs from the state, but that isn't enough to prove a replacement.
     Differs(&'static str),
 }
 
 impl Replacement {
-    /// The new resource whose id replaces the object.
+    /// Returns the root cause's address if it is a newly created resource.
     pub fn new_origin(&self) -> Option<&Address> {
         let origin = self.origin.as_ref()?;
         (origin.event == OriginEvent::Created).then_some(&origin.address)
     }
 
-    /// Describes the cause in a clause after "because".
+    /// Describes the cause in a clause that can follow "because".
     pub(crate) fn describe(&self) -> String {
         let argument = self.argument;
         let Some(CascadeOrigin { address, event }) = &self.origin else {
@@ -70,7 +72,7 @@ impl Replacement {
 }
 
 impl ReplacementUncertainty {
-    /// Describes the doubt in a clause after "because".
+    /// Describes the uncertainty in a clause that can follow "because".
     pub fn describe(self) -> String {
         match self {
             Self::Unknown(TRIGGER) => format!("a resource in `{TRIGGER}` may change"),

@@ -1,21 +1,23 @@
-//! The rows of a planned stack. Few of them are ever needed again, so they can be packed.
+//! Stores a planned stack's rows (resource instances such as `aws_subnet.a[0]`) in a compact
+//! *packed* form, and unpacks them on demand to save memory.
 //!
-//! A row is one resource instance, such as `aws_subnet.a[0]`. A packed row keeps its block and its
-//! change. Its address and its identity come from the state again when a query needs them.
+//! Few rows are ever needed again, because few interact with another stack. Nearly every stack has
+//! some that do, though, so discarding whole stacks would mean planning most of them twice.
+//! Instead, each stack is packed as soon as it is planned. A row's data is split across three
+//! types:
 //!
-//! Few rows meet another stack, but nearly every stack has one that does. So dropping whole stacks
-//! would plan most of them twice. Instead, a stack is packed as soon as it is planned:
+//! - `RecordedRows` holds its entry in the state. One offset and checksum per eight rows stay in
+//!   memory, and the rest is read from the open cache file. Without a cache, the encoded bytes stay
+//!   in memory.
+//! - `ResolvedRows` holds its identity and change. The block and the change stay in memory, while
+//!   the address and identity are recomputed from the state entry using the identity rules.
+//! - `PackedUses` holds its objects in the stack's facts. The hash, row and role that the index
+//!   joins on stay available, and the rest is decoded from bytes in memory.
 //!
-//! | part of a row | stays in memory | is unpacked from |
-//! |---|---|---|
-//! | its record in the state: `RecordedRows` | a position and a checksum for each eight rows | the cache's open file. Without a cache, the bytes stay in memory |
-//! | its identity and its change: `ResolvedRows` | its block and its change | the record, by the identity rules |
-//! | its objects in the facts: `PackedUses` | hash, row and role, which the index joins | bytes in memory |
-//!
-//! An unpacked row stays until its stack changes. So code that calls `unpack_all` takes
-//! `Stack::temporary`, a copy that frees the rows again. The stacks of the last edit stay unpacked,
-//! and so does a stack with a real plan. `check --stats` counts the unpacked rows as "resources
-//! kept".
+//! Once unpacked, a row stays in memory until its stack changes. Code that calls `unpack_all`
+//! should therefore work on `Stack::temporary`, a copy that frees the rows when it is dropped. The
+//! stacks affected by the last edit stay unpacked, as does a stack with a saved plan.
+//! `check --stats` reports the number of unpacked rows as "resources kept".
 
 use std::fmt;
 use std::ops::Index;
@@ -32,31 +34,32 @@ use super::context::StackContext;
 use super::row::ResolvedRow;
 use super::row_extras::SparseExtras;
 
-/// The recorded rows in the order of the state, then those that the next apply adds.
+/// A stack's rows: first those in the state, in state order, and then those that the next apply
+/// adds.
 ///
-/// An index unpacks one row.
+/// Indexing unpacks just the requested row.
 #[derive(Clone)]
 pub struct ResolvedRows {
     count: usize,
     unpacked: Arc<LazyList<ResolvedRow>>,
-    /// `None` if `unpacked` has had all rows from the start.
+    /// The data to unpack rows from, or `None` if the rows were never packed.
     packed: Option<(Arc<PackedPlan>, RecordedRows)>,
 }
 
-/// The parts of the rows that do not follow from the state.
+/// The parts of the rows that can't be recomputed from the state.
 struct PackedPlan {
     registry: Arc<IdentityRegistry>,
     recorded: Box<[PackedRow]>,
-    /// Most rows share one of a few changes.
+    /// The changes that `recorded` refers to. Most rows share one of just a few.
     changes: Box<[Change]>,
     new: Box<[ResolvedRow]>,
 }
 
-/// A recorded row without its address and its identity.
+/// A row from the state, minus its address and identity.
 struct PackedRow {
     resource_id: Option<ResourceId>,
     config_index: Option<u32>,
-    /// A position in [`PackedPlan::changes`].
+    /// An index into [`PackedPlan::changes`].
     change: u32,
     is_ignored: bool,
     extras: SparseExtras,
@@ -72,7 +75,7 @@ impl ResolvedRows {
         self.count == 0
     }
 
-    /// Lists the ids of all rows without unpacking any.
+    /// Iterates over every `RowId` without unpacking any rows.
     pub fn indices(&self) -> impl DoubleEndedIterator<Item = RowId> + Clone + use<> {
         (0..self.count).map(RowId::new)
     }
@@ -81,7 +84,7 @@ impl ResolvedRows {
         (row.index() < self.count).then(|| &self[row])
     }
 
-    /// Unpacks and returns all rows. The rows then stay in memory, so work on all rows should use a
+    /// Unpacks and returns all rows. They then stay in memory, so prefer calling this on a
     /// [temporary copy](super::Stack::temporary) of the stack.
     #[inline]
     pub fn unpack_all(&self) -> &IndexSlice<RowId, [ResolvedRow]> {
@@ -91,7 +94,7 @@ impl ResolvedRows {
         }))
     }
 
-    /// The block that declares a row. It unpacks no recorded row.
+    /// Returns the block that declares a row, without unpacking anything from the state.
     pub fn resource_id(&self, row: RowId) -> Option<ResourceId> {
         match self.packed_row(row) {
             Some((_, recorded)) => recorded.resource_id,
@@ -99,7 +102,8 @@ impl ResolvedRows {
         }
     }
 
-    /// The position of a row's evaluated tags in its stack. It unpacks no recorded row.
+    /// Returns the index of a row's evaluated tags in its stack, without unpacking anything from
+    /// the state.
     pub(super) fn config_index(&self, row: RowId) -> Option<u32> {
         match self.packed_row(row) {
             Some((_, recorded)) => recorded.config_index,
@@ -107,7 +111,8 @@ impl ResolvedRows {
         }
     }
 
-    /// The change that the next apply makes to a row. It unpacks no recorded row.
+    /// Returns the change that the next apply makes to a row, without unpacking anything from the
+    /// state.
     pub fn change(&self, row: RowId) -> &Change {
         match self.packed_row(row) {
             Some((packed, recorded)) => &packed.changes[recorded.change as usize],
@@ -120,7 +125,7 @@ impl ResolvedRows {
         Some((packed, packed.recorded.get(row.index())?))
     }
 
-    /// A copy without unpacked rows. It will take their addresses and identities from `records`.
+    /// Returns a packed copy, which recovers addresses and identities from `records` on demand.
     pub(super) fn packed(
         &self,
         stack: &StackContext,
@@ -138,7 +143,7 @@ impl ResolvedRows {
         }
     }
 
-    /// A copy that frees the rows which it unpacks.
+    /// Returns a copy whose newly unpacked rows are freed when it is dropped.
     pub(super) fn temporary(&self, records: &RecordedRows) -> Self {
         let packed = self.packed.as_ref();
         Self {
@@ -218,12 +223,13 @@ impl PackedPlan {
 #[derive(Default)]
 struct ChangeList {
     all: Vec<Change>,
-    /// The positions of the changes that have only an action and a reason. So they are few.
+    /// The indices of the changes that consist of just an action and a reason. There are few
+    /// distinct ones, so a linear search is enough.
     plain: Vec<u32>,
 }
 
 impl ChangeList {
-    /// Adds a change unless an equal plain one exists, and returns its position.
+    /// Returns the index of `change`, reusing an equal entry in `plain` or else appending it.
     fn add(&mut self, change: &Change) -> u32 {
         let is_equal = |position: &u32| self.all[*position as usize] == *change;
         if let Some(position) = self.plain.iter().copied().find(is_equal) {

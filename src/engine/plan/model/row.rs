@@ -1,7 +1,9 @@
-//! A resource with its recorded and its planned identity.
+//! Defines [`ResolvedRow`], which pairs a resource instance with its identity, both in the state
+//! (*recorded*) and after the next apply (*planned*). Stacks are compared through these identities.
 //!
-//! A row is one instance, such as `aws_s3_bucket.logs["eu"]`. A `resource` claims the identity of
-//! its object, here the ARN of the bucket. A data source only looks one up.
+//! A *row* is one instance, such as `aws_s3_bucket.logs["eu"]`. A managed resource *claims* the
+//! identity of its object, here the bucket's ARN, whereas a data source just *looks up* an
+//! identity.
 
 use gantrycd_identity::{
     Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
@@ -15,35 +17,37 @@ use super::reason::PlanReason;
 use super::row_extras::SparseExtras;
 use super::uncertainty::Uncertainty;
 
-/// A resource in the state, or one that the next apply adds to it.
+/// A resource instance that is in the state or that the next apply adds to it.
 #[derive(Clone, Debug)]
 pub struct ResolvedRow {
-    /// The address in the state, or that of a new resource.
+    /// The address in the state, or the configured address of a new resource.
     pub address: Address,
-    /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
+    /// The identity in the state, or the reason there is none. `None` if the resource doesn't exist
+    /// yet.
     pub claim: Option<Result<Identity, NoIdentity>>,
     pub change: Change,
-    /// For a data source: the identity of the object that it reads.
+    /// For a data source, the identity of the object that it read.
     pub lookup: Option<Box<Identity>>,
-    /// The block that declares it.
+    /// The block that declares this instance, if one was found.
     pub resource_id: Option<ResourceId>,
-    /// The position of its configuration in
+    /// The index of this instance's evaluated tags in
     /// [`Stack::resource_configs`](super::Stack::resource_configs).
     pub config_index: Option<u32>,
     pub extras: SparseExtras,
 }
 
 impl ResolvedRow {
-    /// Whether its block is gone, and it is unknown whether the apply destroys the object. With a
-    /// `removed` block without `destroy`, Terraform does and OpenTofu does not.
+    /// Whether the resource's block is gone, but we can't tell if the apply destroys the object.
+    /// For example, a `removed` block that omits `destroy` destroys it in Terraform but not in
+    /// OpenTofu.
     pub fn has_open_removal(&self) -> bool {
         self.change.action == Action::Unknown
             && self.resource_id.is_none()
             && self.extras.uncertainty == Some(Uncertainty::UnknownRemoval)
     }
 
-    /// Applies the identity rules to a recorded row. Its change is that of a stack without
-    /// configuration.
+    /// Builds a row by applying the identity rules to a resource instance in the state. Its change
+    /// starts out as unknown, as if the stack had no configuration.
     pub(crate) fn recorded(
         registry: &IdentityRegistry,
         record: &RecordedRow,
@@ -76,7 +80,7 @@ impl ResolvedRow {
         row
     }
 
-    /// A row that is in no state yet.
+    /// Builds a row for a resource that isn't in the state yet.
     pub(crate) fn planned(
         address: Address,
         change: Change,
@@ -93,12 +97,12 @@ impl ResolvedRow {
         }
     }
 
-    /// The address after `moved` blocks.
+    /// The address after applying `moved` blocks.
     pub fn planned_address(&self) -> &Address {
         self.extras.moved_to.as_deref().unwrap_or(&self.address)
     }
 
-    /// Compares a planned identity with the recorded one.
+    /// Compares `planned` with the identity in the state, and reports it as changed if they differ.
     pub(crate) fn change_to(&self, planned: IdentityResult) -> IdentityAfter {
         let is_same = match (&planned, &self.claim) {
             (Ok(after), Some(Ok(recorded))) => {
@@ -114,8 +118,8 @@ impl ResolvedRow {
         }
     }
 
-    /// Compares the planned identity of an object that gets a new id with the recorded one. Most
-    /// reasons for no identity only show that this id is unknown.
+    /// Like `change_to`, but for an object that is getting a new ID. Unless tags are the cause, a
+    /// missing identity just means that the new ID is unknown.
     pub(crate) fn change_to_new_id(&self, planned: IdentityResult) -> IdentityAfter {
         match planned {
             Err(reason) if !reason.is_caused_by_tags() => IdentityAfter::UnknownId,
@@ -123,19 +127,19 @@ impl ResolvedRow {
         }
     }
 
-    /// Whether its block may exist, but was not read.
+    /// Whether the resource's block may exist in code that we couldn't read.
     pub fn has_unread_block(&self) -> bool {
         let uncertainty = self.extras.uncertainty.as_ref();
         uncertainty.is_some_and(|uncertainty| uncertainty.gap() != GapReason::UnknownValue)
     }
 
-    /// Whether the row exists only for the slots, lists or parents of a new resource, or for
-    /// the identity that its ignore comment hides.
+    /// Whether this is a new resource whose row exists just to check for overlaps with other
+    /// resources, or to hold the identity that its ignore comment hides.
     pub fn has_only_keys(&self) -> bool {
         self.change.reason() == Some(PlanReason::OnlyKeys)
     }
 
-    /// The identity that it claims in the state.
+    /// The identity that the resource claims in the state.
     pub fn recorded_claim(&self) -> Option<&Identity> {
         let claim = self.claim.as_ref()?.as_ref().ok();
         let ignored = self.extras.ignored_claim.as_deref();
@@ -146,8 +150,8 @@ impl ResolvedRow {
         }
     }
 
-    /// The identity that an ignore comment hides, if the stack needs its object after the next
-    /// apply.
+    /// The identity hidden by an ignore comment, provided that the stack keeps that object under
+    /// the same name after the next apply.
     pub fn kept_ignored_claim(&self) -> Option<&Identity> {
         let ignored = self.extras.ignored_claim.as_deref();
         if !self.keeps_object() || self.change.action.removes_object() {
@@ -156,7 +160,8 @@ impl ResolvedRow {
         ignored
     }
 
-    /// The identity that the resource claims after the next apply, unless that is only tentative.
+    /// The identity that the resource claims after the next apply, unless the prediction is
+    /// tentative.
     pub fn planned_claim(&self) -> Option<&Identity> {
         self.predicted_claim().filter(|_| !self.extras.is_tentative)
     }
@@ -178,8 +183,7 @@ impl ResolvedRow {
         }
     }
 
-    /// Whether its stack still manages the recorded object after the next apply, as far as is
-    /// known.
+    /// Whether the stack still manages the object after the next apply, as far as we know.
     pub fn keeps_object(&self) -> bool {
         match self.change.action {
             Action::Keep | Action::Update | Action::Rename | Action::Create | Action::Import => {
@@ -190,7 +194,7 @@ impl ResolvedRow {
         }
     }
 
-    /// For a data source: the identity that it reads after the next apply.
+    /// For a data source, the identity of the object that it will read in the next apply.
     pub fn planned_lookup(&self) -> Option<&Identity> {
         match &self.change.identity_after {
             IdentityAfter::Unchanged => self.lookup.as_deref(),
@@ -199,13 +203,13 @@ impl ResolvedRow {
         }
     }
 
-    /// For a data source: whether it certainly asks for its object by name or id.
+    /// Whether this is a data source that is certain to look up its object by name or ID.
     pub(crate) fn has_certain_lookup(&self) -> bool {
         let name = self.extras.lookup_name.as_ref();
         name.is_some_and(|name| name.uncertainty.is_none())
     }
 
-    /// All objects that it claims or reads, recorded and planned.
+    /// The identities that the resource claims or looks up, both before and after the next apply.
     pub fn objects(&self) -> [Option<&Identity>; 4] {
         [
             self.recorded_claim(),
@@ -216,7 +220,8 @@ impl ResolvedRow {
     }
 }
 
-/// The input of the identity rules for a recorded row.
+/// Prepares the input to the identity rules for a resource instance in the state. If the cached
+/// state already contains the resulting identity, that is used, unless the provider is turned off.
 pub fn rule_input<'a>(
     registry: &IdentityRegistry,
     record: &'a RecordedRow,

@@ -1,4 +1,6 @@
-//! Follows a value through the operators, collections and calls of one expression.
+//! The part of the source search that descends through operators, collections and function calls.
+//! The search finds the resource attributes that an argument is built from, and this file works out
+//! what happens to them along the way.
 //!
 //! ```hcl
 //! locals {
@@ -8,8 +10,9 @@
 //! }
 //! ```
 //!
-//! The first local has both ids unchanged, the second has only one of several, and the third has a
-//! new text. The search records these differences with the sources.
+//! `copied` contains both IDs unchanged, `selected` contains just one of several, and `built` is a
+//! new string derived from the ARN. These differences are recorded in each source's `Flow` and in
+//! `is_transformed`.
 
 use gantrycd_identity::InstanceKey;
 use gantrycd_identity::mention::is_ignored_start;
@@ -20,7 +23,7 @@ use gantrycd_language::syntax::{
 
 use super::{SourceContext, SourceSearch, split_name, to_key};
 
-/// The functions whose results have only whole texts of their arguments.
+/// Functions that pass the strings in their arguments through intact.
 const COPYING_FUNCTIONS: &[&str] = &[
     "coalesce",
     "compact",
@@ -38,7 +41,8 @@ const COPYING_FUNCTIONS: &[&str] = &[
     "try",
 ];
 
-/// The functions whose results have the keys of their arguments. A document counts as its value.
+/// Functions whose result has the same keys as their arguments. An encoded JSON or YAML document is
+/// treated like the value it represents.
 const KEY_KEEPING_FUNCTIONS: &[&str] = &[
     "coalesce",
     "jsondecode",
@@ -51,7 +55,7 @@ const KEY_KEEPING_FUNCTIONS: &[&str] = &[
     "yamldecode",
     "yamlencode",
 ];
-/// The functions whose results have only a part of a collection.
+/// Functions that return part of a collection.
 const SELECTING_FUNCTIONS: &[&str] = &[
     "element",
     "lookup",
@@ -60,18 +64,20 @@ const SELECTING_FUNCTIONS: &[&str] = &[
     "setsubtract",
     "slice",
 ];
-/// The functions whose results have no value of their arguments.
+/// Functions that inspect their arguments without returning any of the values in them.
 const MEASURING_FUNCTIONS: &[&str] = &["can", "contains", "keys", "length"];
 
 impl SourceSearch<'_> {
-    /// Records the value of an expression if it is known, and otherwise follows the expression.
+    /// Records an expression's value if it is fully known, and otherwise follows the expression to
+    /// its sources.
     pub(super) fn add(
         &mut self,
         context: SourceContext,
         expression: &Expression,
         path: &[InstanceKey],
     ) -> Option<()> {
-        // Each instance of a block selects one entry of a map, and must not evaluate all of them.
+        // When `path` selects one entry, go straight to it. Otherwise, every instance of a block
+        // would evaluate the whole map.
         let is_passed_through = find_part(expression, path).is_some()
             || !path.is_empty()
                 && self
@@ -89,7 +95,8 @@ impl SourceSearch<'_> {
         }
         let key = (context.scope.instance, std::ptr::from_ref(expression));
         if self.active.contains(&key) {
-            // Terraform refuses a cycle, so it must not look like a limit.
+            // A cycle is invalid in Terraform, so stop here instead of running into the step limit
+            // and reporting that.
             return None;
         }
         self.active.push(key);
@@ -126,7 +133,7 @@ impl SourceSearch<'_> {
         result
     }
 
-    /// Follows the part at `path` of an expression to its sources.
+    /// Traces the part of `expression` at `path` back to its sources.
     pub(super) fn follow(
         &mut self,
         context: SourceContext,
@@ -190,15 +197,15 @@ impl SourceSearch<'_> {
                         .and(None),
                 }
             }
-            // No written key is the wanted one.
+            // None of the literal keys matched, or `find_part` would have found the entry.
             ExpressionKind::Object(_) if split_name(path).is_some() => None,
             _ => {
                 self.take_step()?;
                 self.note_transformation(expression, path);
                 let count = self.found.attributes.len();
                 self.add_operands(context, expression, path)?;
-                // If all its parts are known, the expression itself is the source, as in
-                // `timestamp()`.
+                // If the operands added no attribute, the unknown value comes from the expression
+                // itself, as with `timestamp()`.
                 (self.found.attributes.len() > count).then_some(())
             }
         }
@@ -210,7 +217,8 @@ impl SourceSearch<'_> {
             ExpressionKind::Template(template) => keeps_ids(&template.parts),
             _ => calls(expression, COPYING_FUNCTIONS),
         };
-        // The keys now select from a result, and no longer from a source.
+        // An attribute name in `path` selects from this expression's result instead of from a
+        // source, which is a transformation too.
         self.found.is_transformed |= !is_copy || split_name(path).is_some();
     }
 
@@ -274,7 +282,7 @@ impl SourceSearch<'_> {
         self.add_all(context.with(&flow), operands, &[])
     }
 
-    /// Adds each entry of an object, or each element of a tuple.
+    /// Calls `add` on each entry of an object literal or each element of a tuple.
     fn add_parts(&mut self, context: SourceContext, collection: &Expression) -> Option<()> {
         let mut result = Some(());
         for (index, element) in (0..).zip(collection.elements()) {
@@ -306,7 +314,8 @@ impl SourceSearch<'_> {
     }
 }
 
-/// Whether a template has the same ids as its expression, as `"serviceAccount:${…}"` does.
+/// Whether a template preserves the IDs in its interpolated expression, as `"serviceAccount:${…}"`
+/// does.
 fn keeps_ids(parts: &[TemplatePart]) -> bool {
     match parts {
         [TemplatePart::Literal(start, _), _] => is_ignored_start(start),
@@ -314,12 +323,12 @@ fn keeps_ids(parts: &[TemplatePart]) -> bool {
     }
 }
 
-/// Whether an expression calls one of some functions.
+/// Whether `expression` is a call to one of `functions`.
 fn calls(expression: &Expression, functions: &[&str]) -> bool {
     matches!(&expression.kind, ExpressionKind::Call(call) if functions.contains(&call.name.text.as_str()))
 }
 
-/// The written entry or element that the first key of a path selects.
+/// Returns the entry or element of an object or tuple literal that the first key in `path` selects.
 fn find_part<'e>(collection: &'e Expression, path: &[InstanceKey]) -> Option<&'e Expression> {
     match path.first()? {
         InstanceKey::Index(index) => collection.elements().get(usize::try_from(*index).ok()?),
@@ -339,7 +348,7 @@ fn find_part<'e>(collection: &'e Expression, path: &[InstanceKey]) -> Option<&'e
     }
 }
 
-/// Whether a loop has the form `{ for key, value in … : key => … }`.
+/// Whether a `for` expression has the form `{ for key, value in … : key => … }`.
 fn keeps_keys(parts: &ForExpression) -> bool {
     let keys = parts.key.as_ref().zip(parts.result_key.as_ref());
     keys.is_some_and(

@@ -1,4 +1,5 @@
-//! Follows a reference to its definition, or to the resource that supplies its value.
+//! The part of the source search that resolves references. The search finds the resource attributes
+//! that an argument is built from, even if their values are unknown.
 //!
 //! ```hcl
 //! # The root module
@@ -8,8 +9,9 @@
 //! output "vpc_id" { value = aws_vpc.main.id }
 //! ```
 //!
-//! The search passes through the output, as through a local, an input or `each.value`. It ends at
-//! the `id` of `module.network.aws_vpc.main`.
+//! Starting from the subnet's `vpc_id`, the search passes through the module output and ends at the
+//! `id` of `module.network.aws_vpc.main`. Locals, input variables and `each.value` are followed the
+//! same way.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_identity::{InstanceKey, Mode};
@@ -22,6 +24,8 @@ use crate::evaluation::{
 use super::{SourceAttribute, SourceContext, SourceSearch, split_name};
 
 impl SourceSearch<'_> {
+    /// Follows a reference made up of `root`, such as `local` or a resource type, and the names and
+    /// keys in `path`. Returns `None` if it can't be fully traced.
     pub(super) fn follow_reference(
         &mut self,
         context: SourceContext,
@@ -87,8 +91,9 @@ impl SourceSearch<'_> {
         Some(())
     }
 
-    /// Records an attribute of a resource or a data source as a source. If the attribute only
-    /// passes on arguments of its block, as `output` of `terraform_data` does, it follows these.
+    /// Records a resource or data source attribute as a source. If the attribute just passes on the
+    /// block's own arguments, like the `output` of `terraform_data`, those arguments are followed
+    /// instead.
     fn add_attribute(
         &mut self,
         context: SourceContext,
@@ -138,7 +143,8 @@ impl SourceSearch<'_> {
         Some(())
     }
 
-    /// The keys of the instances that a path selects, and the rest of the path.
+    /// Returns the keys of the block instances that `path` selects, and the remainder of the path.
+    /// A path without an instance key selects all instances.
     fn select_instances<'p>(
         &mut self,
         module: InstanceId,
@@ -148,7 +154,7 @@ impl SourceSearch<'_> {
         if !is_repeated(block) {
             return Some((vec![None], path));
         }
-        // After a splat, the path has an attribute in place of the index.
+        // After a splat, the path starts with an attribute name instead of an index.
         if let [key, rest @ ..] = path
             && matches!(key, InstanceKey::Index(_)) == block.attribute("count").is_some()
         {
