@@ -1,8 +1,9 @@
-//! How much of the workspace could be compared, and why not the rest? This is the only source of
-//! these numbers, and it only plans the stacks that the searches in `harm` need.
+//! Counts how many resources could be compared across stacks, and explains why the rest couldn't,
+//! so that a clean result isn't mistaken for a complete one.
 //!
-//! For example, the resources of a stack with an outdated state are not compared. All resources
-//! with one such reason form a gap.
+//! For example, the resources of a stack with outdated state aren't compared. Everything left
+//! unchecked for the same reason forms a *gap*. This module is the single source of these numbers.
+//! It works from each stack's outline, and only plans the stacks that the analyses in `harm` need.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -25,29 +26,31 @@ use crate::model::TruncatedSearches;
 use crate::revision::touched::ChangeReach;
 use crate::snapshot::Snapshot;
 
-/// Each managed resource is compared, or belongs to one gap.
+/// How many managed resources were compared. Each of the others belongs to one gap.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct Coverage {
     pub compared: usize,
-    /// The gap with the most resources comes first.
+    /// What wasn't compared, starting with the gap that contains the most resources.
     pub gaps: Vec<Gap>,
 }
 
-/// Everything that is not compared for one reason. It can hide resources that are not counted.
+/// Everything that couldn't be compared for one reason. A gap may also hide resources that can't be
+/// counted, such as those in an unreadable file.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Gap {
     pub reason: GapReason,
     pub extent: GapExtent,
-    /// Sorted by name.
+    /// The affected stacks, sorted by name.
     pub stacks: Vec<StackId>,
-    /// The same stacks. The one with the most resources in the gap comes first.
+    /// The affected stacks, starting with the one that has the most resources in this gap.
     pub main_stacks: Vec<StackId>,
-    /// The causes, by the resources of their stacks. Empty if most resources have no known cause.
+    /// The gap's causes, starting with the one whose stacks have the most resources in it. Empty if
+    /// most resources have no known cause.
     pub main_causes: Vec<Box<str>>,
 }
 
 impl Gap {
-    /// The part of a gap that is in some stacks, which must be sorted.
+    /// Builds the part of a gap that lies in `stacks`, which must be sorted.
     pub fn in_stacks(snapshot: &Snapshot, reason: GapReason, stacks: Vec<StackId>) -> Self {
         let mut extent = GapExtent::default();
         for id in &stacks {
@@ -104,16 +107,18 @@ impl Coverage {
     }
 }
 
-/// Counts the coverage of the workspace. This is fast enough for each key press, because it leaves
-/// out the [cut searches](truncated_searches).
+/// Computes the workspace's coverage. This omits the [truncated searches](truncated_searches),
+/// which makes it fast enough to run on every keystroke.
 pub fn count_coverage(snapshot: &Snapshot, settings: &StateSettings, now: SystemTime) -> Coverage {
     sum_workspace(snapshot, snapshot, None, settings, now).finish(snapshot)
 }
 
-/// Counts the coverage of the workspace, including the searches that ended at a limit. `review` has
-/// the same stacks after the comparison with a revision. Its assumed states count for nothing, but
-/// it knows more removals and edits, and so more uses that are in doubt. With a `change`, only the
-/// gaps count that can hide one of its effects.
+/// Computes the workspace's coverage, including the searches that were truncated by a limit.
+///
+/// `review` holds the same stacks after comparison with the base revision. Its assumed states don't
+/// improve coverage, but it knows about more removals and edits, and therefore about more uncertain
+/// dependencies. If `change` is given, only the gaps that could hide one of its effects are
+/// included.
 pub fn count_reviewed_coverage(
     snapshot: &Snapshot,
     review: &Snapshot,
@@ -190,7 +195,7 @@ fn state_gap_reason(
 #[derive(Default)]
 struct CoverageSum<'a> {
     change: Option<&'a ChangeReach>,
-    /// Takes the gaps that do not concern the change.
+    /// A sink for the gaps that are irrelevant to `change`.
     unrelated: GapExtent,
     compared: usize,
     gaps: BTreeMap<GapReason, (GapExtent, Vec<StackId>)>,
@@ -200,11 +205,11 @@ struct CoverageSum<'a> {
 impl CoverageSum<'_> {
     fn add_stack(&mut self, snapshot: &Snapshot, stack: &LazyStack, state_gap: Option<GapReason>) {
         if state_gap.is_none() && stack.state.is_none() && !stack.is_never_applied() {
-            // The stack stands for a Terraform workspace that does not exist.
+            // The stack represents a Terraform workspace that doesn't exist.
             return;
         }
         if state_gap.is_none() && stack.is_unused_default_workspace() {
-            // Nobody plans to create its resources.
+            // The `default` workspace is unused, so these resources aren't going to be created.
             return;
         }
         let coverage = &stack.outline.coverage;
@@ -214,7 +219,8 @@ impl CoverageSum<'_> {
             sum.modules += extent.modules;
             extent.causes.iter().for_each(|cause| sum.add_cause(cause));
         }
-        // The resources still count as compared, because only one kind of harm is hidden.
+        // If the cached state lacks some facts, its resources are still counted as compared,
+        // because only one kind of breaking change can be missed.
         let state = if state_gap.is_none() {
             stack.state.as_ref()
         } else {
@@ -231,7 +237,8 @@ impl CoverageSum<'_> {
         {
             self.gap(GapReason::UnknownReplacements, Some(stack.id));
         }
-        // An outdated state proves nothing. Without any state, the planned identities are compared.
+        // Comparing outdated state proves nothing. With no state at all, the planned identities are
+        // still compared.
         match state_gap.map(|reason| (reason, self.gap(reason, Some(stack.id)))) {
             Some((GapReason::OldState, gap)) => gap.resources += coverage.compared,
             _ => {
@@ -242,7 +249,8 @@ impl CoverageSum<'_> {
         }
     }
 
-    /// Moves the resources that an apply may replace, and that other stacks need, into a gap.
+    /// Moves resources from the compared count into a gap if the next apply might replace them and
+    /// other stacks depend on them.
     fn add_possible_replacements(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (row, address) in &stack.outline.coverage.uncertain_rows {
             let stack = stack.id;
@@ -256,7 +264,8 @@ impl CoverageSum<'_> {
         }
     }
 
-    /// Adds a gap for each resource whose unknown parent may be one that another stack removes.
+    /// Records a gap for each resource whose parent is unknown and could be an object that another
+    /// stack removes.
     fn add_hidden_parents(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (content, address) in &stack.outline.coverage.hidden_parents {
             let removed =
@@ -287,14 +296,15 @@ impl CoverageSum<'_> {
             self.gap(GapReason::Limit, Some(search.stack))
                 .add_cause(&search.limit.to_string());
         }
-        // The stacks whose plans exceed a limit are in the list already.
+        // The list already contained the stacks whose plans exceed a limit, so restore its order
+        // and drop repeats.
         if let Some((_, stacks)) = self.gaps.get_mut(&GapReason::Limit) {
             stacks.sort_unstable();
             stacks.dedup();
         }
     }
 
-    /// Adds the parts of the workspace that can hide whole stacks.
+    /// Records the unread files and directories of the workspace, which could hide entire stacks.
     fn add_unread_parts(&mut self, snapshot: &Snapshot) {
         let mut add = |reason, path: &Path| {
             self.gap(reason, None).add_cause(&snapshot.relative(path));

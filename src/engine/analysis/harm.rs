@@ -1,8 +1,8 @@
-//! Does the next apply of one stack break another?
+//! Determines whether the next apply of one stack would break another, which the code calls *harm*.
 //!
-//! For example, `network` destroys a subnet whose id `app` still uses. The index of claims joins
-//! the two by that id. The searches here also have the configurations, so they can evaluate whether
-//! `app` keeps the id after its own apply.
+//! Suppose stack `network` destroys a subnet whose ID stack `app` still uses. The `ClaimIndex`
+//! connects the two stacks through that ID. The analyses here can also evaluate the configuration,
+//! so they can tell whether `app` will still use the ID after its own apply.
 
 pub(crate) mod abandoned_states;
 pub(crate) mod address_arguments;

@@ -1,4 +1,5 @@
-//! What would the workspace look like after merging the commits that its branch lacks?
+//! Analyzes a branch that is behind its base as if the two had been merged, without modifying the
+//! checkout.
 //!
 //! ```hcl
 //! # events: the user's branch deletes this block.
@@ -8,13 +9,15 @@
 //! data "aws_sns_topic" "orders" { name = "orders" }
 //! ```
 //!
-//! Only the merge has a reader without its topic. The tip is the newest commit of the base, here
-//! `main`.
+//! The data source only loses its topic once both sides are combined. The newest commit on the base
+//! branch, here `main`, is called the *tip*.
 //!
-//! The states have the work of colleagues, so the checkout alone seems to undo it. With the merge
-//! as today's version and the tip as the older one, all rules see only the user's own change.
+//! State also reflects what colleagues have applied since, so the checkout on its own would appear
+//! to undo their work. By treating the merge as the current version and the tip as the base
+//! revision, checks see only the user's own change.
 //!
-//! Locations return to the user's text only when they are printed.
+//! Locations refer to the merged files, and are only mapped back to the user's files when they are
+//! displayed.
 
 mod files;
 mod texts;
@@ -34,21 +37,23 @@ use crate::snapshot::merge::Merge;
 use crate::snapshot::missing_modules::loses_module;
 use crate::snapshot::update::Analyzer;
 
-/// A checkout, and the two commits with which it is compared.
+/// A checkout, with the file versions from the merge base and the tip that are needed for a
+/// three-way merge.
 #[derive(Clone, Copy)]
 pub struct Branch<'a> {
     pub checkout: &'a Snapshot,
-    /// The tip of each repository.
+    /// The tip of the base branch in each repository.
     pub bases: &'a BaseRevisions,
-    /// The version in the merge base of each file that the user has changed.
+    /// The merge base's version of each file that the user has changed.
     pub older: &'a FileVersions,
-    /// The version in the tip of each file that differs from the merge base.
+    /// The tip's version of each file that has changed since the merge base.
     pub newer: &'a FileVersions,
 }
 
 impl Analyzer {
-    /// Gives the workspace the merged files, and analyses it. The workspace is that of the
-    /// checkout, or has an earlier merge of the same commits. `on_update` gets each new snapshot.
+    /// Loads the merged files into `workspace` and analyzes it. The workspace must hold either the
+    /// checkout or an earlier merge of the same commits. `on_update` is called with each new
+    /// snapshot.
     pub fn analyse_merge(
         &mut self,
         workspace: &mut Workspace,
@@ -63,7 +68,7 @@ impl Analyzer {
             .map(|it| it.upgrades.clone())
             .unwrap_or_default();
         if is_first {
-            // The files of the tip are no edits of the user.
+            // Clear the base, so that the tip's changes aren't mistaken for the user's edits.
             self.set_base(workspace, None);
         }
         let merge = loop {
@@ -99,8 +104,9 @@ fn use_files(workspace: &mut Workspace, previous: &Snapshot, merge: &Merge) {
     workspace.use_merged_files(merge.files.clone());
 }
 
-/// Lists the tip's files of each stack that the merge upgrades to a module which is not installed.
-/// Without its module, a stack would hide the harm of the user's own edit.
+/// Lists the files changed in the tip that belong to stacks which the merge upgrades to a module
+/// that isn't installed. These are left out of the merge, because a stack without its module would
+/// hide the impact of the user's own edit.
 fn find_upgrades(branch: Branch, merged: &Snapshot, diff: &SnapshotDiff) -> Vec<PathBuf> {
     let mut newer: BTreeSet<_> = branch.newer.keys().cloned().collect();
     newer.remove(&merged.root.join(WORKSPACE_FILE));

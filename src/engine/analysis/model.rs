@@ -1,4 +1,8 @@
-//! What does a snapshot remember about the revision that it is compared with?
+//! Plain data types that a `Snapshot` keeps from its comparison with the base revision: state left
+//! behind at an old address, dependencies on deleted stacks, dependencies that a change removes
+//! along with their objects, and searches truncated by a limit.
+//!
+//! The code that computes them is in the `revision` and `harm` modules.
 
 mod abandoned_state;
 mod orphaned_use;

@@ -1,4 +1,5 @@
-//! What does a change do, compared with an older revision of the workspace?
+//! Works out what a change does by comparing the workspace with its base revision (the *older* one,
+//! in the code).
 //!
 //! ```hcl
 //! # events: the change deletes this block. No state is available.
@@ -8,15 +9,16 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! Today's files do not show that the queue ever belonged to `events`. So `check --since` and the
-//! editor assume that the older revision was applied, and find that `worker` loses its queue.
+//! Nothing in the current files shows that the queue ever belonged to `events`. `check --since` and
+//! the editor therefore assume that the base revision was applied, which reveals that `worker`
+//! loses its queue.
 //!
-//! The older revision is analysed like an edit, so only the stacks that differ are planned again.
-//! The current analysis stays as it is, until some of its stacks get assumptions in place of a
-//! state.
+//! The base revision is analyzed like any other edit, so only the stacks that differ are planned
+//! again. This happens on a copy, and the current analysis is unaffected until stacks without state
+//! are given *assumed state*: what applying the base revision would have written.
 //!
-//! An `Overlay` has the older files. So no second checkout is needed, and the cache of the default
-//! branch has the older stacks.
+//! The old files are supplied through an `Overlay`. No second checkout is needed, and plans cached
+//! on the default branch can be reused for the old stacks.
 
 mod absorbed_stacks;
 pub(crate) mod applied_edits;
@@ -75,7 +77,7 @@ use successors::{find_successors, has_configuration};
 
 pub use absorbed_stacks::{AbsorbedStack, find_absorbed_stacks};
 
-/// The workspace with the files of an older revision.
+/// The analysis of the workspace at the base revision, and how it differs from the current one.
 #[derive(Clone)]
 pub struct OlderSnapshot {
     pub snapshot: Snapshot,
@@ -85,15 +87,16 @@ pub struct OlderSnapshot {
     current: Snapshot,
     /// See [`confirm_older_defaults`].
     confirmed: BTreeMap<StackId, Assumptions>,
-    /// What assumed scopes have changed in both snapshots.
+    /// What the assumed scopes have changed in both snapshots.
     rescoped: SnapshotDiff,
-    /// The inputs of `snapshot`, for planning its stacks again with assumed scopes.
+    /// The inputs of `snapshot`, kept so that its stacks can be planned again with assumed scopes.
     workspace: Workspace,
     analyzer: Analyzer,
 }
 
 impl Analyzer {
-    /// Analyses the workspace with the older versions of some files.
+    /// Analyzes the workspace with the base revision's files from `overlay`, and compares the
+    /// result with the current version.
     pub fn analyse_revision(
         &mut self,
         workspace: &mut Workspace,
@@ -131,8 +134,9 @@ impl Analyzer {
         }
     }
 
-    /// Plans the owners of the changed objects and their possible consumers again, in both
-    /// revisions, with the scopes that they are assumed to share. Returns `None` if there are none.
+    /// Assumes that the owners of changed objects share a scope (such as an account) with their
+    /// possible consumers, and plans those stacks again in both revisions. Returns `None` if there
+    /// are no scopes to assume.
     pub fn assume_scopes(
         &mut self,
         workspace: &mut Workspace,
@@ -171,7 +175,8 @@ impl Analyzer {
         Some(scoped)
     }
 
-    /// Assumes that the older revision was applied.
+    /// Analyzes the current workspace on the assumption that the base revision was applied. The
+    /// returned snapshot includes the `Revision`.
     pub fn assume_applied(
         &mut self,
         workspace: &mut Workspace,
@@ -180,7 +185,7 @@ impl Analyzer {
         let mut assumed = AssumedStacks::for_edited_stacks(older);
         workspace.set_assumptions(assumed.all.clone());
         assumed.add_users(&self.fork().update(workspace).0);
-        // This reuses the plans of the edited stacks.
+        // This second update reuses the plans of the edited stacks.
         workspace.set_assumptions(assumed.all);
         let (mut snapshot, mut diff) = self.update(workspace);
         diff.add_replanned(&older.rescoped);
@@ -203,11 +208,12 @@ impl Analyzer {
         snapshot
             .query_cache
             .get_or_compute(|| find_former_objects(older, &snapshot));
-        // The harm of a loss depends on the revision.
+        // The impact of a lost object depends on the base revision, so recheck all losses.
         let losses = list_losses(&snapshot.claims);
         diff.shared
             .extend(losses.map(|(owner, _)| loss_key(&snapshot.claims, owner)));
-        // So does the help for a shared state or object that the change has touched.
+        // The same goes for the help text about a shared state or object that the change has
+        // touched.
         diff.shared.extend(
             older
                 .diff
@@ -298,8 +304,8 @@ impl Revision {
     }
 }
 
-/// Marks the stacks that read a file of the overlay as changed. A stack notices by itself only
-/// if the disk changes a file that it reads.
+/// Marks the stacks that read a file in the overlay as changed. On their own, stacks only notice
+/// changes to files on disk.
 pub(crate) fn outdate_readers(snapshot: &Snapshot, workspace: &mut Workspace, overlay: &Overlay) {
     let readers = snapshot
         .stacks
@@ -312,7 +318,8 @@ pub(crate) fn outdate_readers(snapshot: &Snapshot, workspace: &mut Workspace, ov
 }
 
 impl OlderSnapshot {
-    /// How the snapshot differs from today's workspace without any assumption.
+    /// Returns how this snapshot differs from the current workspace without any assumptions,
+    /// including the stacks that were replanned with assumed scopes.
     pub fn diff_with_scopes(&self) -> SnapshotDiff {
         let mut diff = self.diff.clone();
         diff.add_replanned(&self.rescoped);
@@ -325,8 +332,9 @@ impl OlderSnapshot {
         })
     }
 
-    /// Whether only the change gives a recorded row its block or its object. The user has then
-    /// applied it already, and the row does not belong to the older revision.
+    /// Whether a resource instance in the state matches the current configuration but not the base
+    /// revision's. This means that the change has already been applied, and the instance doesn't
+    /// belong to the base revision.
     pub fn is_applied_later(&self, row: RowRef) -> bool {
         let stacks = [&self.snapshot, &self.current].map(|it| it.stacks.get_lazy(row.stack));
         let [Some(old), Some(new)] = stacks else {
@@ -342,7 +350,7 @@ impl OlderSnapshot {
                         Action::Destroy | Action::Replace | Action::Rename
                     ) && matches!(after.change.action, Action::Keep | Action::Update))
         };
-        // A local state moves with its directory.
+        // A local state file moves along with its directory.
         let mut successors = self.revision.successors.values();
         let is_moved = !has_configuration(old) && successors.any(|it| *it == Some(row.stack));
         self.diff.stacks.contains(&row.stack)
@@ -354,7 +362,8 @@ impl OlderSnapshot {
     }
 }
 
-/// Whether the backend points elsewhere now, and an unknown part hides which state that is.
+/// Whether a stack's backend or directory has changed while one of its two state addresses is
+/// unknown, so that we can't tell whether it still uses the same state.
 fn may_move_state(old: &LazyStack, new: &LazyStack) -> bool {
     let locate = |stack: &LazyStack| {
         let backend = stack.backend.as_ref()?;
@@ -377,7 +386,7 @@ fn is_edited(old: &LazyStack, new: &LazyStack, overlay: &Overlay) -> bool {
     modules(old) != modules(new) || has_other_inputs(old, new, overlay)
 }
 
-/// Whether the unit, the variables or the data files of a stack differ between its versions.
+/// Whether a stack's Terragrunt unit, variables or data files differ between its two versions.
 fn has_other_inputs(old: &LazyStack, new: &LazyStack, overlay: &Overlay) -> bool {
     old.unit != new.unit || old.input_variables != new.input_variables || new.reads_from(overlay)
 }

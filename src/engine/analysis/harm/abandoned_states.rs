@@ -1,4 +1,5 @@
-//! Finds the states that stay at their old address while their configuration gets a new one.
+//! Finds state that is left behind at its old backend address when a configuration moves to a new
+//! one.
 //!
 //! ```hcl
 //! terraform {
@@ -9,8 +10,12 @@
 //! }
 //! ```
 //!
-//! Unless the user migrates the state, the next apply starts without one and creates every resource
-//! again. The stacks that have the configuration of the old state are its heirs.
+//! Unless the state is migrated, the next apply starts from scratch and creates every resource
+//! again. A stack that has the old state's configuration but a different state address is called a
+//! *relocated stack*.
+//!
+//! Abandoned state is detected either from a cached copy of it or by comparing with the base
+//! revision.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashSet};
@@ -24,18 +29,18 @@ use crate::model::{AbandonedState, DeploymentDifference};
 use crate::snapshot::Snapshot;
 
 impl AbandonedState {
-    /// Whether its stack is still there, and has no backend any more.
+    /// Whether the stack that wrote this state still exists but no longer has a backend.
     pub fn has_lost_backend(&self, snapshot: &Snapshot) -> bool {
         self.relocated_stacks == [self.former]
             && snapshot.stacks.lazy(self.former).backend.is_none()
     }
 }
 
-/// The content of the state at the present address of a stack.
+/// What is known about the state at a stack's current address.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum StateContent {
     Resources(usize),
-    /// There is no state, or it has no managed resource.
+    /// The state doesn't exist, or contains no managed resources.
     Empty,
     Unknown,
 }
@@ -48,7 +53,8 @@ impl StateContent {
         let address = stack.stored_address(&stack.workspace).map(|it| it.digest);
         let is_from_address = |state: &&StackState| match &state.file.address {
             Some(stored) => Some(&stored.digest) == address.as_ref(),
-            // Only a local state, or a copy of one, is known to be from here without an address.
+            // State with no recorded address is only known to belong here if the stack uses local
+            // state.
             None => address.is_none(),
         };
         match stack.local_state().filter(is_from_address) {
@@ -70,7 +76,7 @@ impl StateContent {
     }
 }
 
-/// The abandoned states whose heirs would create their resources again.
+/// Finds the abandoned states whose resources would be created again by the relocated stacks.
 pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
     let mut states = find_abandoned_copies(snapshot);
     if let Some(revision) = &snapshot.revision {
@@ -79,7 +85,8 @@ pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
                 .iter_mut()
                 .find(|stored| stored.former == older.former)
             {
-                // The cached state is from an even earlier address than that of the base.
+                // The cached state comes from an address that is even older than the base
+                // revision's.
                 Some(stored)
                     if revision
                         .edited
@@ -95,13 +102,14 @@ pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
             }
         }
     }
-    // After a split, one heir can get the whole state, and the others are new environments.
+    // When a stack is split, one relocated stack may receive the whole state while the others are
+    // new environments. So only report the state if all of them may lack one.
     states.retain(|state| {
         let mut relocated_stacks = state
             .relocated_stacks
             .iter()
             .map(|id| snapshot.stacks.lazy(*id));
-        // Without its backend, a directory may look like a module. It was a stack before.
+        // Without its backend, a directory may look like a module, but we know that it was a stack.
         let is_stack = |relocated_stack: &LazyStack| {
             relocated_stack.completeness.is_root_module() || state.has_lost_backend(snapshot)
         };
@@ -113,7 +121,7 @@ pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
     states
 }
 
-/// The stored copy of a state that the stack no longer writes.
+/// Returns the stack's cached copy of a state that it no longer writes to, if any.
 pub fn find_abandoned_copy<'a>(
     snapshot: &Snapshot,
     stack: &'a StackInput,
@@ -131,8 +139,9 @@ pub fn find_abandoned_copy<'a>(
     Some(copy)
 }
 
-/// The stacks of the backend files beside a stack that has no address without such a file. Only
-/// its stored copy keeps that stack alive.
+/// Lists the stacks that supersede `stack`: those defined by `-backend-config` files in its
+/// directory, if its own backend address is incomplete without one. In that case, `stack` only
+/// exists because of its cached state.
 pub(crate) fn replacing_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<StackId> {
     if !stack.has_siblings() || stack.origin.is_backend_file() || stack.address_gap().is_none() {
         return Vec::new();
@@ -143,7 +152,8 @@ pub(crate) fn replacing_backend_files(snapshot: &Snapshot, stack: &StackInput) -
     siblings.map(|sibling| sibling.id).collect()
 }
 
-/// Whether a stack writes the state, also in another Terraform workspace or repository.
+/// Whether any stack writes to the state at `address`, including from another Terraform workspace
+/// or repository.
 pub fn is_state_written(snapshot: &Snapshot, address: &StateAddress) -> bool {
     snapshot.claim_indexes().any(|claims| {
         let states = &claims.states;
@@ -151,7 +161,7 @@ pub fn is_state_written(snapshot: &Snapshot, address: &StateAddress) -> bool {
     })
 }
 
-/// The recorded and the predicted ids of the objects that a stack manages.
+/// Returns the IDs of the objects that a stack manages, both from its state and predicted.
 pub(crate) fn managed_ids_of(snapshot: &Snapshot, stack: StackId) -> HashSet<&str> {
     let objects = snapshot.claims.facts(stack).managed_ids();
     objects.map(|object| object.id).collect()
@@ -196,7 +206,8 @@ fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
     states
 }
 
-/// The stacks that have the configuration of an [abandoned copy](Snapshot::abandoned_copy) now.
+/// Lists the stacks that currently have the configuration for `former`'s [abandoned
+/// copy](find_abandoned_copy).
 pub fn find_stacks_relocated_from_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackId> {
     if former.foreign_state.is_some() {
         return vec![former.id];
@@ -204,8 +215,8 @@ pub fn find_stacks_relocated_from_copy(snapshot: &Snapshot, former: &LazyStack) 
     if former.orphaned_copy().is_none() {
         return replacing_backend_files(snapshot, former);
     }
-    // Without git, only an equal id shows where a directory went. Equal blocks do not, because
-    // all environments of a module have them.
+    // Without Git, only a matching object ID shows where a directory has moved. Matching blocks
+    // don't, because they appear in every environment that uses the module.
     let ids = managed_ids_of(snapshot, former.id);
     let others = snapshot
         .stacks
@@ -220,7 +231,8 @@ pub fn find_stacks_relocated_from_copy(snapshot: &Snapshot, former: &LazyStack) 
         .collect()
 }
 
-/// Whether a new stack has the objects of several deleted ones, and so must import those of `old`.
+/// Whether `new` combines the objects of `old` and at least one other deleted stack, and therefore
+/// has to import `old`'s objects instead of taking over its state.
 pub(super) fn is_one_of_several_sources(
     snapshot: &Snapshot,
     old: &LazyStack,
@@ -259,15 +271,15 @@ fn find_missing_block(
     Some(DeploymentDifference::MissingBlock(missing.to_string()))
 }
 
-/// Whether a stack has a known address whose state may be empty. With an unknown address or a
-/// placeholder, the stack may still write the old state.
+/// Whether the stack's state address is known and the state there may be empty. If the address is
+/// unknown or contains a placeholder, the stack may still be writing to the old state.
 fn may_lack_state(stack: &StackInput) -> bool {
     stack.find_state_address().is_some()
         && !stack.is_template()
         && !StateContent::new(stack).has_resources()
 }
 
-/// Whether `import` blocks fill the new state.
+/// Whether the stack imports all of its managed resources, so that it doesn't need the old state.
 fn imports_everything(stack: &LazyStack) -> bool {
     let stack = stack.force().temporary();
     let rows = stack.rows.unpack_all().iter_enumerated();

@@ -1,7 +1,8 @@
-//! Finds the text that gives a stack its state address, if that is not in its backend block.
+//! Locates the argument that sets a stack's state address when it isn't in the `backend` block, so
+//! that a finding about a changed address can point to the line that was edited.
 //!
-//! An example is the line `key = "prod/app.tfstate"` in a file for `-backend-config`, or in
-//! Terragrunt's `remote_state`.
+//! An example is `key = "prod/app.tfstate"` in a `-backend-config` file or in Terragrunt's
+//! `remote_state` block.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -12,7 +13,8 @@ use gantrycd_language::syntax::Body;
 
 use crate::snapshot::Snapshot;
 
-/// The argument in a Terragrunt file or a backend file whose value `old_address` lacks.
+/// Locates the argument that changed the state address, in a `-backend-config` file or a Terragrunt
+/// file. This is the first address argument whose value doesn't occur in `old_address`.
 pub fn locate_new_address(
     snapshot: &Snapshot,
     stack: &StackInput,
@@ -25,7 +27,8 @@ pub fn locate_new_address(
             .text(name)
             .is_some_and(|text| !old_address.contains(text))
     };
-    // A key that only got shorter is still a part of the old address.
+    // Fall back to the last argument, because a key that was only shortened still occurs in the old
+    // address.
     let name = names.iter().find(is_new).or(names.last())?;
     let in_body =
         |path: &Arc<Path>, body: &Body| Some(Location::new(path, body.attribute(name)?.span));

@@ -1,5 +1,5 @@
-//! Finds the consumers that destroy an object, or fail, with the next value of another stack's output
-//! or parameter.
+//! Finds downstream stacks that would destroy an object or fail once an upstream output or
+//! parameter takes its next value.
 //!
 //! ```hcl
 //! # base: the value was "shop".
@@ -11,8 +11,8 @@
 //! }
 //! ```
 //!
-//! Each consumer is planned once with all its next values. Only if that has an effect is it planned
-//! with each value alone, to find the one to blame.
+//! Each consumer is first planned with all of its new input values together. Only if that has an
+//! effect is it planned with each value separately, to find out which one is responsible.
 
 mod consumer_plan;
 mod outputs;
@@ -39,11 +39,12 @@ use parameters::{ValueRead, find_value, list_reads};
 
 pub use outputs::OutputRef;
 
-/// What the next value of `source` does to a consumer.
+/// The effect that the next value of an output or parameter has on a consumer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ValueHarm {
     pub source: ValueSource,
-    /// Whether it only removes an object that holds no data, and that no further stack needs.
+    /// Whether the effect is just the removal of an object that holds no data and that no other
+    /// stack depends on.
     pub is_small: bool,
     pub effect: ValueEffect,
 }
@@ -56,17 +57,19 @@ pub enum ValueSource {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ValueEffect {
-    /// An expression fails with the value of a parameter. `harm::outputs` finds this for outputs.
+    /// An expression fails with a parameter's next value. Failures caused by outputs are found in
+    /// `harm::outputs`.
     Fails(StackId, Location),
     Removes {
         row: RowRef,
-        /// Whether `count` or `for_each` loses its key. Otherwise the object is replaced.
+        /// Whether the instance disappears from `count` or `for_each`. Otherwise, the object is
+        /// replaced.
         is_dropped: bool,
     },
 }
 
-/// Lists the failures, the dropped instances, and the replacements of objects that hold data or
-/// that further stacks need. The result is sorted.
+/// Returns a sorted list of what changed values do to their consumers: failures, dropped instances,
+/// and replacements of objects that hold data or that other stacks depend on.
 pub(crate) fn find_value_harms(
     snapshot: &Snapshot,
     truncated: &mut TruncatedSearches,
@@ -150,7 +153,8 @@ fn try_next_values(
     }
 }
 
-/// Blames each effect on the first value that causes it alone, or else on the first of all.
+/// Attributes each effect to the first value that causes it on its own. Any remaining effects are
+/// attributed to the first suspect.
 fn blame(
     snapshot: &Snapshot,
     stack: &LazyStack,
@@ -177,14 +181,14 @@ fn blame(
     harms
 }
 
-/// Whether the object of a row holds data, or further stacks need it.
+/// Whether a resource's object holds data or is needed by other stacks.
 pub(crate) fn is_great_loss(snapshot: &Snapshot, row: RowRef) -> bool {
     ResourceType::find(&snapshot.address(row).resource_type).has_content()
         || is_needed_by_others(snapshot, row)
 }
 
-/// Decides without a plan whether [`is_great_loss`] can hold for a row of a stack, or whether its
-/// instances may be unknown.
+/// A cheap filter that avoids planning the stack: whether it has state, and either
+/// [`is_great_loss`] could hold for one of its resources or some of its instances may be unknown.
 fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes

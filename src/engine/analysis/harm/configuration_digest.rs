@@ -1,4 +1,5 @@
-//! Tells an unedited copy of a stack from an edited one.
+//! Hashes a stack's configuration, to tell whether two stacks that write the same state are
+//! identical copies or actually differ.
 //!
 //! ```hcl
 //! # app
@@ -8,8 +9,8 @@
 //! resource "aws_sqs_queue" "jobs" { name = "jobs-test" }
 //! ```
 //!
-//! Both directories write one state, so each apply undoes the other. A copy that differs only in
-//! comments or formatting would apply the same resources.
+//! Because these directories share a state, each apply undoes the other. A copy that only differs
+//! in comments or formatting applies the same resources, so it isn't a conflict.
 
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
@@ -23,10 +24,10 @@ use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::{BlockInstances, Evaluation, Repetition, StackContext};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-/// A hash for each known value of a configuration. Its key is a hash of the names that lead to the
-/// value. Comments, white space, the order of blocks, and unused locals and variables do not count.
+/// A hash of each known value in a configuration, keyed by a hash of the path to that value.
+/// Comments, whitespace, block order, and unused locals and variables are ignored.
 ///
-/// Equal digests prove nothing, because values can be unknown.
+/// Equal digests don't prove that two configurations are equal, because some values may be unknown.
 #[derive(Default, PartialEq)]
 pub(crate) struct ConfigurationDigest(FxHashMap<u64, u64>);
 
@@ -34,7 +35,8 @@ impl ConfigurationDigest {
     pub(crate) fn new(stack: &StackContext) -> Self {
         let mut digest = Self::default();
         if let Some(unit) = stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
-            // The module is not downloaded, so its source without the version stands for it.
+            // The module isn't available, so its source address, without the version, represents
+            // it.
             if let Some(source) = &unit.source {
                 digest.add("source", source.split('?').next());
             }
@@ -72,8 +74,8 @@ impl ConfigurationDigest {
         digest
     }
 
-    /// Whether the configurations differ in a part that both know. One copy may lack the installed
-    /// modules.
+    /// Whether the configurations differ in a part that is known in both. Other parts are ignored
+    /// because, for example, only one copy may have its modules installed.
     pub(crate) fn differs_from(&self, other: &Self) -> bool {
         self.0
             .iter()
@@ -84,7 +86,7 @@ impl ConfigurationDigest {
         self.0.insert(hash(position), hash(content));
     }
 
-    /// Adds a known value, or else its known parts.
+    /// Adds a value if it is fully known, and otherwise its known parts.
     fn add_value(&mut self, position: u64, value: &Value) {
         if let Some(json) = value_to_json(value) {
             return self.add(position, json.to_string());
@@ -111,8 +113,8 @@ impl ConfigurationDigest {
         }
     }
 
-    /// Adds the keys and the arguments of a block. The same text can give other values in another
-    /// directory, through a data file or `path.module`.
+    /// Adds a block's instance keys and evaluated arguments. Identical code can evaluate
+    /// differently in another directory, because of a data file or `path.module`.
     fn add_instances(
         &mut self,
         module: u64,
@@ -134,7 +136,8 @@ impl ConfigurationDigest {
             position,
             instances.iter().map(Repetition::key).collect::<Vec<_>>(),
         );
-        // The keys stand for `for_each`, which is too large to evaluate for each of them.
+        // The instance keys already represent `for_each`, which is too expensive to evaluate once
+        // per instance.
         let mut body = Body::clone(&block.base().body());
         body.attributes.retain(|it| *it.name.text != *"for_each");
         for instance in instances {
@@ -165,7 +168,8 @@ fn hash(value: impl Hash) -> u64 {
     FxBuildHasher.hash_one(value)
 }
 
-/// The managed resources, the providers, and the calls of modules that may not be installed.
+/// Returns the blocks whose arguments are evaluated for the digest: managed resources, providers,
+/// and calls to remote modules, which may not be installed.
 fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
     let managed = module
         .resources()
@@ -179,7 +183,8 @@ fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
     managed.chain(module.providers()).chain(remote)
 }
 
-/// The hashes of the texts that decide the resources. They show differences in unknown values.
+/// Hashes the source code that determines a file's resources. This reveals differences between
+/// expressions whose values are unknown.
 fn hash_blocks(file: &ConfigFile, module: &Module) -> Vec<u64> {
     let mut code = file.code().into_bytes();
     for source in file.blocks().filter_map(|it| local_source(file, &it)) {
@@ -195,7 +200,7 @@ fn hash_blocks(file: &ConfigFile, module: &Module) -> Vec<u64> {
         let label = block.label().unwrap_or_default();
         let body = file.body(block.id);
         match block.keyword {
-            // An empty `provider` block changes nothing.
+            // An empty `provider` block has no effect.
             "provider" if is_empty(&body) => {}
             "resource" | "data" | "module" | "provider" => add(label, block.span),
             "variable" if module.uses("var", label) => {
@@ -219,7 +224,8 @@ fn is_empty(body: &Body) -> bool {
     body.attributes.is_empty() && body.blocks.is_empty()
 }
 
-/// The `source` of a call of a local module. A copy at another depth needs another path.
+/// Returns the span of `source` in a call to a local module. It is left out of the hash, because a
+/// copy at a different depth needs a different relative path.
 fn local_source(file: &ConfigFile, block: &BlockHeader) -> Option<Span> {
     let body = (block.keyword == "module").then(|| file.parse_body_uncached(block.id))?;
     let (source, span) = body.attribute("source")?.literal()?;

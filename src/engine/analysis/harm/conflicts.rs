@@ -1,7 +1,9 @@
-//! Runs all searches for conflicts, and locates their victims.
+//! Collects the conflicts over one shared object or state, and locates the affected consumers in
+//! the source. A conflict describes how some stacks (the *causes*) affect others.
 //!
-//! For a deleted bucket, the result has the stacks that manage it too, read it or have its ARN. The
-//! index has no spans, so this module adds the location of each victim, such as its `data` block.
+//! For a deleted bucket, the result names the stacks that also manage it, read it or refer to its
+//! ARN. The `ClaimIndex` doesn't store spans, so this module adds each consumer's location, such as
+//! its `data` block.
 
 use gantrycd_claims::{
     AffectedConsumer, AffectedConsumers, Conflict, ConflictSubject, IndexSubject, MissingOutput,
@@ -14,8 +16,8 @@ use super::state_conflicts::find_state_conflicts;
 use crate::harm::uses::find_harmed_users;
 use crate::snapshot::Snapshot;
 
-/// All conflicts about an object, a key or a state: within the workspace, and with other
-/// repositories.
+/// Finds all conflicts over an object, an overlap key or a state, both within the workspace and
+/// with other repositories.
 pub fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Conflict> {
     let indexes = || snapshot.claim_indexes();
     let mut conflicts = Vec::new();
@@ -50,7 +52,7 @@ fn locate_consumers(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
     let mut with_blocks = Vec::new();
     for conflict in conflicts {
         match &conflict.subject {
-            // Each of these victims has a finding of its own.
+            // These consumers don't need locating here, because each has a finding of its own.
             ConflictSubject::Duplicate(_)
             | ConflictSubject::State
             | ConflictSubject::UnfitOutputs
@@ -88,7 +90,8 @@ fn locate_consumers(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
     });
 }
 
-/// Finds the first read of an output. In another repository, that is a published row.
+/// Sets the consumer's location to where it reads the output, preferring a read that requires it. A
+/// consumer in another repository is pointed to its record in the organization index instead.
 fn locate_read(snapshot: &Snapshot, output: &MissingOutput, consumer: &mut AffectedConsumer) {
     if let Some(reader) = snapshot.stacks.try_plan(consumer.party.stack) {
         let reads = reader.reads_of_output(&output.state, &output.name);

@@ -1,11 +1,12 @@
-//! Lists the objects with data that an apply destroys, and that no finding about a move names.
+//! Lists the objects whose data the next apply would destroy, apart from those already reported as
+//! part of a move between stacks.
 //!
 //! ```hcl
 //! # This block is deleted, and no other stack gains one like it.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! The apply destroys the table with its items, whether or not another stack uses it.
+//! The apply destroys the table and its items, whether or not another stack uses it.
 
 use std::collections::BTreeSet;
 
@@ -15,8 +16,8 @@ use rayon::prelude::*;
 use crate::harm::overview::stack_moves;
 use crate::snapshot::Snapshot;
 
-/// Lists the rows that lose their data outside of a known move. A deletion is mostly intended. But
-/// it can also be half of a move that nothing shows.
+/// Lists the resource instances that lose their data outside of a known move. Deletions are usually
+/// intentional, but one could also be half of a move that we failed to detect.
 pub fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
     let moving = list_named_moves(snapshot);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
@@ -32,7 +33,8 @@ pub fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
     losses.filter(|row| !moving.contains(row)).collect()
 }
 
-/// The rows whose loss a finding about a move names, or a comment accepts.
+/// Lists the resource instances whose loss is either reported as part of a move or accepted by an
+/// `allow` comment on one.
 pub fn list_named_moves(snapshot: &Snapshot) -> BTreeSet<RowRef> {
     let mut moving = BTreeSet::new();
     for found in stack_moves(snapshot) {

@@ -1,4 +1,4 @@
-//! Runs all searches for applies that must wait for other applies.
+//! Finds the stacks whose apply must wait until another stack has been applied.
 //!
 //! ```hcl
 //! # network: this block is deleted.
@@ -8,10 +8,11 @@
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //! ```
 //!
-//! The change is safe only if `app` is applied first. In such a conflict, the stack that must wait
-//! is the cause, and the stacks that it waits for are the victims.
+//! This change is only safe if `app` is applied first. Each ordering constraint is represented as a
+//! `Conflict`, whose cause is the stack that must wait and whose consumers are the stacks it waits
+//! for.
 //!
-//! These conflicts are found for the whole workspace, because two of them can contradict each
+//! Constraints are computed for the whole workspace at once, because they can contradict each
 //! other.
 
 use std::collections::BTreeSet;
@@ -31,8 +32,8 @@ use crate::harm::overview::stack_moves;
 use crate::harm::uses::{find_harmed_users, waiting_for_tags};
 use crate::snapshot::Snapshot;
 
-/// The conflicts whose only cause must be applied after the victims. All parties are in the
-/// workspace, because nothing is known about the next applies of other repositories.
+/// Finds all apply order constraints, as conflicts whose single cause must be applied after the
+/// consumers. Other repositories are never involved, because their next applies are unknown.
 pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
     let mut conflicts = waiting_resources(&snapshot.claims);
     let removals = waiting_for_users(snapshot);
@@ -57,17 +58,17 @@ pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
     conflicts
 }
 
-/// Makes the old stack of a move wait for the new one. A stack should forget an object only after
-/// its import, so that the object is always in a state.
+/// Makes the source stack of each move wait for the destination. A stack should only forget an
+/// object after it has been imported, so that the object is always in some state.
 fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut waits =
         DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
     for found in stack_moves(snapshot) {
         let from = waits.add_node(found.from);
         let to = waits.add_node(found.to);
-        // The other order destroys nothing. So it wins if the new stack needs it, for example for
-        // a new output.
-        // A deleted stack has no apply that could wait.
+        // A deleted stack has no apply that could wait. The reverse order destroys nothing, so it
+        // takes precedence if the destination already waits for the source, for example for a new
+        // output.
         if found.is_absorbed || has_path_connecting(&waits, to, from, None) {
             continue;
         }
@@ -94,9 +95,11 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     }
 }
 
-/// The rows that lose an id which other stacks mention only until their own next apply.
+/// Finds the resources that lose an ID which other stacks stop using in their next apply, and which
+/// must therefore wait for those stacks.
 fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
-    // Only an applied use can end, so the other losses need no search.
+    // Only a dependency that has been applied can end, so skip IDs that no other stack has used
+    // yet.
     let mentioned = list_losses(&snapshot.claims).filter(|(owner, lost)| {
         let mut users = lost
             .ids_and_names()
@@ -114,11 +117,11 @@ fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
     conflicts
 }
 
-/// The users that leave a removed object for one that does not exist yet. Applying them first
-/// would only trade one missing object for another.
+/// Finds consumers that switch from a removed object to one that doesn't exist yet, and makes them
+/// wait for its creation. Applying them first would just trade one missing object for another.
 ///
-/// An argument counts if it is the id, or if it is bound to the object. Other parts of a document,
-/// such as a permission, can name a future object.
+/// This applies if the argument's whole value is the new ID, or if the argument is bound to that
+/// object. Other parts of a document, such as a permission, may name an object before it exists.
 fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator<Item = Conflict> {
     removal.consumers.iter().filter_map(|consumer| {
         let user = consumer.party.row()?;
@@ -141,8 +144,8 @@ fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator
     })
 }
 
-/// Whether the states prove that the cause must wait. Without a whole state, each resource looks
-/// new. Equal ids in two realms are two objects.
+/// Whether the available state proves that the conflict's cause must wait. Without complete state,
+/// every resource looks new, and the same ID in two realms refers to two objects.
 fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let cause = conflict.causes[0].stack;
     let consumer = conflict.consumers.first().party.stack;
@@ -165,7 +168,8 @@ fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     }
 }
 
-/// Whether an id has one of some hashes. The id of a service account ends with its address.
+/// Whether `id` or its last segment matches one of `hashes`. The last segment matters for service
+/// accounts, whose IDs end in their email address.
 fn has_hash(id: &str, hashes: &[IdHash]) -> bool {
     let mut is_found = false;
     for text in [id].into_iter().chain(id_segments(id).next_back()) {
@@ -174,7 +178,7 @@ fn has_hash(id: &str, hashes: &[IdHash]) -> bool {
     is_found
 }
 
-/// Keeps the first reason for which one row waits for another.
+/// Keeps only the first reason why a resource instance waits for a given consumer.
 fn remove_repeated_rows(conflicts: &mut Vec<Conflict>) {
     let mut pairs = BTreeSet::new();
     conflicts.retain_mut(|conflict| {

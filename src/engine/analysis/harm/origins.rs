@@ -1,12 +1,13 @@
-//! Decides whether the change causes an action of the next apply, or whether its base does already.
+//! Decides whether a planned action is caused by the change under review, or would also happen in
+//! its base revision. Findings use this to avoid blaming the user for something they didn't edit.
 //!
 //! ```hcl
 //! # The state has this table, but today's code lacks the block.
 //! resource "aws_dynamodb_table" "carts" { name = "carts" }
 //! ```
 //!
-//! The next apply destroys the table. If the base lacks the block too, the user has not deleted it:
-//! a colleague may have applied another branch.
+//! The next apply destroys the table. But if the block is also missing from the base revision, the
+//! user didn't delete it; a colleague may have applied a different branch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +22,8 @@ use gantrycd_plan::{Action, LazyStack, PendingImport, ResolvedRow};
 use crate::snapshot::Snapshot;
 use crate::snapshot::missing_modules::loses_module;
 
-/// The actions with which a stack gives up its recorded objects.
+/// The resources whose existing objects a stack destroys, replaces or forgets, with the action for
+/// each.
 struct Removals(BTreeMap<Address, Action>);
 
 impl Removals {
@@ -31,7 +33,7 @@ impl Removals {
 
     fn list(stack: &LazyStack) -> Self {
         if !stack.outline.removes_objects && stack.outline.move_fingerprints.leaving.is_empty() {
-            // This spares the plan of the older version.
+            // Return early to avoid planning the base revision's version of the stack.
             return Self(BTreeMap::new());
         }
         let rows = stack.force().rows.unpack_all().iter();
@@ -43,7 +45,7 @@ impl Removals {
     }
 }
 
-/// Whether a stack's state lacks a resource that its configuration declares, or the reverse.
+/// Whether a stack's state lacks a resource that its configuration declares, or vice versa.
 struct StateMismatch(bool);
 
 impl StateMismatch {
@@ -61,7 +63,8 @@ impl StateMismatch {
     }
 }
 
-/// Whether the base gives up the object of a row in the same way as today's code.
+/// Whether the base revision destroys, replaces or forgets a resource's object in the same way as
+/// the current configuration.
 pub fn is_removed_in_base(snapshot: &Snapshot, row: RowRef) -> bool {
     let Some(revision) = &snapshot.revision else {
         return false;
@@ -76,7 +79,7 @@ pub fn is_removed_in_base(snapshot: &Snapshot, row: RowRef) -> bool {
     }
 }
 
-/// Whether the cached state of a stack is older than the base and disagrees with it, which is
+/// Whether a stack's cached state is older than the base revision and disagrees with it, which is
 /// normal after pulling a colleague's change.
 pub fn has_stale_state(snapshot: &Snapshot, id: StackId) -> bool {
     let (Some(revision), Some(stack)) = (&snapshot.revision, snapshot.stacks.get_lazy(id)) else {
@@ -97,8 +100,8 @@ pub fn has_stale_state(snapshot: &Snapshot, id: StackId) -> bool {
     in_base.query_cache.get_or_init(find).0
 }
 
-/// The resources whose state already reflects the change, so that reverting it would destroy
-/// their objects.
+/// Lists the resources whose state already reflects the change, so that reverting the change would
+/// destroy their objects.
 pub fn list_applied_edits(snapshot: &Snapshot) -> Vec<(StackId, &Address)> {
     let mut applied = Vec::new();
     for (&id, old) in snapshot.revision.iter().flat_map(|it| &it.edited) {
@@ -113,7 +116,7 @@ pub fn list_applied_edits(snapshot: &Snapshot) -> Vec<(StackId, &Address)> {
     applied
 }
 
-/// Whether the change adds the resource at an address, or gives it its name.
+/// Whether the change adds the resource at `address`, or gives it a new object name or import.
 pub fn adds_resource(snapshot: &Snapshot, stack: StackId, address: &Address) -> bool {
     let (Some(revision), Some(stack)) = (&snapshot.revision, snapshot.stacks.get_lazy(stack))
     else {
@@ -124,7 +127,8 @@ pub fn adds_resource(snapshot: &Snapshot, stack: StackId, address: &Address) -> 
         .is_empty()
 }
 
-/// Whether the change gives a stack another state, with a row that the base does not declare.
+/// Whether the change points a stack at a different state, and `row` is a resource in that state
+/// which the base revision doesn't declare.
 pub fn is_in_foreign_state(snapshot: &Snapshot, row: RowRef) -> bool {
     snapshot.revision.as_ref().is_some_and(|revision| {
         revision.edits_address(snapshot.stacks.lazy(row.stack))
@@ -136,7 +140,8 @@ pub fn is_in_foreign_state(snapshot: &Snapshot, row: RowRef) -> bool {
     })
 }
 
-/// Whether the change adds the resource of a row, or gives it its name.
+/// Whether the change adds a resource or gives its object a new name. Just changing the resource's
+/// address doesn't qualify.
 pub fn is_added_by_change(snapshot: &Snapshot, row: RowRef) -> bool {
     let Some(revision) = snapshot
         .revision
@@ -146,7 +151,7 @@ pub fn is_added_by_change(snapshot: &Snapshot, row: RowRef) -> bool {
         return false;
     };
     let claim = snapshot.row(row).planned_claim();
-    // A new label is no new object.
+    // A resource with a new address but the same identity isn't a new object.
     let had_object = |old: &Arc<LazyStack>| {
         claim.is_some()
             && old
@@ -160,7 +165,7 @@ pub fn is_added_by_change(snapshot: &Snapshot, row: RowRef) -> bool {
         && !revision.edited.get(&row.stack).is_some_and(had_object)
 }
 
-/// Whether the change makes a file or a module of a stack unreadable.
+/// Whether the change makes one of the stack's files or modules unreadable.
 pub fn has_newly_unread_code(snapshot: &Snapshot, stack: StackId) -> bool {
     let Some(old) = snapshot
         .revision
@@ -180,7 +185,7 @@ pub fn has_newly_unread_code(snapshot: &Snapshot, stack: StackId) -> bool {
     loses_module(old, new) || lacks_files(new) && !lacks_files(old)
 }
 
-/// Whether the change since the revision adds an import or its resource.
+/// Whether the change adds an `import` block or the resource that it targets.
 pub fn is_import_added(
     snapshot: &Snapshot,
     stack: StackId,

@@ -1,4 +1,5 @@
-//! Finds the effects of a stack's next apply on the stacks that evaluate its outputs.
+//! Finds downstream stacks (*readers*) that would fail after an upstream stack (the *owner*)
+//! applies a change to its outputs.
 //!
 //! ```hcl
 //! # db: the key was `host`.
@@ -8,12 +9,13 @@
 //! locals { host = data.terraform_remote_state.db.outputs.db.host }
 //! ```
 //!
-//! The output keeps its name, but `app` fails once `db` is applied. A rehearsal shows that: it
-//! evaluates the reader with the outputs that the owners have after their next applies. A misfit is
-//! a read that fails with the recorded outputs too.
+//! The output keeps its name, but `app` fails once `db` is applied. An `OutputSimulation` detects
+//! this by evaluating the reader against the outputs that its upstream stacks will have after their
+//! next applies. A read that also fails with the current outputs is called a *misfit*.
 //!
-//! A reader is planned with the recorded outputs. The owner's prediction counts only here, so an
-//! edit of the owner plans no reader again. Cycles between stacks need no care either.
+//! A reader's regular plan uses the outputs in the owner's state, and predicted outputs are only
+//! considered afterwards. As a result, editing an owner doesn't invalidate its readers' plans, and
+//! cycles between stacks need no special handling.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,15 +37,17 @@ use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
 use crate::snapshot::shared_outputs::ReviewedReads;
 
-/// The rows of a stack whose plan needs a part of an output that an apply may change.
+/// The resource instances in a stack whose plan depends on part of an upstream output that may
+/// change.
 #[derive(Default)]
 pub(crate) struct UnstableRows {
     rows: BTreeSet<RowId>,
-    /// The stacks whose outputs may change.
+    /// The upstream stacks whose outputs may change.
     owners: BTreeSet<StackId>,
 }
 
-/// Adds the readers that fail in a rehearsal because of a changed output of a state.
+/// Simulates the readers of `state` against its next outputs, and adds those that fail to
+/// `conflicts`.
 pub(crate) fn add_failing_readers(
     snapshot: &Snapshot,
     state: &StateAddress,
@@ -74,7 +78,7 @@ pub(crate) fn add_failing_readers(
             .as_ref()
             .is_some_and(|it| !it.edits(reader));
         if is_unedited && snapshot.stacks.lazy(owner).assumed.is_some() {
-            // The older revision has this misfit too, but cannot show it without a state.
+            // The base revision has this misfit too, but can't reveal it without real state.
             continue;
         }
         let misfit = verdicts.misfits.get(state).cloned();
@@ -97,7 +101,7 @@ pub(crate) fn add_failing_readers(
             None => conflicts.push(new),
         }
     }
-    // A conflict that names the output says more.
+    // Prefer a conflict that names the output, since it is more informative.
     let named = conflicts
         .iter()
         .filter(|conflict| conflict.missing_output().is_some());
@@ -124,7 +128,8 @@ fn to_affected_consumer(
     })
 }
 
-/// The changed outputs that may or may not make a stack fail, as `vpc of live/net`.
+/// Lists the changed outputs for which we can't tell whether `reader` would fail, each described by
+/// its name and stack.
 pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
     if !snapshot.claims.has_stack(reader) {
         return Vec::new();
@@ -139,7 +144,7 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
         let changes = verdicts
             .changes_of(state)
             .filter(|(_, verdict)| **verdict == ReadVerdict::Unknown);
-        // The owner's next apply can pass on the change of a third stack.
+        // The owner's next apply may pass on a change from a third stack.
         let mut names = simulate_next_outputs(snapshot, owner).reshaped.clone();
         names.retain(|name| facts.needs_simulation(snapshot.claims.facts(owner), state, name));
         names.extend(changes.map(|(name, _)| name.clone()));
@@ -155,7 +160,8 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
     unknown
 }
 
-/// Adds the limits in the rehearsal of a reader, and in the outputs of the stacks that it reads.
+/// Records the limits that were exceeded while simulating `reader` or predicting the outputs that
+/// it reads.
 pub(crate) fn add_truncated_reads(
     snapshot: &Snapshot,
     reader: StackId,
@@ -176,7 +182,8 @@ pub(crate) fn add_truncated_reads(
     }
 }
 
-/// Evaluates a reader with the next outputs of its owners, once for each snapshot.
+/// Evaluates `reader` against the next outputs of its upstream stacks. The result is cached for the
+/// snapshot.
 fn simulate_next_outputs(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {
     let known = &snapshot.outputs.verdicts;
     if let Some(verdicts) = known.get(&reader) {
@@ -253,7 +260,7 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
     })
 }
 
-/// Stands for the next outputs of a state, as far as a stack may read them.
+/// Hashes those of a state's next outputs that `reader` may read, for use as a cache key.
 pub(super) fn digest_read_outputs(
     snapshot: &Snapshot,
     reader: StackId,
@@ -271,9 +278,11 @@ pub(super) fn digest_read_outputs(
     outputs.digest(|name| may_read_any || facts.may_use_output(state, name))
 }
 
-/// Lists the reads of states whose reader or owner the change under review edits. An edited owner
-/// may be applied already, and an edited reader needs no change of its owner to fail. So these
-/// reads get a rehearsal even if no output differs from its state. `edited` has the older versions.
+/// Lists the state reads that the change under review affects, because it edits the reader or the
+/// owner's outputs. `edited` holds the base revision's version of each edited stack.
+///
+/// These reads are simulated even if no output differs from the state: an edited owner may have
+/// been applied already, and an edited reader can fail without any upstream change.
 pub(crate) fn find_reviewed_reads(
     snapshot: &Snapshot,
     edited: &BTreeMap<StackId, Arc<LazyStack>>,
@@ -328,8 +337,8 @@ fn is_reviewed(snapshot: &Snapshot, state: &StateAddress, reader: StackId) -> bo
         .is_some_and(|readers| readers.contains(&reader))
 }
 
-/// The stack whose outputs a state has. Returns `None` if there is none, or if several stacks write
-/// the state, because the last apply then decides.
+/// Returns the stack that provides a state's outputs. Returns `None` if there is none, or if
+/// several stacks provide them, because the outputs then depend on which was applied last.
 fn find_output_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
     match snapshot.claims.states.owners(state) {
         [only] => Some(*only),
@@ -337,7 +346,8 @@ fn find_output_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackI
     }
 }
 
-/// The owner of a state, if its recorded outputs are known.
+/// Returns the stack that provides a state's outputs, if their current values are known from state
+/// or a saved plan.
 pub(crate) fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
     find_output_owner(snapshot, state).filter(|&owner| {
         let outputs = &snapshot.claims.facts(owner).outputs;
@@ -345,7 +355,8 @@ pub(crate) fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> O
     })
 }
 
-/// The stacks whose next apply may change an output from which a row has its planned id or key.
+/// Returns the upstream stacks whose outputs may change, if the resource's planned ID or key
+/// depends on such an output. Otherwise, the result is empty.
 pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<StackId> {
     let cache: &DashMap<StackId, Arc<UnstableRows>> =
         snapshot.query_cache.get_or_init(DashMap::new);
@@ -364,7 +375,7 @@ pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<Stac
 }
 
 fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRows> {
-    // A real plan has read the recorded outputs too.
+    // This also applies to saved plans, which were made with the current upstream outputs too.
     let stack = snapshot.stacks.get_lazy(stack)?;
     let mut states = stack.readable_states.clone();
     let mut owners = BTreeSet::new();
@@ -385,7 +396,7 @@ fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRow
     })
 }
 
-/// Whether a parameter carries one object before and after the next apply.
+/// Whether a parameter exports the same object before and after its owner's next apply.
 fn is_parameter_kept(snapshot: &Snapshot, owner: StackId, parameter: &StateAddress) -> bool {
     let exported = &snapshot.stacks.lazy(owner).argument_ids().exported;
     let ids = &snapshot.claims.facts(owner).ids;

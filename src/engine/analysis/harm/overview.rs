@@ -1,7 +1,6 @@
-//! Results about all stacks that many findings and fixes need. Each is computed once, when it is
-//! first needed.
-//!
-//! An example is the list of all resources that move from one stack to another.
+//! Caches the workspace-wide results that many findings and fixes share, such as the list of
+//! resources that move from one stack to another. Each is computed on first use and kept for the
+//! lifetime of the `Snapshot`.
 
 use gantrycd_claims::{Link, broken_reads_of};
 use gantrycd_inputs::project::StackId;
@@ -14,7 +13,7 @@ use crate::harm::uses::find_second_matches;
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
-/// The objects that go from one stack to another, sorted by the old and the new stack.
+/// Returns all moves of objects between stacks, sorted by source and then by destination stack.
 pub fn stack_moves(snapshot: &Snapshot) -> &[StackMove] {
     &move_search(snapshot).found
 }
@@ -24,27 +23,28 @@ pub(crate) fn move_search(snapshot: &Snapshot) -> &SearchResult<StackMove> {
     snapshot.query_cache.get_or_init(search)
 }
 
-/// The failures and losses that changed outputs and parameters cause. See [`find_value_harms`].
+/// Returns the failures and losses that changed outputs and parameters cause downstream. See
+/// [`find_value_harms`].
 pub fn value_harms(snapshot: &Snapshot) -> &SearchResult<ValueHarm> {
     let search = || SearchResult::new(|truncated| find_value_harms(snapshot, truncated));
     snapshot.query_cache.get_or_compute(search)
 }
 
-/// The searches of data sources that get a second result. See [`find_second_matches`].
+/// Returns the data source lookups that would match a second object. See [`find_second_matches`].
 pub fn second_matches(snapshot: &Snapshot) -> &SearchResult<Link> {
     let search = || SearchResult::new(|truncated| find_second_matches(snapshot, truncated));
     snapshot.query_cache.get_or_compute(search)
 }
 
-/// The searches for harm that have ended at a limit.
+/// Returns the searches for breaking changes that were truncated by a limit.
 pub fn truncated_searches(snapshot: &Snapshot) -> &TruncatedSearches {
     snapshot
         .query_cache
         .get_or_compute(|| find_truncated_searches(snapshot))
 }
 
-/// Whether a stack may remove an object, read a removed one, or be a party of one-sided harm.
-/// It needs no plan.
+/// Whether a stack may remove an object, reads a removed one, or is involved in a one-sided
+/// duplicate or overlap. This is a cheap filter that doesn't plan the stack.
 pub fn may_have_harm(snapshot: &Snapshot, stack: StackId) -> bool {
     snapshot
         .query_cache

@@ -1,5 +1,6 @@
-//! Decides whether equal identities are different objects: a copied block repeats its identity tag,
-//! and an ignore comment can stand for a realm.
+//! Decides whether resources with the same identity actually manage different objects. This happens
+//! when a copied block keeps its identity tag, or when an ignore comment is used instead of a realm
+//! to tell two objects apart.
 //!
 //! ```hcl
 //! # A copy of the block of "acme-logs". It has a new name, but the old tag.
@@ -9,8 +10,8 @@
 //! }
 //! ```
 //!
-//! Both resources have one identity, but their ARNs differ. So destroying one bucket leaves the
-//! other.
+//! Both resources have the same identity, but their ARNs differ, so destroying one bucket doesn't
+//! affect the other.
 
 use std::collections::BTreeSet;
 
@@ -22,17 +23,18 @@ use gantrycd_plan::predict::untagged_id;
 
 use crate::snapshot::Snapshot;
 
-/// Each new resource costs an evaluation of its stack.
+/// The most resource instances to compare, since each new one requires evaluating its stack.
 const MAX_COMPARED_ROWS: usize = 64;
 
-/// The objects behind some rows with one identity.
+/// How many actual objects are behind a set of resource instances that share an identity.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ClaimedObjects {
-    /// The ids that the provider gives them are equal too.
+    /// The resources manage the same object, since their provider-assigned IDs match.
     One,
-    /// Only their identity tags are equal.
+    /// Each resource manages its own object, and only the identity tags match.
     OneEach,
-    /// A tag gives the identity, and the provider's ids are unknown or only partly equal.
+    /// The identity comes from a tag, and the provider-assigned IDs are unknown or only some of
+    /// them match.
     Unknown,
 }
 
@@ -68,7 +70,8 @@ impl ClaimedObjects {
     }
 }
 
-/// Whether two rows with one identity may have an object each. The first one is recorded.
+/// Whether two resource instances with the same identity may manage different objects. The first
+/// instance must be in the state.
 pub(super) fn may_be_separate(snapshot: &Snapshot, key: &ObjectKey, rows: [RowRef; 2]) -> bool {
     if ClaimedObjects::find(snapshot, key, &rows) == ClaimedObjects::OneEach {
         return true;
@@ -90,8 +93,8 @@ pub(super) fn may_be_separate(snapshot: &Snapshot, key: &ObjectKey, rows: [RowRe
     }
 }
 
-/// The realms that the types with tags have in a stack. `None` if they opt out, or if the realm is
-/// unknown.
+/// Returns the realms of a stack's taggable resources. Returns `None` if a provider's default tags
+/// opt out of identity, or if the realm is unknown.
 fn list_realms(stack: &Stack) -> Option<BTreeSet<&str>> {
     let mut realms: BTreeSet<_> = stack.realms.iter().map(Realm::as_str).collect();
     for tags in stack

@@ -1,16 +1,17 @@
-//! Finds the objects that move from one stack to another.
+//! Detects objects that are being moved from one stack to another.
 //!
 //! ```hcl
 //! # This block is cut from app, and pasted into db.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! Without a `removed` block, `app` destroys the table. Without an `import` block, `db` tries to
-//! create it again.
+//! Without a `removed` block, `app` destroys the table, and without an `import` block, `db` tries
+//! to create it again.
 //!
-//! A [sign](MoveFingerprint) is a hash that the old and the new resource share, such as that of their id
-//! or address. Common signs choose the pairs of stacks, and the planner pairs their resources. If
-//! an object fits several stacks, the best evidence wins.
+//! A [`MoveFingerprint`] is a hash of something that the old and new resources have in common, such
+//! as an ID or an address. Shared fingerprints select the pairs of stacks to compare, and the
+//! `plan` crate then matches up their resources. If an object fits several stacks, the strongest
+//! evidence wins.
 
 pub(crate) mod matching;
 mod stack_move;
@@ -38,10 +39,11 @@ use matching::{Candidate, StacksByNameWord, choose_candidates};
 
 pub use stack_move::StackMove;
 
-/// The code of the finding, which a comment in the new stack can allow.
+/// The code of the finding for an unfinished move. An `allow` comment in the destination stack can
+/// suppress it.
 pub const UNFINISHED_MOVE: &str = "unfinished-move";
 
-/// Finds all moves, sorted by the old and then by the new stack.
+/// Finds all moves, sorted by source and then by destination stack.
 pub(crate) fn find_stack_moves(
     snapshot: &Snapshot,
     truncated: &mut TruncatedSearches,
@@ -72,8 +74,8 @@ pub(crate) fn find_stack_moves(
     moves
 }
 
-/// Whether an object may leave a stack without a known destination. A limit hides nothing if
-/// another sign has shown where each object of the stack goes.
+/// Whether an object may be leaving `stack` without a known destination. If other fingerprints have
+/// already shown where every object goes, a truncated search can't have missed anything.
 fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -> bool {
     let objects = moves[moves.partition_point(|it| it.from < stack)..]
         .iter()
@@ -88,7 +90,8 @@ fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -
             .any(|row| !paired.contains(&row))
 }
 
-/// The moves between some pairs of stacks, with the objects that fit another pair better.
+/// Finds the candidate moves between the pairs of stacks that `is_wanted` accepts, including
+/// objects that fit another pair better.
 pub fn find_move_candidates(
     snapshot: &Snapshot,
     is_wanted: impl Fn([StackId; 2]) -> bool,
@@ -109,7 +112,8 @@ fn compare_pairs(
     pairs.into_iter().filter_map(compare).collect()
 }
 
-/// Finds the signs that leave one stack and arrive in another, by the old and the new stack.
+/// Finds the fingerprints that leave one stack and arrive in another, grouped by source and
+/// destination stack.
 fn find_common_fingerprints(
     snapshot: &Snapshot,
     truncated: &mut TruncatedSearches,
@@ -141,8 +145,8 @@ fn find_common_fingerprints(
             (Limit::MoveOrigins, sources.len())
         };
         if !limit.allows(count) {
-            // A stack that loses and gains a sign replaces its own resource, as after an edit of a
-            // shared module.
+            // A stack that both loses and gains a fingerprint is replacing its own resource, for
+            // example after a shared module was edited.
             targets.retain(|to| {
                 sources.binary_search(to).is_err()
                     && may_gain(snapshot, *to, fingerprint, |it| leaving.contains_key(it))
@@ -169,7 +173,7 @@ fn find_common_fingerprints(
         }
     }
     for &(from, to) in snapshot.revision.iter().flat_map(|it| it.pasted.keys()) {
-        // A deleted stack without a state is no longer in the workspace.
+        // A deleted stack without state is no longer part of the workspace.
         if snapshot.stacks.get_lazy(from).is_some() {
             common.entry((from, to)).or_default();
         }
@@ -177,8 +181,8 @@ fn find_common_fingerprints(
     common
 }
 
-/// Whether [`compare_stacks`] could take a sign as new in a stack. Without a state, all its blocks
-/// look new.
+/// Whether [`compare_stacks`] could consider a fingerprint new in `stack`. Without state, all of a
+/// stack's blocks look new, so a block needs more evidence.
 fn may_gain(
     snapshot: &Snapshot,
     stack: StackId,
@@ -201,8 +205,8 @@ fn may_gain(
         || 2 * blocks().filter(|it| is_leaving(it)).count() > blocks().count()
 }
 
-/// Finds the objects that go from one stack to another. Returns `None` if the evidence is too weak
-/// for a move.
+/// Finds the objects that move from stack `from` to stack `to`. Returns `None` if the evidence for
+/// a move is too weak.
 fn compare_stacks(
     snapshot: &Snapshot,
     from: StackId,
@@ -213,7 +217,7 @@ fn compare_stacks(
     let old = snapshot.stacks.lazy(from);
     let new = snapshot.stacks.lazy(to);
     let is_absorbed = is_absorbed_by(snapshot, old, new);
-    // A whole stack that moves needs its state, and no imports.
+    // When a whole stack moves, it needs its state migrated instead of imports.
     if may_be_one_stack(snapshot, from, to) && !is_one_of_several_sources(snapshot, old, new)
         || !is_absorbed && (old.has_only_state() || find_abandoned_copy(snapshot, old).is_some())
     {
@@ -222,8 +226,8 @@ fn compare_stacks(
     let revision = snapshot.revision.as_deref();
     let pasted = revision.and_then(|it| it.pasted.get(&(from, to)));
     let pasted = pasted.map_or(&[][..], Vec::as_slice);
-    // Without a state, each resource looks new. A stack that was split off consists mostly of the
-    // blocks that leave the old one, but an example or another environment does not.
+    // Without state, every resource looks new. A stack that was split off consists mostly of blocks
+    // that leave the old stack, whereas an example or another environment doesn't.
     let count_blocks =
         |fingerprints: &[MoveFingerprint]| fingerprints.iter().filter(|it| it.is_block()).count();
     let is_split_off =
@@ -238,7 +242,8 @@ fn compare_stacks(
                 .iter()
                 .any(|fingerprint| revision.adds(to, fingerprint))
         });
-    // A directory without a provider may be a module. The old stack loses a pasted block anyway.
+    // A directory without a provider may just be a module. If the change added the block there,
+    // though, the old stack loses it either way.
     if !new.completeness.is_root_module() && !is_added {
         return None;
     }
@@ -247,7 +252,7 @@ fn compare_stacks(
         .iter()
         .any(|it| matches!(it, MoveFingerprint::Id(_) | MoveFingerprint::ImportId(_)));
     let needed = if is_absorbed && !is_pasted {
-        // The copy of a state can outlive its objects by months.
+        // Cached state can outlive its objects by months, so a matching address isn't enough.
         MoveEvidence::Name
     } else if is_new || is_split_off {
         MoveEvidence::Address
@@ -258,7 +263,7 @@ fn compare_stacks(
     };
     let had_blocks = revision.is_some() && !is_added && !snapshot.knows_all_rows(to);
     let mut objects = find_moved_objects(snapshot, old, new, pasted, truncated);
-    // Another login is too weak to outweigh a pasted block, or to hide a loss.
+    // Different credentials are too weak a signal to outweigh a pasted block or to hide data loss.
     let loses_data = objects
         .iter()
         .any(|it| it.is_destroyed && it.is_irreplaceable());
@@ -290,7 +295,8 @@ fn compare_stacks(
     (found.best_evidence() >= needed).then_some(found)
 }
 
-/// Whether a stack is deleted, and the other one has a state of its own.
+/// Whether `old` was deleted and `new` has to import its objects, because `new` has its own state,
+/// existed in the base revision or combines several deleted stacks.
 fn is_absorbed_by(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool {
     let revision = snapshot.revision.as_ref();
     let is_older_stack = revision.is_some_and(|it| it.edited.contains_key(&new.id));
@@ -301,8 +307,8 @@ fn is_absorbed_by(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool
             || is_one_of_several_sources(snapshot, old, new))
 }
 
-/// Whether the configuration of a stack was deleted. Without a revision, a state beside no
-/// configuration may belong to another tool or checkout.
+/// Whether a stack that only has state had its configuration deleted. Without a base revision to
+/// confirm this, a state file on its own may belong to another tool or checkout.
 fn is_deleted(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     match &snapshot.revision {
         Some(revision) if revision.successor(stack.id).is_none() => true,
@@ -329,7 +335,7 @@ fn find_moved_objects(
     for limit in limits.into_keys() {
         truncated.add_move(old.id, limit);
     }
-    // The further steps would plan both stacks.
+    // Return early, because the remaining steps would plan both stacks.
     if objects.is_empty() {
         return objects;
     }
@@ -346,7 +352,7 @@ fn find_moved_objects(
         )
     });
     if objects.iter().any(MovedObject::is_certain) {
-        // The proven object shows that both stacks use one account.
+        // One proven move shows that both stacks use the same account.
         for object in objects
             .iter_mut()
             .filter(|it| it.placement == PlacementMatch::Unknown)
@@ -357,7 +363,8 @@ fn find_moved_objects(
     objects
 }
 
-/// Whether nothing shows that both stacks have the account of an object, and their logins differ.
+/// Whether the two stacks use different credentials, and nothing shows that both deploy to the
+/// object's account.
 fn has_other_login(old: &LazyStack, new: &LazyStack, object: &MovedObject) -> bool {
     let provider = ProviderRules::for_type(&object.new_address.resource_type).scope_name();
     !object.is_certain()
@@ -365,8 +372,10 @@ fn has_other_login(old: &LazyStack, new: &LazyStack, object: &MovedObject) -> bo
         && !may_share_scope(new, old, provider)
 }
 
-/// Pairs the objects that leave `old` with the new resources of `new`. One new bucket is compared
-/// with each stack that loses a bucket. So the cache remembers the pairs without a common object.
+/// Matches the objects that leave `old` with the new resources in `new`.
+///
+/// A new bucket is compared with every stack that loses a bucket, so pairs of stacks that turn out
+/// to be unrelated are cached.
 fn pair_objects(
     snapshot: &Snapshot,
     old: &LazyStack,
@@ -391,8 +400,8 @@ fn pair_objects(
     found.unwrap_or_else(find)
 }
 
-/// Whether a further resource outside of `new` has the object, and keeps it. An import would then
-/// only add to a duplicate.
+/// Whether another resource outside stack `new` also manages the object and will keep it. Importing
+/// the object would then just extend a duplicate.
 fn stays_in_third_stack(snapshot: &Snapshot, old: RowRef, new: StackId) -> bool {
     snapshot
         .claims
@@ -417,7 +426,8 @@ fn may_be_one_stack(snapshot: &Snapshot, from: StackId, to: StackId) -> bool {
     new.is_same(old) || new.may_repeat(old, claim)
 }
 
-/// Whether a comment accepts that a resource gets a new object in place of the old one.
+/// Whether an `allow` comment accepts that the resource creates a new object instead of importing
+/// the old one.
 pub(crate) fn allows_new_object(snapshot: &Snapshot, stack: StackId, address: &Address) -> bool {
     let locations = declaration_locations(snapshot, stack, address);
     locations.iter().any(|Location { path, span }| {
@@ -427,8 +437,9 @@ pub(crate) fn allows_new_object(snapshot: &Snapshot, stack: StackId, address: &A
     })
 }
 
-/// The written text that declares an address: the source of a unit, the calls from the root module
-/// down, and the block. It leaves out installed modules.
+/// Returns the source locations that lead to a resource: the Terragrunt unit if it has a `source`,
+/// each module call from the root module down, and the block itself. Locations in installed modules
+/// are omitted.
 pub fn declaration_locations(
     snapshot: &Snapshot,
     stack: StackId,
@@ -463,18 +474,19 @@ pub fn declaration_locations(
     locations
 }
 
-/// Whether the local state file of a stack exists. Returns `None` for a remote state or an unknown
-/// address.
+/// Whether a stack's local state file exists. Returns `None` if the state is remote or its address
+/// is unknown.
 pub(crate) fn has_state_file(stack: &LazyStack) -> Option<bool> {
     let is_local = matches!(stack.find_state_address()?, StateAddress::File(_));
     is_local.then(|| stack.local_state().is_some())
 }
 
-/// Leaves each object in the one move that fits it best.
+/// Keeps each object only in the move that fits it best.
 fn keep_best(snapshot: &Snapshot, moves: &mut [StackMove]) {
     let mut candidates = Vec::new();
     for found in &*moves {
-        // Two environments have the same addresses. An object goes where its neighbours go.
+        // Environments share resource addresses, so rank whole moves: an object most likely goes
+        // where the objects around it go.
         let keeps_environment = found.keeps_environment() == Some(true);
         let move_strength = (
             found.best_evidence(),
@@ -484,7 +496,7 @@ fn keep_best(snapshot: &Snapshot, moves: &mut [StackMove]) {
         for object in &found.objects {
             let old = snapshot.address(found.old_row(object));
             let new = &object.new_address;
-            // A resource that gives no warning must not hide an equal one that does.
+            // A candidate that produces no warning must not hide an equally good one that does.
             let counts = found.is_credible(object) && !allows_new_object(snapshot, found.to, new);
             candidates.push(Candidate {
                 ends: [(found.from, old), (found.to, new)],

@@ -1,4 +1,5 @@
-//! Finds different configurations that write one state, and what the apply of each destroys.
+//! Finds different configurations that write to the same state, and works out what applying each of
+//! them would destroy.
 //!
 //! ```hcl
 //! # billing has copied this block from shop, and kept the key.
@@ -10,8 +11,8 @@
 //! }
 //! ```
 //!
-//! The apply of `billing` finds the resources of `shop` in its state. It has no blocks for them, so
-//! it destroys them.
+//! When `billing` is applied, it finds `shop`'s resources in its state and, having no blocks for
+//! them, destroys them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -36,14 +37,15 @@ use super::configuration_digest::ConfigurationDigest;
 use super::workspace_prefixes::CopiedPrefixes;
 use crate::snapshot::Snapshot;
 
-/// Once this many stacks conflict with all later ones, every stack has a finding. The remaining
-/// pairs are not compared, because that would take quadratic time.
+/// Comparing all pairs of writers takes quadratic time, so we stop once this many stacks conflict
+/// with all later ones. By then, every stack has a finding.
 const MAX_CONFLICTING_WRITERS: usize = 8;
 
-/// The stacks whose state one stack writes, each with the resources that it keeps and loses.
+/// For one stack, the other stacks that write to its state, each with the resources that they would
+/// lose to its apply.
 type Losses = BTreeMap<StackId, Vec<Address>>;
 
-/// A stack that may write the state at its address.
+/// A stack that may write to the state at its backend address.
 struct StateWriter<'a> {
     stack: &'a LazyStack,
     written: WrittenStates,
@@ -51,8 +53,8 @@ struct StateWriter<'a> {
     address: Option<StateAddress>,
 }
 
-/// The conflicts between the writers of a state: within the workspace, then with other
-/// repositories.
+/// Finds the conflicts between stacks that write to the state at `address`, first within the
+/// workspace and then with other repositories.
 pub(crate) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
     let mut conflicts = compare_owners(snapshot, address);
     for (other, published) in snapshot.writers_elsewhere(address) {
@@ -72,8 +74,8 @@ pub(crate) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) 
     conflicts
 }
 
-/// Finds the conflicts between the stacks of the workspace that write one state. They are sorted by
-/// cause, and then the worst comes first.
+/// Finds the conflicts between the stacks in this workspace that write to one state, sorted by
+/// cause and then by decreasing severity.
 fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
     let owners = snapshot.claims.states.owners(address);
     if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
@@ -83,7 +85,8 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
     let writers = stacks.filter(|stack| is_applied_as_written(snapshot, stack));
     let mut writers: Vec<_> = writers.map(StateWriter::new).collect();
     if writers.len() > MAX_CONFLICTING_WRITERS {
-        // The newest copies of the state prove the most harm.
+        // Not every pair may be compared, so start with the newest copies of the state, which are
+        // the best evidence of damage.
         writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
     }
     let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| writer.stack));
@@ -119,11 +122,12 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
     conflicts.collect()
 }
 
-/// Whether two writers have equal configurations and state versions, and remove no object. Twins
-/// have no conflict, so their pairs need no comparison. A template with an unfinished backend can
-/// have thousands of copies.
+/// Whether two writers in different directories have the same configuration and state version, and
+/// remove no objects. Such twins don't conflict, so comparing them can be skipped. This matters
+/// because a template with an unfinished backend can have thousands of copies.
 fn are_twins(first: &StateWriter, second: &StateWriter) -> bool {
-    // Stacks for Terraform workspaces are quick to compare, and need no digest.
+    // Stacks designed for Terraform workspaces are quick to compare anyway, so don't compute a
+    // digest for them.
     !first.addresses(second).is_empty()
         && state_version(first.stack) == state_version(second.stack)
         && !first.stack.outline.removes_objects
@@ -132,10 +136,12 @@ fn are_twins(first: &StateWriter, second: &StateWriter) -> bool {
         && first.digest() == second.digest()
 }
 
-/// Whether a stack is more than a template, a folder of shared files or a called module.
+/// Whether a stack is really applied, as opposed to being a template, a folder of shared files or a
+/// called module.
 fn is_applied_as_written(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     if let Some(unit) = &stack.unit {
-        // The address of a remote module stands for its blocks.
+        // A remote module doesn't have to be downloaded, since its source address represents its
+        // blocks.
         let is_known = matches!(
             unit.gap,
             None | Some(UnitGap::NotDownloaded | UnitGap::OutdatedDownload)
@@ -151,7 +157,8 @@ fn is_applied_as_written(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     })
 }
 
-/// The resources of the other stack that each destroys. `None` if the two have no conflict.
+/// Compares two writers, and returns for each the other's resources that its apply would destroy.
+/// Returns `None` if they don't conflict.
 fn compare_writers(
     snapshot: &Snapshot,
     address: &StateAddress,
@@ -171,7 +178,8 @@ fn compare_writers(
     }
     let mut shared = first.addresses(second).to_vec();
     shared.retain(|it| second.addresses(first).contains(it));
-    // Workflows that select different workspaces for both keep the states apart.
+    // If CI workflows select the Terraform workspaces for both stacks, only the selected states can
+    // collide.
     let may_meet = [first, second]
         .iter()
         .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
@@ -181,7 +189,8 @@ fn compare_writers(
     {
         return None;
     }
-    // The known states belong to `address`, not to another selected workspace.
+    // The states that we have are from `address`, so they say nothing about any other selected
+    // workspace.
     let newest = stacks.into_iter().max_by_key(|it| state_version(it));
     let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
     let planned = newest.map(|newest| stacks.map(|it| plan_with_state_of(snapshot, it, newest)));
@@ -193,8 +202,8 @@ fn compare_writers(
     (destroys || differs()).then_some(destroyed)
 }
 
-/// Whether two environments of a directory each have a variable file named after them, although
-/// no setting assigns it. Without one, their backend files may only differ in credentials.
+/// Whether two environments in the same directory each have a variable file named after them that
+/// no setting assigns. Without such files, their backend files might differ only in credentials.
 fn have_own_var_files(snapshot: &Snapshot, stacks: [&LazyStack; 2]) -> bool {
     let has_own_file = |stack: &LazyStack| {
         snapshot.editable_files().any(|file| {
@@ -212,7 +221,7 @@ fn have_own_var_files(snapshot: &Snapshot, stacks: [&LazyStack; 2]) -> bool {
     stacks[0].directory == stacks[1].directory && stacks.into_iter().all(has_own_file)
 }
 
-/// The stack after it has loaded the shared state.
+/// Plans `stack` against the copy of the shared state that `newest` has.
 fn plan_with_state_of(snapshot: &Snapshot, stack: &LazyStack, newest: &LazyStack) -> Arc<Stack> {
     if state_version(stack) == state_version(newest) {
         return stack.force().clone();
@@ -234,16 +243,17 @@ impl<'a> StateWriter<'a> {
         }
     }
 
-    /// The digest of the stack's configuration. It has hashes of secrets, so it stays out of the
-    /// cache on disk.
+    /// Returns the digest of the stack's configuration. It includes hashes of secrets, so it is
+    /// kept out of the on-disk cache.
     fn digest(&self) -> &ConfigurationDigest {
         self.stack
             .query_cache
             .get_or_init(|| ConfigurationDigest::new(&self.stack.evaluation_context()))
     }
 
-    /// The states that it writes. If either stack was applied in `default`, assume that both use
-    /// it.
+    /// Returns the states that this stack writes to, for comparison with `other`. A stack designed
+    /// for arbitrary Terraform workspaces has none, unless one of the two was applied in `default`,
+    /// in which case it is assumed to use `default` too.
     fn addresses(&self, other: &Self) -> &[StateAddress] {
         match &self.written {
             WrittenStates::Selected(addresses) => addresses,
@@ -260,7 +270,8 @@ impl<'a> StateWriter<'a> {
         self.addresses(self).contains(address)
     }
 
-    /// Whether it seems to be made for Terraform workspaces, but was applied in `default`.
+    /// Whether the stack seems designed for Terraform workspaces but was actually applied in
+    /// `default`.
     fn disproves_workspaces(&self) -> bool {
         matches!(self.written, WrittenStates::AnyWorkspace)
             && self.stack.real_state().is_some()
@@ -268,8 +279,8 @@ impl<'a> StateWriter<'a> {
     }
 }
 
-/// Builds the conflicts that one stack causes. It overwrites the state of all other writers, and
-/// may destroy resources of some.
+/// Builds the conflicts that applying `stack` causes: it overwrites the state of all other writers,
+/// and may destroy some of their resources.
 fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflict> + use<> {
     let destroyed = losses.iter().flat_map(|(other, addresses)| {
         addresses.iter().map(|address| AffectedConsumer {
@@ -294,8 +305,9 @@ fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflic
     })
 }
 
-/// Finds the conflict with a stack of another repository that writes the same state. The index has
-/// no configuration, so only a planned change shows that the two stacks differ.
+/// Finds the conflict with a stack in another repository that writes to the same state. The
+/// organization index contains no configuration, so a planned change is the only evidence that the
+/// two stacks differ.
 fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> Option<Conflict> {
     let managed =
         published
@@ -316,7 +328,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
                 && is_loss(row.change.action)
         })
         .collect();
-    // The first published row is the backend.
+    // The first published row represents the backend.
     let consumer = AffectedConsumer::new(
         RowRef {
             stack: other,
@@ -351,7 +363,8 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
     })
 }
 
-/// Orders the copies of one state. The state in a real plan has no serial, but is current.
+/// Returns a key that sorts copies of the same state from oldest to newest. The state in a saved
+/// plan has no serial, but is considered current.
 fn state_version(stack: &LazyStack) -> Option<(bool, Option<u64>)> {
     Some((stack.plan.is_some(), stack.state.as_ref()?.file.serial))
 }

@@ -1,8 +1,8 @@
-//! Decides whether a stack has a current state. It plans no stack, because each `check` asks this
-//! for all stacks.
+//! Determines whether we have up-to-date state for a stack, and if not, why.
 //!
-//! For example, a stack with an S3 backend has a gap if `refresh` has never fetched its state, or
-//! if its `key` has changed since.
+//! For example, a stack with an S3 backend lacks current state if `refresh` has never fetched it,
+//! or if its `key` has changed since. Every `check` run asks this for all stacks, so it is answered
+//! without planning them.
 
 use std::time::SystemTime;
 
@@ -13,31 +13,31 @@ use gantrycd_plan::LazyStack;
 
 use crate::snapshot::Snapshot;
 
-/// Why a stack has no current state. The first reason that applies counts.
+/// Why a stack has no current state. If several reasons apply, the first one is reported.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum StateGap {
-    /// The real plan that the user passed for it does not fit.
+    /// The saved plan that the user passed doesn't match the stack.
     UnfittingPlan(PlanMisfit),
-    /// Its state cannot be read.
+    /// The state can't be read.
     Unreadable,
-    /// Its stored state is from this address, which its backend no longer has.
+    /// The cached state is from this address, which the backend no longer points to.
     OtherAddress(Box<str>),
     /// No state was found or fetched.
     Missing,
-    /// It has only this file, a local state or a plan, although its backend is remote.
+    /// The backend is remote, but all we have is this local state or plan file.
     LeftOver(Box<str>),
-    /// `refresh` has found another state in its backend, or none, and kept the stored one.
+    /// `refresh` found a different state in the backend, or none, and kept the cached one.
     Outdated,
-    /// Some rows of its state cannot be read.
+    /// Some resource instances in the state can't be read.
     PartlyUnreadable,
-    /// The release that stored its state left out facts that checks need today.
+    /// The state was cached by an older release, which omitted facts that the checks need.
     OlderRelease,
-    /// Its state, or the record that it has none, is older than `states.max_age_days`.
+    /// The state, or the record that none exists, is older than `states.max_age_days`.
     Old { max_days: u64 },
 }
 
 impl StateGap {
-    /// A clause about the stack with this name.
+    /// Describes the gap as a clause about the stack called `name`, for use in a message.
     pub fn describe(&self, name: &str) -> String {
         let name = describe_stack(name);
         match self {
@@ -72,8 +72,8 @@ impl StateGap {
     }
 }
 
-/// Finds the reason why a stack has no current state. Returns `None` if it has one, or needs none:
-/// it was never applied, or it stands for a Terraform workspace that cannot exist.
+/// Finds the reason why a stack has no current state. Returns `None` if its state is current or it
+/// needs none, because it was never applied or represents a Terraform workspace that can't exist.
 pub fn find_state_gap(
     snapshot: &Snapshot,
     stack: &LazyStack,
@@ -106,7 +106,8 @@ pub fn find_state_gap(
     Some(StateGap::Old { max_days })
 }
 
-/// Whether the directory has no state in `default`, and one of its other workspaces is stored.
+/// Whether `stack` is the unused `default` workspace of a directory whose other workspaces or
+/// environments have been cached.
 fn is_replaced_by_workspaces(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     let mut siblings = snapshot
         .stacks
@@ -115,7 +116,8 @@ fn is_replaced_by_workspaces(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     if stack.is_missing_default() {
         return siblings.any(|it| it.state.is_some() || it.is_never_applied());
     }
-    // A tool such as Atmos generates a backend for each environment, and the user imports these.
+    // Tools such as Atmos generate a backend for each environment, and the user imports those
+    // states.
     stack.origin.suffix().is_none()
         && stack.backend.is_none()
         && stack.unit.is_none()

@@ -1,10 +1,13 @@
-//! Lists the searches for harm that have ended at a limit.
+//! Lists the searches for breaking changes that stopped at a limit, so that they can be reported as
+//! not checked.
 //!
-//! For example, the next value of an output is followed through only a few stacks that pass it on.
-//! The harm for a reader behind them would be missed, so that search counts as cut.
+//! For example, an output's next value is only followed through a few intermediate stacks. The
+//! impact on a consumer further downstream would be missed, so that search is recorded as
+//! truncated.
 //!
-//! Each result about a stack carries its limits, also in the cache. They count only while a search
-//! needs that result. So the list does not depend on earlier edits or runs.
+//! Each per-stack result records the limits it exceeded, even in the cache, and they are only
+//! reported while a search needs that result. The list therefore doesn't depend on earlier edits or
+//! runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +21,8 @@ use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
 impl TruncatedSearches {
-    /// Adds the stacks whose arguments may have an id of one of the `owners` beyond a limit.
+    /// Adds the stacks whose arguments weren't fully scanned because of a limit, and so might use
+    /// an ID from a different stack in `owners`.
     pub(crate) fn add_users(&mut self, snapshot: &Snapshot, owners: &BTreeSet<StackId>) {
         for stack in snapshot.stacks.iter_lazy() {
             if owners.iter().any(|owner| *owner != stack.id) {
@@ -28,7 +32,7 @@ impl TruncatedSearches {
     }
 }
 
-/// Collects the cuts of all searches. It runs the searches that no check has run yet.
+/// Collects the truncations from all searches, running any search that no check has needed yet.
 pub(crate) fn find_truncated_searches(snapshot: &Snapshot) -> TruncatedSearches {
     let mut truncated = TruncatedSearches::default();
     let mut owners: BTreeSet<_> = list_losses(&snapshot.claims)
@@ -60,7 +64,7 @@ pub(crate) fn find_truncated_searches(snapshot: &Snapshot) -> TruncatedSearches 
     truncated
 }
 
-/// The stacks whose arguments may have further ids and names beyond each limit.
+/// Returns, for each limit, the stacks in whose arguments it may have hidden IDs or names.
 pub fn find_truncated_links(snapshot: &Snapshot) -> BTreeMap<Limit, Vec<StackId>> {
     let mut stacks = BTreeMap::<_, Vec<_>>::new();
     for stack in snapshot.stacks.iter_lazy() {
@@ -72,7 +76,7 @@ pub fn find_truncated_links(snapshot: &Snapshot) -> BTreeMap<Limit, Vec<StackId>
     stacks
 }
 
-/// The result of a search in all stacks.
+/// The results of a workspace-wide search, and where it was truncated by a limit.
 pub struct SearchResult<T> {
     pub found: Vec<T>,
     pub(crate) truncated: TruncatedSearches,

@@ -1,7 +1,7 @@
-//! Finds the stacks that need an object, and those that are harmed if an apply takes it away.
+//! Finds the stacks that depend on an object, and which of them would break if an apply removed it.
 //!
-//! Another stack can need a VPC through a data source, through a search by tags, or because it has
-//! the id in an argument such as `vpc_id`.
+//! For example, another stack can depend on a VPC by reading it with a data source, looking it up
+//! by tags, or using its ID in an argument such as `vpc_id`.
 
 pub(crate) mod configured_ids;
 mod harm;

@@ -1,4 +1,4 @@
-//! Finds the directories that have copied the `workspace_key_prefix` of another.
+//! Detects a `workspace_key_prefix` that was copied from another directory by mistake.
 //!
 //! ```hcl
 //! # billing has copied this block from the directory shop.
@@ -11,8 +11,9 @@
 //! }
 //! ```
 //!
-//! Directories with one key can keep their states apart by their prefixes, or by the names of their
-//! Terraform workspaces. Only in the first case is an equal prefix a shared state.
+//! Directories with the same `key` can keep their states apart either by using different prefixes
+//! or by using different Terraform workspace names. A repeated prefix only indicates a shared state
+//! in the first case, so this module infers which convention is in use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -20,13 +21,15 @@ use std::path::Path;
 use gantrycd_base::files::file_name;
 use gantrycd_plan::LazyStack;
 
-/// The prefixes that several directories have, although each is meant for one.
+/// The prefixes that several directories use, even though each is meant for a single directory.
 pub(crate) struct CopiedPrefixes<'a>(BTreeSet<&'a str>);
 
 impl<'a> CopiedPrefixes<'a> {
-    /// Finds the copied prefixes among `stacks`, which have one address in the `default` workspace.
-    /// A shared prefix counts if it is named after one of its directories, or if there are at least
-    /// as many unique prefixes as copies of it.
+    /// Finds the copied prefixes among `stacks`, which all have the same state address in the
+    /// `default` workspace.
+    ///
+    /// A shared prefix is considered copied if it is named after exactly one of its directories, or
+    /// if there are at least as many unique prefixes as copies of it.
     pub(crate) fn find(stacks: impl Iterator<Item = &'a LazyStack>) -> Self {
         let mut users: BTreeMap<&str, BTreeSet<&Path>> = BTreeMap::new();
         for stack in stacks {

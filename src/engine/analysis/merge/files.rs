@@ -1,7 +1,9 @@
-//! Decides which version of each file the merge has.
+//! Builds an in-memory merge of the user's checkout with the *tip*, the newest commit on the base
+//! branch, so that a branch that is behind can be analyzed as it will be once merged.
 //!
-//! The merge joins the user's files with the tip, the newest commit of the base branch. If the user
-//! edits `app/main.tf` and the tip moves that file to `web/main.tf`, the edit moves with it.
+//! This module decides which version of each file to use, and follows renames on either side. If
+//! the user edits `app/main.tf` and the tip moves that file to `web/main.tf`, the edit moves with
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs;
@@ -22,8 +24,8 @@ impl Merge {
         newer.retain(|path, _| !upgrades.contains(path) && !planned.contains(path));
         let mut merge = Self::from_files(branch, &newer);
         if !merge.displaced.is_empty() {
-            // The tip may have the edited block in another file, so that the merge would have it
-            // twice.
+            // The tip may have moved the edited block to another file in the module, which would
+            // duplicate it in the merge. Leave out the tip's changes to those files.
             let displaced = std::mem::take(&mut merge.displaced);
             let neighbours: BTreeSet<_> = newer
                 .keys()
@@ -41,8 +43,8 @@ impl Merge {
         merge
     }
 
-    /// Merges the checkout and the tip, file by file. `newer` are the files of the tip that take
-    /// part.
+    /// Merges the checkout and the tip file by file. `newer` holds the tip's files that are to be
+    /// included.
     fn from_files(branch: Branch, newer: &FileVersions) -> Self {
         let mut merge = Self {
             bases: branch.bases.clone(),
@@ -76,7 +78,7 @@ impl Merge {
             self.older.remove(path);
             return;
         }
-        // Both sides may have added it.
+        // The base version is missing if both sides added the file.
         let base = to_text(base).unwrap_or_default();
         let merged = match (to_text(&own), to_text(tip)) {
             (Some(own), Some(tip)) => {
@@ -118,8 +120,8 @@ impl Merge {
         });
         let (renamed, tip) = find_most_similar(path, base, added)?;
         if renamed.parent() == path.parent() && path.extension() == Some("tf".as_ref()) {
-            // Terraform ignores this name. With the user's one, the findings stay in the edited
-            // file.
+            // Terraform doesn't care about file names within a directory, so keep the user's name,
+            // and findings stay in the file being edited.
             self.files.remove(&renamed);
             self.insert(path, path, [base, own, &tip]);
         } else {
@@ -158,7 +160,8 @@ impl Merge {
     }
 }
 
-/// The files of the tip that a stack with a real plan uses. That plan is applied without a merge.
+/// Lists the files changed in the tip that are used by a stack with a saved plan. They aren't
+/// merged, because that plan is applied as it is.
 fn list_planned_files(branch: Branch) -> BTreeSet<PathBuf> {
     let newer: BTreeSet<_> = branch
         .newer
@@ -176,8 +179,8 @@ fn list_planned_files(branch: Branch) -> BTreeSet<PathBuf> {
         .collect()
 }
 
-/// Finds the new path and the text of a renamed file. As in git, a renamed file keeps at least half
-/// of its lines. Of equal ones, the longest common end of the path wins.
+/// Finds the new path and contents of a renamed file. As in Git, a renamed file must keep at least
+/// half of its lines. Ties go to the path with the longest common suffix.
 fn find_most_similar(
     path: &Path,
     old: &str,
@@ -196,7 +199,8 @@ fn find_most_similar(
     ranked.max().map(|(.., path, text)| (path, text))
 }
 
-/// Decodes a file to text with Unix line ends, because git can convert those of a checkout.
+/// Decodes a file to a string with Unix line endings, since Git may have converted the line endings
+/// in the checkout.
 fn to_text(version: &FileVersion) -> Option<String> {
     let FileVersion::Content(bytes) = version else {
         return None;

@@ -1,4 +1,5 @@
-//! Merges two edits of one file.
+//! Performs a three-way merge of one file, so that a branch that is behind its base can be analyzed
+//! as if the two had been merged.
 //!
 //! ```hcl
 //! # The user appends this block to main.tf.
@@ -8,8 +9,8 @@
 //! resource "aws_sns_topic" "alerts" { name = "alerts" }
 //! ```
 //!
-//! Git stops at edits of neighbouring lines, as when both sides append a block. The order of blocks
-//! means nothing to Terraform, so such a file is merged block by block.
+//! Git reports a conflict when neighboring lines are edited, as when both sides append a block.
+//! Block order doesn't matter to Terraform, so in that case we merge the file block by block.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -20,21 +21,22 @@ use gantrycd_inputs::project::is_module_file;
 
 #[derive(Default)]
 pub(super) struct MergedText {
-    /// The text with both edits. In a conflict, it has the user's text.
+    /// The text with both sides' edits. Where they conflict, the user's version is used.
     pub merged: String,
-    /// The text of the tip. In a conflict, it has that of the base, so that the user undoes
-    /// nothing.
+    /// The text to compare `merged` with. This is the tip's version, except that conflicts
+    /// generally use the merge base's, so that the user doesn't appear to undo the tip's edit.
     pub older: String,
     pub has_conflict: bool,
-    /// Whether the user edits a block that the tip has deleted, relabelled or moved away.
+    /// Whether the user edits a block that the tip has deleted, renamed or moved to another file.
     pub has_displaced_block: bool,
 }
 
-/// The name of a block, and the number of earlier blocks with that name.
+/// Identifies a block across versions, by its header and the number of earlier blocks with the same
+/// header. `import`, `moved` and `removed` blocks use their entire text instead.
 type BlockKey<'a> = (&'a str, usize);
 
-/// Merges a file by lines, or by blocks if the lines conflict. `texts` are those of the base, of
-/// the user, and of the tip.
+/// Merges a file line by line, falling back to block by block if the lines of an HCL module file
+/// conflict. `texts` holds the merge base's, the user's and the tip's versions, in that order.
 pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
     let mut by_lines = MergedText::default();
     by_lines.append(texts);
@@ -43,7 +45,7 @@ pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
         return by_lines;
     }
     let files = texts.map(|text| {
-        // Another block may follow the last one.
+        // Ensure a final newline, because another block may be appended after the last one.
         let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
         ConfigFile::parse(path.into(), Source::new(&text))
     });
@@ -63,7 +65,7 @@ pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
         );
         older_blocks.insert(key, std::mem::take(&mut result.older));
     }
-    // In this order, a deleted block keeps its place among the user's blocks.
+    // This order keeps a deleted block in its original position among the user's blocks.
     for (key, _) in base.iter().chain(own).chain(tip) {
         result.older.extend(older_blocks.remove(key));
     }
@@ -72,7 +74,7 @@ pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
 
 impl MergedText {
     fn append(&mut self, texts @ [base, own, tip]: [&str; 3]) {
-        // The empty lines around a block depend on its neighbours.
+        // Ignore the blank lines around a block, which depend on its neighbors.
         let [bare_base, bare_own, bare_tip] = texts.map(str::trim);
         let merged = if bare_tip == bare_base || bare_tip == bare_own {
             Some(own.to_owned())
@@ -83,7 +85,8 @@ impl MergedText {
         };
         self.has_conflict |= merged.is_none();
         self.has_displaced_block |= merged.is_none() && bare_tip.is_empty();
-        // After a squash merge, both sides add a block. It is deployed as the tip has it.
+        // After a squash merge, both sides appear to add the same block. The tip's version is the
+        // one that is deployed.
         self.older += if merged.is_some() || bare_base.is_empty() {
             tip
         } else {
@@ -93,8 +96,8 @@ impl MergedText {
     }
 }
 
-/// Splits the text of a file into its blocks. Each block has the comments above it. The rest of the
-/// file follows with an empty name.
+/// Splits a file into blocks, each including the comments above it. Any remaining text comes last,
+/// with an empty name.
 fn split_blocks(file: &ConfigFile) -> Vec<(BlockKey<'_>, &str)> {
     let text = file.source().text();
     let mut start = 0;

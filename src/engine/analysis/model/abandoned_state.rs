@@ -1,34 +1,41 @@
-//! A state that is left behind when a stack gets another backend address.
+//! Describes state that is left behind when a stack's backend address changes, for example after an
+//! edit to `key`. Unless the state is migrated, the next apply tries to create every resource
+//! again.
+//!
+//! A *relocated stack* is one that has the old state's configuration but a different state address.
 
 use gantrycd_inputs::project::StackId;
 
-/// A state that no stack writes any more.
+/// A state that no stack writes to anymore.
 #[derive(Clone)]
 pub struct AbandonedState {
-    /// The stack that wrote it.
+    /// The stack that used to write to the state.
     pub former: StackId,
-    /// The old address, for users.
+    /// The old state address, formatted for display.
     pub address: String,
-    /// The number of its managed resources. `None` if only an older revision shows the state.
+    /// The number of managed resources in the state, or `None` if the state is only known from the
+    /// base revision.
     pub resource_count: Option<usize>,
-    /// The stacks that have its configuration now. Never empty. A split gives several.
+    /// The stacks that have the state's configuration. There is at least one, and several if the
+    /// stack was split.
     pub relocated_stacks: Vec<StackId>,
-    /// The reason why the first heir may not fit the state.
+    /// Why the state may not be suitable for the first relocated stack.
     pub difference: Option<DeploymentDifference>,
-    /// Whether it stands for the states of all named workspaces, none of which is stored.
+    /// Whether this represents the states of all named Terraform workspaces, none of which is
+    /// cached.
     pub is_for_workspaces: bool,
 }
 
-/// A difference between an old and a new stack. With a copy of the old state, the new stack could
-/// change or destroy objects.
+/// A difference between an old stack and the new one that has its configuration. If the new stack
+/// took over the old state, it could change or destroy objects.
 #[derive(Clone, PartialEq, Eq)]
 pub enum DeploymentDifference {
-    /// The accounts or the regions differ.
+    /// The stacks deploy to different accounts or regions.
     Place,
-    /// Has the name of a variable or an argument.
+    /// The variable or argument with this name differs.
     Input(String),
-    /// The profiles or the roles differ.
+    /// The stacks use different profiles or roles.
     Login,
-    /// Has a resource or a module call that the new stack lacks.
+    /// The new stack lacks the resource or module call with this address.
     MissingBlock(String),
 }

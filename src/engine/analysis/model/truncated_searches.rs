@@ -1,4 +1,6 @@
-//! Records the searches that stopped at an analysis limit, so that reports can mention them.
+//! Records the searches for breaking changes that stopped at an analysis limit, so that reports can
+//! say what wasn't checked. For example, a changed output is only followed through a limited number
+//! of intermediate stacks.
 
 use std::collections::BTreeSet;
 
@@ -7,18 +9,19 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::ExceededLimits;
 
-/// A limit has ended a search in a stack, so findings may be missing.
+/// A search in one stack that stopped at a limit, so that findings may be missing.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TruncatedSearch {
     pub stack: StackId,
     pub limit: Limit,
-    /// `None` if no current expression is to blame.
+    /// The expression that exceeded the limit, or `None` if no expression in the current
+    /// configuration is responsible.
     pub location: Option<Location>,
-    /// Whether the search was for the destination of objects that leave the stack.
+    /// Whether the search was looking for the destination of objects that leave the stack.
     pub is_for_move: bool,
 }
 
-/// The searches that a limit has ended, sorted by stack.
+/// The searches that stopped at a limit, sorted by stack.
 #[derive(Clone, Default)]
 pub struct TruncatedSearches(pub BTreeSet<TruncatedSearch>);
 

@@ -1,11 +1,12 @@
-//! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
+//! Finds stacks that a change deletes while moving their blocks into another stack, which is said
+//! to *absorb* them.
 //!
 //! ```hcl
 //! # The change deletes the directory db/, and pastes this block from there into app/.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! The table still exists. Without an `import` block, `app` tries to create it again.
+//! The table still exists, so without an `import` block, `app` tries to create it again.
 
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
@@ -15,23 +16,23 @@ use crate::harm::stack_moves::allows_new_object;
 use crate::harm::stack_moves::matching::{Candidate, choose_candidates};
 use crate::snapshot::Snapshot;
 
-/// A deleted stack without a known state, and a stack that gets some of its blocks.
+/// A deleted stack whose state is unknown, paired with a stack that takes over some of its blocks.
 pub struct AbsorbedStack {
-    /// Only the older revision has it.
+    /// The deleted stack, whose configuration only exists in the base revision.
     pub from: StackId,
     pub to: StackId,
-    /// The resources that `to` creates, because they have no `import` block. Those with data come
-    /// first.
+    /// The resources that `to` would create because they have no `import` block. Irreplaceable
+    /// ones, such as those that hold data, come first.
     pub created: Vec<Address>,
 }
 
-/// Lists the deleted stacks without a state whose objects another stack creates again. With a
-/// state, a deleted stack is the source of a [move](stack_moves) instead.
+/// Lists the deleted stacks without state whose objects another stack would create again. If a
+/// deleted stack's state is known, it is treated as the source of a [move](stack_moves) instead.
 pub fn find_absorbed_stacks(snapshot: &Snapshot) -> Vec<AbsorbedStack> {
     let pairs = compare_pairs(snapshot);
     let mut candidates = Vec::new();
     for (from, to, objects) in &pairs {
-        // An object without a name goes where its neighbours go.
+        // An unnamed object most likely goes to the same stack as the named ones around it.
         let names = objects.iter().filter(|object| object.is_named).count();
         candidates.extend(objects.iter().map(|object| Candidate {
             ends: [(*from, &object.old_address), (*to, &object.new_address)],
@@ -60,7 +61,7 @@ pub fn find_absorbed_stacks(snapshot: &Snapshot) -> Vec<AbsorbedStack> {
     absorbed
 }
 
-/// The deleted stacks, each with every stack that may have some of its objects.
+/// Pairs each deleted stack with every stack that may have taken over some of its objects.
 fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<AbsorbedObject>)> {
     let mut pairs = Vec::new();
     let Some(revision) = &snapshot.revision else {
@@ -71,7 +72,7 @@ fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<AbsorbedObje
             .stacks
             .get_lazy(from)
             .is_some_and(|it| it.knows_all_rows());
-        // A whole stack that moves needs its state, and no imports.
+        // When a whole stack moves, it needs its state migrated instead of imports.
         let is_inherited =
             revision.relocated_stacks(from).contains(&to) && !snapshot.knows_all_rows(to);
         let new = snapshot.stacks.lazy(to);

@@ -1,4 +1,4 @@
-//! Finds what an edit has broken if it was applied before being merged.
+//! Finds the consumers that an edit has already broken because it was applied before being merged.
 //!
 //! ```hcl
 //! # events: the name was "orders", and the state already contains the new topic.
@@ -8,8 +8,10 @@
 //! data "aws_sns_topic" "orders" { name = "orders" }
 //! ```
 //!
-//! The plan of `events` is empty, but the next plan of `billing` fails. An assumed state can't answer
-//! this, because it would also blame the edit for consumers that have caught up since.
+//! The plan for `events` is empty, but the next plan for `billing` fails. Assuming that `events` is
+//! still at the base revision wouldn't work here, because that would also blame the edit for
+//! consumers that have caught up since. Instead, each submodule looks for one kind of consumer that
+//! still relies on the old version.
 
 mod ended_names;
 mod new_values;
@@ -30,6 +32,8 @@ use crate::revision::stack_edit::{ConsumersByAddress, StackEdit};
 use crate::snapshot::Snapshot;
 
 impl StackEdit<'_> {
+    /// Finds the consumers broken by this stack's applied edit, grouped by what happened to the
+    /// object or output they depend on.
     pub(super) fn find_applied_breaks<'r>(
         &self,
         reviewed: &Snapshot,
@@ -53,8 +57,8 @@ impl StackEdit<'_> {
         ]
     }
 
-    /// Locates the texts whose edit may have removed an object, in the plan that the owner had
-    /// before its apply.
+    /// Locates the edits that may have removed the object at `address`, using the plan that the
+    /// stack would have had before it was applied.
     pub(crate) fn locate_causes(&self, address: &str) -> Vec<Location> {
         let effect = self.older.find_effect(Versions {
             old: self.old,

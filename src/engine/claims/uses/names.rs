@@ -1,4 +1,5 @@
-//! Decides which object a name means, and how good the evidence is.
+//! Resolves a plain name in an attribute (a *mention*) to the object in another stack that it
+//! refers to, and rates the evidence. Unlike IDs, names are often shared by unrelated objects:
 //!
 //! ```hcl
 //! # iam
@@ -11,9 +12,10 @@
 //! resource "aws_iam_instance_profile" "app" { role = "shop-orders" }
 //! ```
 //!
-//! Each object with the name is a candidate. It is ranked by its type, its parent and its place:
-//! the provider, account and region. The best one wins, and a tie gives only a possible link. An
-//! object of the stack that has the mention (the name in an attribute) wins each tie.
+//! Every object with the mentioned name is a candidate, ranked by how well its type, its parent and
+//! its *place* (provider, account and region) match. The best candidate wins, and a tie between
+//! names only yields a possible link. If the mentioning stack's own object is among the best, the
+//! name is taken to refer to that object, and there is no link.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,10 +33,12 @@ use crate::model::{Ambiguity, Confidence, RowOrStack, StackDependency};
 use crate::uses::common_names::{find_confidence_among_many, has_common_name};
 use crate::uses::configured::ConfiguredUses;
 
-/// A name of more recorded objects than this is no generated id, and an equal text says nothing.
+/// If more objects in state share a name than this, the name can't be a unique generated ID, and a
+/// mere string match is no evidence.
 const MAX_OBJECTS_PER_NAME: usize = 64;
 
-/// A block has a name or an id.
+/// A mention of a name or ID, together with the block that contains it and the context needed to
+/// rank candidates.
 #[derive(Clone, Copy)]
 pub(crate) struct NameUse<'a> {
     pub user: RowOrStack,
@@ -42,7 +46,7 @@ pub(crate) struct NameUse<'a> {
     pub place: Place,
     guess: Option<Guess>,
     is_recorded: bool,
-    /// Whether it is a data source with a recorded result.
+    /// Whether the block is a data source whose result is in the state.
     has_result: bool,
     /// See [`IdArgument::is_input`].
     is_input: bool,
@@ -80,14 +84,14 @@ impl<'a> NameUse<'a> {
     }
 }
 
-/// An object has a name.
+/// An object together with one of its names, which makes it a candidate for mentions of that name.
 #[derive(Clone, Copy)]
 pub struct NameOwner<'a> {
-    /// They can belong to an older revision.
+    /// The facts of the stack that owns the object. They may come from the base revision.
     pub(crate) facts: &'a StackFacts,
     pub(crate) row: Option<RowId>,
     pub name: ObjectName,
-    /// `None` if the state has the name.
+    /// The block that declares the name, or `None` if the name comes from the state.
     pub(crate) block: Option<&'a Arc<LinkedBlock>>,
 }
 
@@ -115,7 +119,8 @@ impl<'a> NameOwner<'a> {
     }
 }
 
-/// How well an object fits a mention. A better candidate is greater.
+/// How well an object matches a mention. Fields are compared in order, and a better candidate
+/// compares greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
     can_warn: bool,
@@ -124,7 +129,7 @@ pub(crate) struct Rank {
     is_in_place: bool,
 }
 
-/// Updates the table of the names that states own.
+/// Updates the index of object names found in state, for the stacks whose names have changed.
 pub(crate) fn update_names(claims: &mut ClaimIndex, changes: &[FactsChange]) {
     let changes: Vec<_> = changes
         .iter()
@@ -141,8 +146,10 @@ pub(crate) fn update_names(claims: &mut ClaimIndex, changes: &[FactsChange]) {
     );
 }
 
-/// The objects of other stacks that a mention means. `also` is a further candidate, which this
-/// index may lack. For an id, only new objects count.
+/// Resolves a mention to the objects in other stacks that it most likely refers to.
+///
+/// `also` is an extra candidate that may be missing from the index. A mention of an ID is only
+/// matched against the predicted IDs of new objects here.
 pub(crate) fn find_named_objects<'a>(
     claims: &'a ClaimIndex,
     used: &NameUse,
@@ -173,7 +180,8 @@ pub(crate) fn find_named_objects<'a>(
     }
     break_ties(used.user.stack, &mut winners);
     winners.retain(|(owner, confidence)| {
-        // The index shows too little of another repository to judge an equal text there.
+        // The organization index holds too little about another repository to judge a weak match
+        // there.
         let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
         claims.compares(owner.facts.id, used.user.stack)
             && !(is_far && confidence.is_possible())
@@ -182,8 +190,8 @@ pub(crate) fn find_named_objects<'a>(
     winners
 }
 
-/// Whether an heir exists: an object with a name or an id that an object of `stack` had in an
-/// older revision.
+/// Whether a name or ID that an object in `stack` had in the base revision still belongs to some
+/// object that consumers could find instead.
 pub fn has_object_with_former_name(
     claims: &ClaimIndex,
     stack: StackId,
@@ -195,7 +203,7 @@ pub fn has_object_with_former_name(
     let mut candidates = list_candidates(claims, name.id, configured);
     ids.any(|(_, id)| *id == name.id)
         || candidates.any(|candidate| {
-            // The objects of an unread module can have any type.
+            // Objects in a module that couldn't be read may be of any type.
             let may_have_type = !name.words.is_known() || !candidate.name.words.is_known();
             let is_in_reach = || {
                 name.is_global
@@ -207,7 +215,7 @@ pub fn has_object_with_former_name(
         })
 }
 
-/// Whether the name is a generated id of too many objects to mean this one.
+/// Whether `name` is supposedly a generated ID, but is shared by too many objects to identify one.
 pub(crate) fn is_meaningless(claims: &ClaimIndex, name: &ObjectName) -> bool {
     name.form == NameForm::Generated && is_crowded(claims, name.id)
 }
@@ -216,8 +224,10 @@ pub(crate) fn is_crowded(claims: &ClaimIndex, id: IdHash) -> bool {
     claims.name_entries.with_hash(id.into()).len() > MAX_OBJECTS_PER_NAME
 }
 
-/// The grade with which a mention means one object. Thousands of stacks can have one name, so it
-/// compares all candidates only if neither the object itself nor the user's own ones decide.
+/// Returns the confidence that a mention refers to `owner`, or `None` if it doesn't.
+///
+/// Thousands of stacks can share a name, so this first tries to rule out `owner` by itself, then
+/// against the mentioning stack's own objects, before comparing all candidates.
 pub(crate) fn find_confidence_for(
     claims: &ClaimIndex,
     used: &NameUse,
@@ -254,17 +264,19 @@ pub(crate) fn find_confidence_for(
     Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
 }
 
-/// Ranks an object as a candidate for a mention. Returns `None` if the mention does not mean
-/// this object, even if no other has the name.
+/// Ranks an object as a candidate for a mention. Returns `None` if the mention can't refer to this
+/// object, even if no other object has the name.
 fn rank_candidate(
     claims: &ClaimIndex,
     used: &NameUse,
     owner: &NameOwner,
     configured: &ConfiguredUses,
 ) -> Option<(Rank, Confidence)> {
-    // This comes first, because it refuses most candidates without a search.
+    // Run this check first, because it rejects most candidates without an index lookup.
     let (rank, confidence) = judge(claims, used, owner, configured)?;
-    // A machine with a public address may mean its reservation, but no machine.
+    // A resource that mentions one of its own generated IDs isn't referring to another object of
+    // its type. For example, a VM's public IP may refer to an address reservation, but not to
+    // another VM.
     let own_names = used
         .user
         .row
@@ -275,14 +287,14 @@ fn rank_candidate(
         .find(|name| name.id == used.mention.id)
         .map(|name| name.words);
     let is_own = is_own(claims, used, owner);
-    // A state cannot mean an object that its stack has not created yet.
+    // A mention in the state can't refer to an object that the same stack has yet to create.
     if is_own && used.is_recorded && owner.block.is_some()
         || Some(owner.name.words) == own_type
         || !is_own && !can_mean(claims, used, owner)
     {
         return None;
     }
-    // The user knows its own object better than its account.
+    // A stack's own object is treated as being in the right place, even if the account is unknown.
     let rank = Rank {
         can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
         is_in_place: rank.is_in_place || is_own,
@@ -318,7 +330,8 @@ fn is_own(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
             .is_same(&owner.facts.state)
 }
 
-/// Whether the servers, the realms and the result of a data source allow a link.
+/// Whether the mention could refer to `owner` at all. A link is ruled out by different servers,
+/// different realms, or a data source that has found some other object.
 pub(crate) fn can_mean(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
     let user = claims.facts(used.user.stack);
     let rows = used.user.row.zip(owner.row);
@@ -330,8 +343,8 @@ pub(crate) fn can_mean(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -
     !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
 }
 
-/// Compares the type, the place and the parent of an object with a mention. Returns `None` if
-/// the mention does not mean this object.
+/// Compares an object's type, place and parent with a mention. Returns `None` if the mention
+/// doesn't refer to this object.
 pub(crate) fn judge(
     claims: &ClaimIndex,
     used: &NameUse,
@@ -349,7 +362,8 @@ pub(crate) fn judge(
         }
         place => place,
     };
-    // The search for the parent is slow, and knowing it refuses no candidate.
+    // Looking up the parent is slow, so first reject candidates that fail even with a matching
+    // parent.
     find_confidence(used, name, place, fit, true)?;
     let has_parent = match name.parent {
         None => true,
@@ -362,7 +376,7 @@ pub(crate) fn judge(
     let confidence = find_confidence(used, name, place, fit, has_parent)?;
     let rank = Rank {
         can_warn: !confidence.is_possible(),
-        // An object in an unread module may have the right type.
+        // An object in a module that couldn't be read may be of the right type.
         fit: if name.words.is_known() {
             fit
         } else {
@@ -374,8 +388,8 @@ pub(crate) fn judge(
     Some((rank, confidence))
 }
 
-/// Whether the parent in which a data source asks is the parent of an object. One block can
-/// know a parent by its name, and the other by its generated id.
+/// Whether the parent that a data source looks in (`asked`) is the object's `parent`. One block may
+/// identify the parent by name and the other by generated ID.
 fn is_same_parent(
     claims: &ClaimIndex,
     asked: WordHash,
@@ -392,7 +406,8 @@ fn is_same_parent(
         })
 }
 
-/// Whether a stack has the name of a parent or its id, or reads it or the outputs of its stack.
+/// Whether stack `user` has some connection to the parent called `name`: it mentions or owns the
+/// parent's name or ID, reads the parent, or reads the outputs of the parent's stack.
 fn knows_parent(
     claims: &ClaimIndex,
     user: StackId,
@@ -415,15 +430,15 @@ fn knows_parent(
         || list_candidates(claims, name, configured).any(is_known)
 }
 
-/// Whether a stack mentions or owns a name.
+/// Whether a stack mentions a name or owns an object with that name.
 fn has_name(claims: &ClaimIndex, stack: StackId, id: IdHash, configured: &ConfiguredUses) -> bool {
     claims.id_entries.has(id.into(), true, stack)
         || claims.name_entries.has(id.into(), false, stack)
         || configured.has_name(stack, id)
 }
 
-/// Whether a data source has found another object of the owner's type, such as the public zone with
-/// the name of a private one.
+/// Whether a data source has found a different object of the owner's type, such as a public DNS
+/// zone with the same name as a private one.
 fn has_found_other_object(found: &[ObjectUse], owned: &[ObjectUse]) -> bool {
     let pairs = found
         .iter()
@@ -434,8 +449,8 @@ fn has_found_other_object(found: &[ObjectUse], owned: &[ObjectUse]) -> bool {
     alike.peek().is_some() && alike.all(|(a, b)| a.id != b.id)
 }
 
-/// Grades the evidence that a mention means the object with `name`. Returns `None` if it is too
-/// weak for a link.
+/// Rates the evidence that a mention refers to the object called `name`. Returns `None` if the
+/// evidence is too weak for a link.
 fn find_confidence(
     used: &NameUse,
     name: &ObjectName,
@@ -451,13 +466,15 @@ fn find_confidence(
     let Some(target_types) = used.mention.target_types else {
         return match (guesses, place) {
             ([None, None], _) => Some(Confidence::Proven),
-            // The guess has put a stand-in in place of the account, so the id can be in any other.
+            // The guess replaced the account in the ID with a placeholder, so the ID also matches
+            // in unrelated accounts.
             ([_, Some(_)], PlaceMatch::Apart) if name.place.scope.is_some() => None,
             _ => possible(Ambiguity::UnknownValues),
         };
     };
     if name.form == NameForm::Generated {
-        // The accounts of a cloud share their objects, but two servers count their ids apart.
+        // Objects can be shared between the accounts of a cloud, but separate servers assign their
+        // IDs independently.
         if place == PlaceMatch::Apart && !name.place.is_in_cloud() {
             return None;
         }
@@ -468,8 +485,8 @@ fn find_confidence(
             possible(Ambiguity::OnlyText)
         };
     }
-    // A host has one address in all accounts. Among private zones, that of the same place ranks
-    // first.
+    // A hostname is the same from every account. Among private zones, the one in the same place
+    // ranks first.
     if name.form == NameForm::Host && fit != Fit::Excluded {
         return match used.guess {
             None => Some(Confidence::Named),
@@ -479,7 +496,7 @@ fn find_confidence(
     if fit == Fit::Excluded || place == PlaceMatch::Apart {
         return None;
     }
-    // Nothing confirms the type, the parent or the account.
+    // Reject the match if neither the type, the parent nor the account supports it.
     let has_type = fit == Fit::Type && !used.is_input;
     if !has_type && (!has_parent || name.has_unknown_parent) && place != PlaceMatch::Same {
         return None;
@@ -488,7 +505,8 @@ fn find_confidence(
     if fit == Fit::None {
         let says_enough = match name.form {
             _ if !name.words.is_known() => target_types.is_complete(),
-            // An argument of a provider takes no object that its name does not show.
+            // Unlike a user-chosen key, a provider-defined argument only refers to the types that
+            // its name suggests.
             _ if !target_types.has_user_key() => false,
             NameForm::Common => false,
             NameForm::Word => place == PlaceMatch::Same,
@@ -500,7 +518,8 @@ fn find_confidence(
             None
         };
     }
-    // A common name needs further evidence: its parent, or an attribute that takes only its type.
+    // A common name such as `main` needs more evidence: a matching parent, or an attribute known to
+    // accept only this type.
     if is_common && (!has_parent || name.parent.is_none() && !target_types.is_complete()) {
         return None;
     }
@@ -508,7 +527,8 @@ fn find_confidence(
         return possible(Ambiguity::OtherParent);
     }
     match (guesses, place) {
-        // One expression in one Terraform workspace is meant to name one object.
+        // The same expression in the same Terraform workspace is presumably meant to name the same
+        // object.
         ([Some(Guess::Workspace), Some(Guess::Workspace)], _) if fit == Fit::Type => {
             Some(Confidence::Named)
         }
@@ -519,8 +539,11 @@ fn find_confidence(
     }
 }
 
-/// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside
-/// a recorded one is no tie, because it can be its successor.
+/// Resolves a tie between equally ranked candidates. Tied name matches are downgraded to possible
+/// links, and possible links are only kept for the stacks nearest to `user`.
+///
+/// One new object and one existing object don't form a tie, because the new one may be replacing
+/// the old one.
 fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
     let total = winners.len();
     let new_count = winners.iter().filter(|it| it.0.block.is_some()).count();
@@ -534,18 +557,19 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
     let stacks: BTreeSet<_> = winners.iter().map(|it| it.0.facts.id).collect();
     let nearest = stacks.iter().map(|it| measure_nearness(user, *it)).max();
     let is_nearest = |stack: StackId| Some(measure_nearness(user, stack)) == nearest;
-    // Only the paths of parallel directories, such as environments, can be compared.
+    // Nearness is only decisive between directories at the same depth, such as environments.
     let depths: BTreeSet<_> = stacks
         .iter()
         .map(|it| it.name().matches('/').count())
         .collect();
     let is_decided = depths.len() == 1 && stacks.iter().filter(|it| is_nearest(**it)).count() == 1;
     winners.retain_mut(|(owner, confidence)| {
-        // Each block alone is a guess, and at most one of them is right.
+        // Each of these new blocks is only a guess, and at most one can be right.
         if !is_decided && confidence.is_possible() && owner.block.is_some() {
             return false;
         }
-        // Several stacks that create one id have a duplicate, and each of them is meant.
+        // Only names are downgraded. Stacks that create the same ID are duplicates, and the mention
+        // refers to all of them.
         if is_tie(owner)
             && *confidence == Confidence::Named
             && owner.name.form != NameForm::Generated
@@ -556,8 +580,8 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
     });
 }
 
-/// The number of shared words, and of those at the start. `prod/web` is nearer to `prod/network`
-/// than to `dev/network`, or to `dev/web`.
+/// Scores how similar two stack names are, by the number of shared words and then the number of
+/// shared leading words. `prod/web` is nearer to `prod/network` than to `dev/network` or `dev/web`.
 fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
     let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
     let shared = split(owner).filter(|word| split(user).any(|own| own == *word));

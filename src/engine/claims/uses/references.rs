@@ -1,4 +1,5 @@
-//! Joins the arguments that read an output or a parameter with the objects that it carries.
+//! Finds dependencies that pass through an output or a parameter (such as an SSM parameter), by
+//! matching the arguments that read the value with the objects exported in it.
 //!
 //! ```hcl
 //! # jobs: the output carries the queue.
@@ -10,8 +11,8 @@
 //! }
 //! ```
 //!
-//! The state of `app` does not show the URL. Only the reference shows that the instance needs the
-//! queue.
+//! The URL can't be recognized in `app`'s state, so the reference in the configuration is the only
+//! evidence that the instance depends on the queue.
 
 use std::sync::Arc;
 
@@ -27,16 +28,16 @@ use crate::index::reach::can_use_id;
 use crate::model::{Ambiguity, Confidence, RowOrStack};
 use crate::uses::users::User;
 
-/// An argument gets the id or the name of an object through an output or a parameter.
+/// An argument that receives an object's ID or name through an output or parameter.
 pub struct ExportedValueDependency {
     pub owner: RowOrStack,
-    /// The block of the object.
+    /// The block that declares the exported object.
     pub block: Arc<LinkedBlock>,
     pub user: RowOrStack,
-    /// Its id means nothing unless the owner is a row.
+    /// The consuming argument. Its ID is a dummy value unless the exported object is in the state.
     pub argument: IdArgument,
     pub confidence: Confidence,
-    /// Whether only an older revision passes the object on.
+    /// Whether the object is only exported in the base revision.
     is_former: bool,
 }
 
@@ -46,7 +47,10 @@ impl ExportedValueDependency {
     }
 }
 
-/// Sorted by owner. `is_applied` says whether the last apply of a stack had a reference.
+/// Matches each reference to an output or parameter with the objects exported there, and returns
+/// the dependencies sorted by owner. `former` lists objects that only the base revision exports.
+///
+/// A reference is skipped unless `is_applied` reports that it was part of its stack's last apply.
 pub(crate) fn join_references(
     stacks: &[(StackId, &ArgumentIds)],
     former: &[(StackId, ExportedObject)],
@@ -101,8 +105,9 @@ pub(crate) fn join_references(
     uses
 }
 
-/// Describes a reference as an argument with the id of the carried object, and grades that use.
-/// `is_alone` says whether the part that the reference reads has no other object.
+/// Converts a reference into an argument that contains the exported object's ID, and rates how
+/// certain that dependency is. `is_alone` is true if the referenced value exports no other block's
+/// objects.
 fn to_argument(
     reference: &Reference,
     object: &ExportedObject,
@@ -141,7 +146,8 @@ fn to_argument(
     (argument, confidence)
 }
 
-/// `None` also if the state of the user knows more than the reference.
+/// Converts a dependency into a consumer of the object at `row`. Returns `None` if the consumer
+/// can't be using that object, or if its state is better evidence than the reference.
 pub(crate) fn as_user<'a>(
     claims: &ClaimIndex,
     used: &'a ExportedValueDependency,
@@ -164,9 +170,9 @@ pub(crate) fn as_user<'a>(
         .iter()
         .map(|it| &it.mention)
         .filter(|it| it.is_id() && it.attribute == wanted.attribute);
-    // The state shows which entry an argument has selected, and what a policy says of an id.
+    // The state shows which entry an argument selected, and how a policy uses an ID.
     let is_decided = if used.is_former && owner.state.is_known() {
-        // The user may have got another value since.
+        // The consumer may have received a different value since then.
         recorded
             .iter()
             .any(|it| it.mention.attribute == wanted.attribute)

@@ -1,7 +1,9 @@
-//! Lists the blocks on both sides of a name, whichever account they are in.
+//! Lists the blocks that declare or mention an object name, regardless of their scope (account,
+//! project or subscription).
 //!
-//! `names` picks the one object that a mention most likely means. To assume an unknown account, a
-//! review needs all the alternatives instead.
+//! The `names` module picks the object that a name in an attribute most likely refers to. When a
+//! change is compared with its base revision and the accounts are unknown, that isn't enough:
+//! before assuming that two stacks share an account, we need to see all the alternatives.
 
 use gantrycd_identity::mention::{PlainName, TypeWords};
 use gantrycd_identity::{IdHash, find_ids};
@@ -18,12 +20,13 @@ use crate::uses::names::{NameOwner, NameUse, can_mean, judge, list_candidates};
 /// A block that declares or mentions a name.
 pub struct NamingBlock<'a> {
     pub party: RowOrStack,
-    /// `None` if the name comes from the state.
+    /// The block in the configuration, or `None` if the name comes from the state.
     pub block: Option<&'a LinkedBlock>,
     pub place: Place,
 }
 
-/// Lists the objects with the same type, parent and name.
+/// Lists the blocks whose object has the same type, parent and name as `name`, in any account or
+/// region.
 pub fn list_blocks_declaring<'a>(
     claims: &'a ClaimIndex,
     name: &ObjectName,
@@ -34,7 +37,7 @@ pub fn list_blocks_declaring<'a>(
         ..*name
     };
     list_candidates(claims, name.id, configured)
-        // An object in an unread module can have any type.
+        // An object in a module that couldn't be read may be of any type.
         .filter(move |it| anywhere.is_served_by(&it.name) || !it.name.words.is_known())
         .map(|it| NamingBlock {
             party: RowOrStack {
@@ -46,7 +49,7 @@ pub fn list_blocks_declaring<'a>(
         })
 }
 
-/// Lists the blocks whose mention of a name can only mean `owner` if they share its scope.
+/// Lists the blocks that mention `owner`'s name and could refer to it if they share its scope.
 pub fn list_blocks_mentioning<'a>(
     claims: &'a ClaimIndex,
     mut owner: NameOwner,
@@ -109,8 +112,8 @@ fn list_mentions<'a>(
     })
 }
 
-/// Selects the recorded data sources that ask for a name. Their state contains the ID of their
-/// result rather than a mention.
+/// Selects the data sources in state that look up `name`. Their state contains the ID of the result
+/// instead of a mention of the name.
 pub fn select_readers_of_name<'a>(
     readers: &[OwnerlessReader],
     name: &ObjectName,

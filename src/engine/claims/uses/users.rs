@@ -1,4 +1,5 @@
-//! Answers "who needs this object?", whether or not an apply harms these users.
+//! Lists everything in other stacks that depends on an object, whether or not the next apply would
+//! break it. The code calls these consumers *users*.
 //!
 //! ```hcl
 //! # Each block is another kind of user of a VPC that network manages.
@@ -8,8 +9,8 @@
 //! resource "aws_subnet" "content" { vpc_id = "vpc-0a1b2c3d4e5f60718" }
 //! ```
 //!
-//! [`users_of`] is the only list of the kinds of users. A caller that treats them
-//! differently must `match` them without a wildcard, so that a new kind is a compile error there.
+//! [`users_of`] is the one place that enumerates the kinds of consumer. Callers that treat them
+//! differently must `match` without a wildcard, so that adding a kind causes a compile error there.
 
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{IdHash, find_ids};
@@ -31,28 +32,31 @@ use crate::uses::mentions::{mentions_of_id, rows_mentioning};
 use crate::uses::names::{NameOwner, NameUse, find_confidence_for, is_crowded, is_meaningless};
 use crate::uses::references::as_user;
 
-/// A part of another stack that needs an object.
+/// A part of another stack that depends on an object.
 pub enum User<'a> {
-    /// A resource that manages the same object, now or after its next apply.
+    /// A resource that manages the same object, either now or after its next apply.
     Manager(RowRef),
-    /// The same with an ignore comment. Only the removal of the object concerns it.
+    /// A resource that manages the same object but has an ignore comment. It is only affected if
+    /// the object is removed.
     IgnoredManager(RowRef),
-    /// A block that has read the object, or that asks for its name, id or alias.
+    /// A block that has read the object, or that looks it up by name, ID or alias.
     Reader(Reader<'a>),
-    /// A data source that has found the object, and whose type can search by tags or filters.
+    /// A data source that has found the object, and whose type supports lookups by tags or filters.
     Search(RowRef),
-    /// A resource or a data source whose state or real plan has an id or a name of the object.
+    /// A resource or data source whose state or saved plan contains one of the object's IDs or
+    /// names.
     Mention(RowRef, &'a RowMention, Confidence),
-    /// A block that has one only in its configuration, or gets one through an output or a
-    /// parameter.
+    /// A block that contains the object's ID or name only in its configuration, or receives it
+    /// through an output or parameter.
     Argument(RowOrStack, &'a IdArgument, Confidence),
-    /// A resource that the object contains.
+    /// A resource contained in the object, such as a subnet in a VPC.
     Content(RowRef, &'a OverlapUse),
 }
 
-/// The object of one row, with the names by which other stacks may know it.
+/// The object that a resource instance manages, with the identities, IDs and names that other
+/// stacks may know it by.
 pub struct OwnedObject<'a> {
-    /// They can belong to an older revision.
+    /// The facts of the stack that owns the object. They may come from the base revision.
     pub(crate) owner: &'a StackFacts,
     pub(crate) row: RowId,
     keys: Vec<ObjectKey>,
@@ -61,13 +65,15 @@ pub struct OwnedObject<'a> {
 }
 
 impl<'a> OwnedObject<'a> {
-    /// Keeps only one identity. A replaced row has two objects.
+    /// Restricts the object to the identity `key`, or to none. A resource that is being replaced
+    /// has two identities, one for the old object and one for the new.
     pub fn with_key(mut self, key: Option<ObjectKey>) -> Self {
         self.keys = key.into_iter().collect();
         self
     }
 
-    /// Adds the ids and names that its block gives it. Without a state, its row has no others.
+    /// Adds the IDs and names predicted from the object's configuration. Without state, these are
+    /// the only ones available.
     pub fn with_declared_names(mut self, configured: &'a ConfiguredUses) -> Self {
         let declared = configured.names_of(self.owner.id).iter();
         let own = declared.filter(|name| name.row == Some(self.row));
@@ -83,7 +89,8 @@ impl<'a> OwnedObject<'a> {
 }
 
 impl User<'_> {
-    /// Whether only an equal text suggests that it needs the object.
+    /// Whether the evidence for this dependency is only rated as possible, as with a mere string
+    /// match.
     pub fn is_only_possible(&self) -> bool {
         matches!(self, Self::Mention(.., confidence) | Self::Argument(.., confidence) if confidence.is_possible())
     }
@@ -100,7 +107,8 @@ pub fn object_of(claims: &ClaimIndex, owner: RowRef) -> OwnedObject<'_> {
     }
 }
 
-/// All users of an object in other stacks. One block can be several kinds of user.
+/// Lists all consumers of an object in other stacks. A block may appear several times, as different
+/// kinds of consumer.
 pub fn users_of<'a>(
     claims: &'a ClaimIndex,
     object: &OwnedObject,
@@ -156,7 +164,8 @@ pub fn users_of<'a>(
     users
 }
 
-/// The part of [`users_of`] for one name.
+/// Lists the consumers that refer to an object by one particular name. This is one part of
+/// [`users_of`].
 pub fn users_of_name<'a>(
     claims: &'a ClaimIndex,
     owner: NameOwner,
@@ -186,7 +195,7 @@ pub fn users_of_name<'a>(
     users
 }
 
-/// The evidence of an argument with the id of a recorded object.
+/// Rates the evidence for an argument in the configuration that contains an existing object's ID.
 pub(crate) fn rate_id_argument(argument: &IdArgument) -> Confidence {
     match argument.guess {
         Some(_) => Confidence::Possible(Ambiguity::UnknownValues),
@@ -194,7 +203,8 @@ pub(crate) fn rate_id_argument(argument: &IdArgument) -> Confidence {
     }
 }
 
-/// The evidence of a row with the id of a recorded object.
+/// Rates the evidence for a resource instance whose state or saved plan contains an existing
+/// object's ID.
 pub(crate) fn rate_id_mention(used: &RowMention) -> Confidence {
     if used.is_hint {
         Confidence::Possible(Ambiguity::OnlyText)

@@ -1,4 +1,9 @@
-//! Compares a consumer's usual plan with the one it has after other stacks change their values.
+//! Predicts what happens to a downstream stack after the outputs or parameters it reads have
+//! changed.
+//!
+//! A stack's usual plan is based on the values that its upstream stacks currently have. This module
+//! plans it again with their next values and reports the difference, such as a table that is
+//! replaced because its name comes from a changed output.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,11 +21,14 @@ use parking_lot::Mutex;
 use super::ValueEffect;
 use crate::snapshot::Snapshot;
 
+/// How a consumer's plan differs from its usual one when it is given the next values of upstream
+/// outputs and parameters.
 #[derive(Default)]
 pub(super) struct ConsumerPlan {
-    /// What only the given values cause. Sorted.
+    /// The failures and removals that only occur with the given values, sorted.
     pub effects: Vec<ValueEffect>,
-    /// The consumer's own outputs, and the names of those that its usual plan doesn't know.
+    /// The consumer's own next outputs, and the names of those that only become known or change
+    /// with the given values. `None` if there are no such names.
     pub outputs: Option<(NextOutputs, BTreeSet<ArcStr>)>,
     /// See [`OutputChanges::digest`].
     pub digest: Option<Digest>,
@@ -30,7 +38,8 @@ pub(super) struct ConsumerPlan {
 type LastPlan = Mutex<Option<(GivenValues, Arc<ConsumerPlan>)>>;
 
 impl ConsumerPlan {
-    /// Reuses the last result if possible, because most edits of an owner leave its values alone.
+    /// Like [`Self::new`], but reuses the stack's last result if the values are the same, as they
+    /// are after most upstream edits.
     pub(super) fn find(snapshot: &Snapshot, stack: &LazyStack, given: GivenValues) -> Arc<Self> {
         if given.is_empty() {
             return Arc::default();
@@ -88,14 +97,16 @@ impl ConsumerPlan {
     }
 }
 
-/// The rows whose object only the second plan of a stack removes.
+/// Lists the resource instances whose objects are removed in the `later` plan but not in the
+/// `usual` one.
 fn list_further_removals(snapshot: &Snapshot, usual: &LazyStack, later: &Stack) -> Vec<RowId> {
     let removes = |stack: &Stack, row: RowId| stack.rows.change(row).action.removes_object();
     let recorded = (0..usual.record_count()).map(RowId::new);
     let mut rows: Vec<_> = recorded
         .filter(|row| removes(later, *row) && !removes(usual.force(), *row))
         .collect();
-    // The second plan is a prediction, which also differs from a real plan with `-target`.
+    // `later` is a prediction, so it can differ from a saved plan for unrelated reasons, such as
+    // `-target`. Compare it with a prediction as well.
     if usual.plan.is_some() && !rows.is_empty() {
         let predicted = replan(usual, &GivenValues::default(), &snapshot.registry);
         rows.retain(|row| !removes(&predicted, *row));

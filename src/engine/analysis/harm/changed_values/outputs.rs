@@ -1,5 +1,10 @@
-//! Finds the next values of the outputs that a stack reads, following each value through the stacks
-//! that pass it on in their own outputs.
+//! Computes the values that a stack will read from other stacks' outputs after their next applies,
+//! so that it can be planned with them.
+//!
+//! Values are followed through intermediate stacks, up to `Limit::PassingStacks`. If `base` changes
+//! an output that `platform` re-exports and `app` reads, `app` is planned with the new value, and
+//! the change is attributed to `base`. Below, a state's *owner* is the stack that writes it, and a
+//! *reader* is a stack that reads its outputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +23,7 @@ use crate::harm::outputs::{digest_read_outputs, find_applied_owner, find_output_
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
-/// An output of the stack that decides a value.
+/// Identifies the output where a changed value originates.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct OutputRef {
     pub owner: StackId,
@@ -26,17 +31,19 @@ pub struct OutputRef {
     pub name: ArcStr,
 }
 
-/// The next outputs of one state that a stack reads.
+/// The next output values of one upstream state, as seen by one reader.
 pub(super) struct GivenOutputs {
     state: StateAddress,
     owner: StackId,
     value: Value,
-    /// The outputs that the reader uses and that may differ, each with its origin.
+    /// The outputs that the reader uses and that may change, each with the output where the change
+    /// originates.
     causes: Vec<(ArcStr, OutputRef)>,
 }
 
 impl GivenOutputs {
-    /// Lists the origin of each changed output, with values in which it is the only known change.
+    /// Yields the origin of each changed output, together with input values in which the other
+    /// changed outputs are unknown.
     pub(super) fn list_each_alone(&self) -> impl Iterator<Item = (ValueSource, GivenValues)> {
         self.causes.iter().map(|(name, origin)| {
             let alone =
@@ -45,7 +52,8 @@ impl GivenOutputs {
         })
     }
 
-    /// Returns the outputs with each cause but `name` unknown, to try that output alone.
+    /// Returns the outputs with every changed one except `name` made unknown, to test the effect of
+    /// `name` in isolation.
     fn hide_other_causes(&self, name: &ArcStr) -> Value {
         let others = self.causes.iter().filter(|(other, _)| other != name);
         let unknown = others.map(|(other, _)| ValueEntry::new(other, Value::unknown()));
@@ -70,17 +78,18 @@ pub(super) fn to_values(given: &[GivenOutputs]) -> GivenValues {
     }
 }
 
-/// The part of a [`ConsumerPlan`] that the readers of its stack need first. It has no values, so it is
-/// cached.
+/// The part of an intermediate stack's [`ConsumerPlan`] that its readers need in order to tell
+/// whether they are affected. It contains no output values, so it is safe to cache.
 #[derive(Clone, Default, Hash, Serialize, Deserialize)]
 struct PassedOutputs {
-    /// The outputs that only this plan knows, each with its origin.
+    /// The outputs that only become known or change with the upstream values, each with its origin.
     causes: Vec<(ArcStr, OutputRef)>,
     digest: Option<Digest>,
     limits: ExceededLimits,
 }
 
-/// The states that a stack reads from other stacks, with their owners.
+/// Lists the other stacks' states that `reader` reads, with their owners. States whose current
+/// outputs are unknown are skipped.
 fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, StackId)> {
     let states: BTreeSet<_> = snapshot.claims.facts(reader).read_states().collect();
     let owners = states
@@ -91,7 +100,8 @@ fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, Stac
         .collect()
 }
 
-/// The stacks that may get other values, also through stacks that pass them on.
+/// Finds the stacks that may read a changed output value, directly or through intermediate stacks.
+/// Readers beyond the depth limit are recorded in `truncated`.
 pub(super) fn find_reached_readers(
     snapshot: &Snapshot,
     truncated: &mut TruncatedSearches,
@@ -134,7 +144,8 @@ pub(super) fn find_reached_readers(
     reached
 }
 
-/// The outputs of a stack whose next values come from too far away for the search of its readers.
+/// Returns the outputs of `stack` whose next values originate just too far upstream to be followed
+/// to its readers.
 fn find_unfollowed_outputs(snapshot: &Snapshot, stack: StackId) -> BTreeSet<ArcStr> {
     let depth = Limit::PassingStacks.maximum();
     let [followed, all] = [depth, depth + 1].map(|depth| {
@@ -148,8 +159,8 @@ fn find_unfollowed_outputs(snapshot: &Snapshot, stack: StackId) -> BTreeSet<ArcS
     &all - &followed
 }
 
-/// The outputs that a stack passes on from others. `depth` counts it and the stacks before it that
-/// do so.
+/// Finds the outputs in which a stack passes on changed upstream values. `depth` is the maximum
+/// number of intermediate stacks, including this one.
 fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> PassedOutputs {
     if depth == 0 || !snapshot.claims.has_stack(id) || list_owners(snapshot, id).is_empty() {
         return PassedOutputs::default();
@@ -173,7 +184,8 @@ fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> Passed
     })
 }
 
-/// Stands for the result of [`list_given_outputs`]. Most edits of an owner leave it equal.
+/// Returns a cache key for the result of [`list_given_outputs`]. Most upstream edits leave it
+/// unchanged.
 pub(super) fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Digest {
     let mut builder = DigestBuilder::default();
     for (state, owner) in list_owners(snapshot, reader) {
@@ -192,8 +204,8 @@ pub(super) fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: 
     builder.build()
 }
 
-/// Lists the next outputs of each state from which a reader may get another value. It follows them
-/// through `depth` stacks that pass them on.
+/// Lists the next outputs of each state from which `reader` may get a changed value, following
+/// values through up to `depth` intermediate stacks.
 pub(super) fn list_given_outputs(
     snapshot: &Snapshot,
     reader: StackId,

@@ -1,4 +1,6 @@
-//! Finds the next values of the parameters that a stack reads from other stacks.
+//! Computes the next values of the parameters that a stack reads from other stacks. A parameter is
+//! a resource that passes a value to whichever data source reads it, so changing the value can
+//! affect a downstream stack just as changing an output can:
 //!
 //! ```hcl
 //! # base
@@ -24,7 +26,7 @@ use gantrycd_plan::{LazyStack, PassedValue};
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
-/// A data source, and the resource whose value it returns.
+/// A data source (`reader`) and the resource whose value it returns (`owner`).
 #[derive(Clone, Copy, Hash)]
 pub(super) struct ValueRead {
     pub reader: RowRef,
@@ -32,7 +34,7 @@ pub(super) struct ValueRead {
     value: Digest,
 }
 
-/// The reads of known values.
+/// Lists the stack's reads of parameters whose next values are known.
 pub(super) fn list_reads(
     snapshot: &Snapshot,
     stack: &LazyStack,

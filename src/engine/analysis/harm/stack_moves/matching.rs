@@ -1,12 +1,13 @@
-//! Gives each old object at most one destination, and each new resource at most one origin.
+//! Resolves ambiguous moves between stacks, so that each old object has at most one destination and
+//! each new resource has at most one origin.
 //!
 //! ```hcl
 //! # This block leaves dev/app and prod/app, and arrives in dev/network and prod/network.
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```
 //!
-//! That gives four candidates. If their evidence is equal, the stacks whose names share the most
-//! words form a pair: `prod/app` and `prod/network`.
+//! This produces four candidates. If their evidence is equally strong, the stacks whose names share
+//! the most words are paired, such as `prod/app` and `prod/network`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -16,15 +17,17 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashMap;
 
-/// An old object, and a new resource that may stand for it.
+/// An old object paired with a new resource that it may be moving to.
 pub(crate) struct Candidate<'a, Rank> {
-    /// The old end comes first.
+    /// The old resource, followed by the new one.
     pub ends: [(StackId, &'a Address); 2],
-    /// The greatest wins. Among equals, the nearest stacks do.
+    /// The strength of the evidence. The highest rank wins, and ties go to the stacks with the most
+    /// similar names.
     pub rank: Rank,
 }
 
-/// The positions of the chosen candidates, each with a third stack that fits equally well.
+/// Greedily picks the best candidates that don't share an end. Maps the index of each chosen
+/// candidate to a rival stack that fits equally well, if there is one.
 pub(crate) fn choose_candidates(
     candidates: &[Candidate<impl Ord>],
 ) -> FxHashMap<usize, Option<StackId>> {
@@ -53,7 +56,8 @@ pub(crate) fn choose_candidates(
     for at in losers {
         let [old, new] = keys(at);
         for (shared, other @ (_, (rival, _))) in [(old, new), (new, old)] {
-            // Names of stacks are too weak for a fix, unless they give the rival a partner too.
+            // Similar stack names are too weak to base a fix on, unless the rival has been paired
+            // up as well.
             if let Some(&winner) = winners.get(&shared)
                 && candidates[winner].rank == candidates[at].rank
                 && (nearness[winner] <= nearness[at] || !winners.contains_key(&other))
@@ -65,12 +69,13 @@ pub(crate) fn choose_candidates(
     chosen
 }
 
-/// The words in the name of a stack. Two stacks of one environment mostly share one.
+/// Splits a stack name into words. Stacks in the same environment usually have one in common.
 fn split_name(stack: StackId) -> impl Iterator<Item = &'static str> {
     stack.name().split(['/', '@', '-', '_'])
 }
 
-/// Narrows a list of origins that exceeds the limit, by the words in the names of their stacks.
+/// Indexes the possible origins of a move by the words in their stack names, to narrow down a list
+/// that exceeds the limit.
 pub(crate) struct StacksByNameWord<Origin>(FxHashMap<&'static str, Vec<Origin>>);
 
 impl<Origin: Copy> StacksByNameWord<Origin> {
@@ -84,7 +89,8 @@ impl<Origin: Copy> StacksByNameWord<Origin> {
         Self(by_word)
     }
 
-    /// The origins that share the rarest word of a stack: those in `prod/app` for `prod/db`.
+    /// Returns the origins that share the rarest word with `stack`, such as those in `prod/app` for
+    /// `prod/db`. The result is empty if there are still too many.
     pub(crate) fn find(&self, stack: StackId) -> &[Origin] {
         let groups = split_name(stack).filter_map(|word| self.0.get(word));
         match groups.min_by_key(|group| group.len()) {

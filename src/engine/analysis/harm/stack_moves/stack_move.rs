@@ -1,7 +1,7 @@
-//! One move between two stacks, and how much is known about it.
+//! Describes a move of objects between two stacks, and how strong the evidence for it is.
 //!
-//! For example, a bucket and its policy go from `app` to `storage`. The move is finished once `app`
-//! has `removed` blocks for both, and `storage` has `import` blocks.
+//! For example, a bucket and its policy move from stack `app` to stack `storage`. The move is
+//! finished once `app` has `removed` blocks for both and `storage` has `import` blocks.
 
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
@@ -10,45 +10,50 @@ use gantrycd_plan::moves::{DestinationAction, MoveEvidence, MovedObject, Placeme
 use crate::harm::origins::is_removed_in_base;
 use crate::snapshot::Snapshot;
 
-/// All objects that go from one stack to another.
+/// All the objects that move from stack `from` to stack `to`.
 #[derive(Debug)]
 pub struct StackMove {
     pub from: StackId,
     pub to: StackId,
-    /// Sorted by their old row.
+    /// The moved objects, sorted by their row in the source stack.
     pub objects: Vec<MovedObject>,
-    /// Further objects, for which an `allow` comment accepts that the move stays unfinished.
+    /// Additional objects whose unfinished move is suppressed by an `allow` comment.
     pub accepted: Vec<MovedObject>,
-    /// Whether the resources of `to` count as not applied yet. Otherwise its state is unknown.
+    /// Whether the resources in `to` are considered not yet applied. If false, its state is
+    /// unknown.
     pub is_new: bool,
-    /// Whether both stacks keep their state in a file, and only `from` has that file.
+    /// Whether both stacks use local state files, and only the one for `from` exists.
     pub(super) lacks_state_file: bool,
-    /// Whether most new blocks of `to` leave `from`.
+    /// Whether most of the new blocks in `to` are ones that leave `from`.
     pub(super) is_split_off: bool,
-    /// Whether a revision shows that `to` had its blocks before, so that they are probably applied.
+    /// Whether `to` already had these blocks in the base revision, so that they have probably been
+    /// applied even though its state is unknown.
     pub(super) had_blocks: bool,
-    /// Whether `from` is deleted. It then needs no `removed` blocks, and has no next apply.
+    /// Whether `from` has been deleted, in which case it has no next apply and needs no `removed`
+    /// blocks.
     pub is_absorbed: bool,
     /// A third stack that fits one of the objects equally well.
     pub rival: Option<StackId>,
-    /// Whether the base has the move too. A colleague may then have applied the opposite one.
+    /// Whether the move also appears in the base revision, which can mean that a colleague has
+    /// applied the opposite move.
     pub is_in_base: bool,
-    /// The stack from which the change really cuts blocks, if `from` has given its objects up
-    /// before.
+    /// The stack that the change actually took the blocks from, if `from` had already given up its
+    /// objects in the base revision.
     pub other_origin: Option<StackId>,
-    /// Whether the logins differ, and nothing shows that `to` reaches the objects.
+    /// Whether the stacks use different credentials, and nothing shows that `to` can access the
+    /// objects.
     pub has_other_login: bool,
 }
 
 impl StackMove {
-    /// Drops the objects whose "new" resource is deployed already, as that of another environment
-    /// is.
+    /// Uses the base revision to drop objects whose "new" resource is already deployed, for example
+    /// in another environment. Also sets `is_in_base` and `other_origin`.
     pub(super) fn compare_with_base(&mut self, snapshot: &Snapshot) {
         let Some(revision) = &snapshot.revision else {
             return;
         };
         if self.objects.is_empty() {
-            // This spares the plan of the new stack.
+            // Return early to avoid planning the destination stack.
             return;
         }
         let new = snapshot.stacks.lazy(self.to);
@@ -82,22 +87,22 @@ impl StackMove {
         }
     }
 
-    /// Whether the old stack forgets each object, and the new one imports it.
+    /// Whether every object is forgotten by the source stack and imported by the destination.
     pub fn is_finished(&self) -> bool {
         (self.objects.iter())
             .all(|it| !it.is_destroyed && it.arrival == DestinationAction::Imported)
     }
 
-    /// Whether the resources of `to` seem not to be applied yet. Unlike [`Self::is_new`], this is
-    /// only certain enough for a warning.
+    /// Whether the resources in `to` appear not to have been applied yet. Unlike [`Self::is_new`],
+    /// this is only certain enough for a warning.
     pub fn seems_new(&self) -> bool {
         self.is_new || self.lacks_state_file
     }
 
-    /// Whether enough is known about the move of an object to stop a pipeline.
+    /// Whether the evidence that `object` is moving is strong enough to fail a CI run.
     pub fn is_credible(&self, object: &MovedObject) -> bool {
         let is_same_place = object.placement == PlacementMatch::Same;
-        // The old stack destroys the data, whatever is unknown about the new one.
+        // The source stack destroys the data, however little is known about the destination.
         let is_lost = object.is_destroyed
             && object.is_irreplaceable()
             && object.placement <= PlacementMatch::Unknown
@@ -112,7 +117,7 @@ impl StackMove {
         }
     }
 
-    /// The objects that one of the applies destroys, in each order.
+    /// Returns the objects that one of the two applies would destroy, regardless of apply order.
     pub fn lost_objects(&self) -> impl Iterator<Item = &MovedObject> {
         self.objects.iter().filter(|object| {
             let is_replaced = match object.arrival {
@@ -124,13 +129,14 @@ impl StackMove {
         })
     }
 
-    /// Whether only addresses suggest a move such as from `shop@prod` to `orders@dev`.
+    /// Whether the move crosses environments, as from `shop@prod` to `orders@dev`, without a
+    /// matching name or ID to support it.
     pub fn may_mix_environments(&self) -> bool {
         self.keeps_environment() == Some(false) && self.best_evidence() < MoveEvidence::Name
     }
 
-    /// Whether both stacks have one environment, as `shop@prod` and `orders@prod` do. Returns
-    /// `None` unless both names show it.
+    /// Whether both stacks are in the same environment, like `shop@prod` and `orders@prod`. Returns
+    /// `None` unless both names include one.
     pub(super) fn keeps_environment(&self) -> Option<bool> {
         let old = self.from.name().rsplit_once('@');
         let new = self.to.name().rsplit_once('@');

@@ -1,13 +1,14 @@
-//! Lists the ids in the arguments of all stacks.
+//! Collects the object IDs and names that appear in the configuration of all stacks, to find
+//! dependencies that aren't in any state yet.
 //!
 //! ```hcl
 //! # app: this block is not applied yet, and network deletes the security group.
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //! ```
 //!
-//! No state shows this use, so the argument must be evaluated. This module also selects the losses
-//! (the resources whose apply ends an id) that must be checked again after an edit of such
-//! arguments.
+//! The only way to discover this dependency is to evaluate the argument. This module also selects
+//! which *losses* (resources whose next apply makes an ID disappear) must be rechecked after such
+//! an argument is edited.
 
 use std::collections::BTreeSet;
 
@@ -22,11 +23,11 @@ use rayon::prelude::*;
 use crate::snapshot::Snapshot;
 use crate::snapshot::update::MAX_ACTIVE_STACKS;
 
-/// Up to this number of losses, each is checked again after any edit.
+/// With up to this many losses, all of them are rechecked after any edit.
 const FEW_LOSSES: usize = 16;
 
-/// Returns the ids and names in the configurations of all stacks. The first call waits for other
-/// threads, so the caller must hold no lock.
+/// Returns the IDs and names in the configuration of all stacks. The first call waits for other
+/// threads, so the caller must not hold a lock.
 pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     snapshot.query_cache.get_or_compute(|| {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
@@ -39,8 +40,8 @@ pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     })
 }
 
-/// The destroyed objects that the change under review takes out of an output or a parameter. Their
-/// readers keep the old value until their own apply.
+/// Lists the objects that the change under review both destroys and removes from an output or
+/// parameter. Consumers keep the old value until their own next apply.
 fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, ExportedObject)> {
     let mut found = Vec::new();
     for (&id, old) in snapshot.revision.iter().flat_map(|it| &it.edited) {
@@ -66,8 +67,8 @@ fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, ExportedObject)> {
     found
 }
 
-/// Whether the last apply of a stack is taken to have had a reference. A reference that the change
-/// under review adds gets the value after the owner's apply.
+/// Whether a reference is assumed to have been part of the stack's last apply. A reference added by
+/// the change under review is not: it receives the value from after the upstream stack's apply.
 fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> bool {
     let Some(revision) = snapshot.revision.as_ref().filter(|it| it.edits(stack)) else {
         return true;
@@ -82,8 +83,8 @@ fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> boo
         .any(|old| old.export.overlaps(&reference.export))
 }
 
-/// Lists the configured uses in advance, if a row loses ids under one of the keys. Call this before
-/// you search some keys side by side. Otherwise each thread would list all uses.
+/// Computes [`configured_uses`] up front if any of `keys` involves a loss. Call this before
+/// searching several keys in parallel, or each thread would compute it separately.
 pub fn prepare_users(snapshot: &Snapshot, keys: &[SharedKey]) {
     if keys
         .iter()
@@ -93,12 +94,13 @@ pub fn prepare_users(snapshot: &Snapshot, keys: &[SharedKey]) {
     }
 }
 
-/// The keys of the losses whose ids these stacks may have in an argument.
+/// Returns the keys of the losses whose IDs may appear in the arguments of `stacks`.
 pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
     if stacks.is_empty() {
         return Vec::new();
     }
-    // Checking all losses again is then faster than evaluating these stacks one by one.
+    // With few losses or many stacks, rechecking all losses is faster than evaluating the stacks
+    // one by one.
     if list_losses(&snapshot.claims).nth(FEW_LOSSES).is_none() || stacks.len() > MAX_ACTIVE_STACKS {
         let losses = list_losses(&snapshot.claims);
         return losses
@@ -111,8 +113,8 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
         .collect()
 }
 
-/// The part of [`find_configured_losses`] that a search has found already. A finding can name
-/// an argument of these stacks only under these keys.
+/// Like [`find_configured_losses`], but only considers arguments that have already been evaluated.
+/// An existing finding can only refer to these stacks' arguments under the returned keys.
 pub fn known_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
     let query_cache = stacks.filter_map(|stack| stack.query_cache.get::<ArgumentIds>());
@@ -132,7 +134,7 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
         return keys;
     }
     for stack in snapshot.stacks.iter_lazy() {
-        // A stack without this answer is edited, so its losses are checked anyway.
+        // If this isn't cached, the stack has been edited, and its losses are rechecked anyway.
         let Some(owner) = stack.query_cache.get::<ArgumentIds>() else {
             continue;
         };
@@ -155,7 +157,8 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
     keys
 }
 
-/// The unknown arguments by which a stack may use an object that another stack removes.
+/// Lists the arguments of stack `user` whose values are uncertain and could refer to an object that
+/// another stack removes.
 pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
     let stack = snapshot.stacks.lazy(user);
     let claims = &snapshot.claims;

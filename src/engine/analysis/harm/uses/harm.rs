@@ -1,4 +1,5 @@
-//! Finds the users that an apply harms, because it takes away their object, its id or its tags.
+//! Finds the consumers (*users*) that an apply would break by removing an object, or the ID or tags
+//! that they know it by.
 //!
 //! ```hcl
 //! # events: this block is deleted.
@@ -13,8 +14,8 @@
 //! }
 //! ```
 //!
-//! One conflict has the readers, the ids and the searches together, so that one finding names all
-//! stacks.
+//! Data sources, ID references and lookups by tags are combined into one conflict, so that a single
+//! finding names all the affected stacks.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +37,8 @@ use super::searches::add_broken_searches;
 use crate::harm::outputs::unstable_output_owners;
 use crate::snapshot::Snapshot;
 
-/// The conflicts between a row and its users: within the workspace, and with other repositories.
+/// Finds the conflicts between a resource instance and its consumers, both within the workspace and
+/// in other repositories.
 pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Conflict> {
     let indexes = snapshot
         .claim_indexes()
@@ -46,20 +48,22 @@ pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Confl
         .collect()
 }
 
-/// Finds the conflicts between a row and its users in one index. It sorts the users into readers,
-/// searches and users of an id, and decides the harm for each kind.
+/// Finds the conflicts between a resource instance and its consumers in one index. Consumers are
+/// split into direct reads, lookups by tags or filters, and ID references, and each kind is
+/// assessed separately.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec<Conflict> {
     let object = object_of(claims, owner).with_key(removed_object(claims, owner));
     let configured = configured_uses(snapshot);
     let users = users_of(claims, &object, configured);
     let former = list_former_users(snapshot, claims, owner, &users);
-    // Most objects have none, and their row then stays packed.
+    // Most objects have no consumers, and returning early avoids unpacking their rows.
     if users.is_empty() && former.is_empty() {
         return Vec::new();
     }
     let [lost, emptied] = list_lost_hashes(snapshot, claims, owner);
-    // A new resource has put no data into the old object.
+    // A new resource hasn't stored any data in the old object, so emptying the object doesn't
+    // affect it.
     let is_lost = |mention: &Mention, is_new: bool| {
         lost.contains(&mention.id) || !is_new && emptied.contains(&mention.id)
     };
@@ -93,13 +97,14 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
             {
                 arguments.push((party, it, confidence))
             }
-            // The object keeps this id, or an equal new object gets it.
+            // The object keeps this ID, or an equivalent new object takes it over.
             User::Mention(..) | User::Argument(..) => {}
-            // A duplicate and an overlap are conflicts of their own.
+            // Duplicates and overlaps are reported as separate conflicts.
             User::Manager(_) | User::IgnoredManager(_) | User::Content(..) => {}
         }
     }
-    // A rule knows more about a data source than its arguments show.
+    // If a data source was matched by a rule for its type, ignore the weaker evidence from its
+    // arguments.
     let by_rule = list_reader_addresses(snapshot, &readers);
     for (row, used, confidence) in mentions {
         let address = || (row.stack, snapshot.address_text(row).unwrap_or_default());
@@ -143,8 +148,8 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     conflicts
 }
 
-/// The ids and names that no longer serve the users of a row's object after its apply. The second
-/// list has the names that a new object gets, but without the data.
+/// Returns two lists: the IDs and names that stop working after `owner`'s apply, and the names that
+/// a new object takes over without the old one's data.
 fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> [Vec<IdHash>; 2] {
     let Some(lost) = lost_ids(claims, owner) else {
         return Default::default();
@@ -161,7 +166,8 @@ fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> 
         new.any(|(stack, new)| stack == owner.stack && name.is_served_by(&new.name))
     };
     for name in names() {
-        // The block of a record often has only the start of its host.
+        // A DNS record's block often contains only the first part of its hostname, so any of its
+        // names will do.
         let is_passed_on =
             has_successor(name) || name.form == NameForm::Host && names().any(has_successor);
         if lost.names.contains(&name.id) && !is_passed_on {
@@ -177,7 +183,7 @@ fn may_copy_ids(snapshot: &Snapshot, row: RowRef) -> bool {
     ReferringType::new(Mode::Managed, &snapshot.address(row).resource_type).may_copy_ids()
 }
 
-/// Whether an object has an id that is certainly no copy.
+/// Whether `id` belongs to a resource whose type never copies its IDs from other objects.
 fn has_other_owner(snapshot: &Snapshot, id: IdHash) -> bool {
     snapshot
         .stacks
@@ -195,7 +201,8 @@ fn has_other_owner(snapshot: &Snapshot, id: IdHash) -> bool {
         })
 }
 
-/// The users that only the older revision shows, because no state has their use.
+/// Lists the consumers that are only known from the base revision, because their dependency appears
+/// in neither the state nor the current configuration.
 fn list_former_users(
     snapshot: &Snapshot,
     claims: &ClaimIndex,
@@ -218,7 +225,7 @@ fn list_former_users(
     former.cloned().collect()
 }
 
-/// The stack and the address of each reader that asks for the object by its name or id.
+/// Returns the stack and address of each reader that looks up the object by name or ID.
 fn list_reader_addresses(snapshot: &Snapshot, readers: &[Reader]) -> BTreeSet<(StackId, String)> {
     let mut addresses = BTreeSet::new();
     for reader in readers.iter().filter(|reader| reader.name.is_some()) {
@@ -231,13 +238,14 @@ fn list_reader_addresses(snapshot: &Snapshot, readers: &[Reader]) -> BTreeSet<(S
     addresses
 }
 
-/// The users that keep a lost id, and those whose apply must come first.
+/// Returns two lists: the consumers that keep using a lost ID, and those that stop using it and
+/// must therefore be applied first.
 fn find_harmed_ids(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef, ids: IdUsers) -> Users {
     let users = ids.finish();
     let mut staying = harmed_users(claims, owner, users.staying);
     let mut leaving = harmed_users(claims, owner, users.leaving);
     if empties_object(claims, owner) {
-        // The permission stays valid, but the data that it gave access to is gone.
+        // The permission remains valid, but the data that it granted access to is gone.
         for user in &mut staying {
             user.uncertainty
                 .take_if(|it| *it == HarmUncertainty::Weak(WeakUse::Permission));
@@ -252,15 +260,15 @@ fn find_harmed_ids(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef, ids:
         }
         leaving.clear();
     }
-    // No order of applies helps while the same stack keeps a use.
+    // No apply order helps if another resource in the same stack keeps using the object.
     let harmed = staying.iter().filter(|user| user.is_harmed());
     let harmed: BTreeSet<_> = harmed.map(|user| user.party.stack).collect();
     leaving.retain(|user| !harmed.contains(&user.party.stack));
     Users { staying, leaving }
 }
 
-/// Adds a doubt to each data source that takes its name from a changing output of the owner,
-/// because it may follow that output to a new object.
+/// Marks a data source as uncertain if the name it looks up comes from one of the owner's changing
+/// outputs, because it may follow that output to a new object.
 fn mark_output_names_uncertain(snapshot: &Snapshot, conflict: &mut Conflict) {
     let owner = conflict.causes[0].stack;
     for consumer in conflict.consumers.to_mut() {

@@ -1,16 +1,18 @@
-//! Decides whether the users of an object's id still have it after their own next apply.
+//! Decides whether the consumers (*users*) of a removed object will still use its ID after their
+//! own next apply. A consumer that is *staying* breaks, whereas one that is *leaving* just has to
+//! be applied first.
 //!
 //! ```hcl
-//! # The states of both stacks have sg-0a1b2c3d4e5f60718, which network deletes.
+//! # Both stacks have sg-0a1b2c3d4e5f60718 in their state, and network deletes it.
 //!
-//! # shop stays: it keeps the id, so it is harmed.
+//! # shop is staying: it keeps the ID, so it breaks.
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //!
-//! # billing leaves: it has another id, so it only must be applied first.
+//! # billing is leaving: it switches to another ID, so it must be applied first.
 //! resource "aws_lb" "api" { security_groups = ["sg-0f9e8d7c6b5a40312"] }
 //! ```
 //!
-//! If the argument is unknown, the user counts as staying, with a doubt.
+//! If the argument's value is unknown, the consumer is treated as staying, but marked as uncertain.
 
 use std::collections::BTreeMap;
 
@@ -28,17 +30,17 @@ use gantrycd_plan::{Action, Uncertainty};
 use super::configured_ids::configured_uses;
 use crate::snapshot::Snapshot;
 
-/// The users of the ids of one object.
+/// Sorts the consumers of one object's IDs into those that keep using it and those that stop.
 pub(crate) struct IdUsers<'a> {
     snapshot: &'a Snapshot,
-    /// `None` if its stack was deleted.
+    /// The resource instance that manages the object, or `None` if its stack was deleted.
     owner: Option<RowRef>,
     resource_type: &'a str,
-    /// Empty if the owner has no full id.
+    /// The object's full ID, such as its ARN. Empty if it has none.
     full_id: &'a str,
-    /// The users that keep the use, by party and attribute.
+    /// The consumers that keep using the object, keyed by resource (or stack) and attribute.
     staying: BTreeMap<(RowOrStack, Option<ArcStr>), AffectedConsumer>,
-    /// The users whose own next apply ends the use.
+    /// The consumers that stop using the object with their own next apply.
     pub(super) leaving: Vec<AffectedConsumer>,
 }
 
@@ -59,8 +61,8 @@ impl<'a> IdUsers<'a> {
         }
     }
 
-    /// Adds a row whose state or real plan has the id, as staying or leaving. A row that does not
-    /// need the object is left out.
+    /// Adds a resource instance whose state or saved plan contains the ID, as either staying or
+    /// leaving. It is skipped if it doesn't actually depend on the object.
     pub(crate) fn add_mention(&mut self, row: RowRef, used: &RowMention, confidence: Confidence) {
         let snapshot = self.snapshot;
         let mut user = AffectedConsumer {
@@ -82,7 +84,8 @@ impl<'a> IdUsers<'a> {
         if edit == Some(UseEdit::Ends) {
             future = FutureUse::Ends;
         }
-        // A change that removes an object and its name elsewhere shows that the name has meant it.
+        // If one change removes both an object and its name in another stack, that confirms that
+        // the name referred to the object.
         let is_meant = !confidence.is_possible()
             || snapshot.revision.as_ref().is_some_and(|it| {
                 it.edits(row.stack) && self.owner.is_some_and(|owner| it.edits(owner.stack))
@@ -91,8 +94,8 @@ impl<'a> IdUsers<'a> {
             FutureUse::Echo => return,
             FutureUse::MayStay(_) if self.is_attached_by_owner(row, used) => return,
             FutureUse::Found(question) if self.finds_other_object(used, &question) => return,
-            // A permission stays valid without its object, and an edited data source reads another
-            // one. So these need no order of applies.
+            // These impose no apply order: a permission stays valid without its object, an edited
+            // data source reads a different one, and an unconfirmed name may be unrelated.
             FutureUse::Ends if is_permission || used.is_read || !is_meant => return,
             FutureUse::Ends => return self.leaving.push(user),
             _ if confidence.is_possible() => to_uncertainty(confidence),
@@ -109,8 +112,8 @@ impl<'a> IdUsers<'a> {
         self.add_staying(user);
     }
 
-    /// Whether an attribute of an unread block repeats a resource of the owner, which links both
-    /// objects.
+    /// Whether the attribute merely reflects an attachment resource in the owner's stack that links
+    /// the two objects. This only applies if the consumer's block couldn't be read.
     fn is_attached_by_owner(&self, row: RowRef, used: &RowMention) -> bool {
         let (claims, Some(owner)) = (&self.snapshot.claims, self.owner) else {
             return false;
@@ -148,7 +151,8 @@ impl<'a> IdUsers<'a> {
                 .is_some_and(|it| question.finds_other_object(self.snapshot.stack(it), it.row))
     }
 
-    /// Whether a list keeps some entries, and nothing shows that its reader needs the lost one.
+    /// Whether the ID is in a list that still has other entries, and nothing shows that the
+    /// consumer needs this particular one.
     fn is_unselected_entry(&self, row: RowRef, used: &RowMention) -> bool {
         if !is_list(used) {
             return false;
@@ -161,14 +165,14 @@ impl<'a> IdUsers<'a> {
         }) && !selects_entry(self.snapshot.stack(row), row.row, self.full_id)
     }
 
-    /// Adds a block whose configuration has the id, as staying.
+    /// Adds a block whose configuration contains the ID, as a staying consumer.
     pub(crate) fn add_argument(
         &mut self,
         party: RowOrStack,
         argument: &IdArgument,
         confidence: Confidence,
     ) {
-        // `find_unknown_uses` names it in the coverage.
+        // `find_unknown_uses` reports this argument as not checked instead.
         if argument.gap.is_some() {
             return;
         }
@@ -189,7 +193,8 @@ impl<'a> IdUsers<'a> {
         });
     }
 
-    /// Adds a user that keeps the id. If an attribute has the id twice, the worse harm counts.
+    /// Adds a consumer that keeps using the ID. If the same attribute is added twice, the more
+    /// severe entry wins.
     pub(crate) fn add_staying(&mut self, user: AffectedConsumer) {
         let key = (user.party, user.part.clone());
         let known = self.staying.get(&key);
@@ -200,7 +205,7 @@ impl<'a> IdUsers<'a> {
         }
     }
 
-    /// The users that keep the id, and those that give it up. Both lists are sorted.
+    /// Returns the consumers that keep using the ID and those that stop, each as a sorted list.
     pub(crate) fn finish(mut self) -> Users {
         self.leaving
             .sort_by_key(|user| (user.party, user.part.clone()));
@@ -227,12 +232,13 @@ fn to_uncertainty(confidence: Confidence) -> Option<HarmUncertainty> {
     }
 }
 
-/// Whether a mention is an entry of the list that a data source has found, such as `arns`.
+/// Whether a mention is an entry in a data source's list of results, judging by a plural attribute
+/// name such as `arns`.
 fn is_list(used: &RowMention) -> bool {
     used.mention.attribute.ends_with('s')
 }
 
-/// The effect of the change under review on a use.
+/// Determines how the change under review edits the argument that mentions the ID, if at all.
 fn find_edit(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<UseEdit> {
     let old = snapshot.revision.as_ref()?.edited.get(&row.stack)?;
     let new = snapshot.stacks.lazy(row.stack);
@@ -242,8 +248,8 @@ fn find_edit(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<UseE
     find_use_edit(old.force(), new.force(), used)
 }
 
-/// Decides whether a row still has an id after its own next apply, and stores the location of the
-/// argument in `user`.
+/// Predicts whether a resource instance will still use an ID after its own next apply, and stores
+/// the argument's location in `user`.
 fn find_future_use(
     snapshot: &Snapshot,
     row: RowRef,

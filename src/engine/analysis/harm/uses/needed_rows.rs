@@ -1,5 +1,6 @@
-//! Decides whether another stack needs the object of a row. Only then does it matter that the next
-//! apply may replace this object.
+//! Decides whether another stack depends on the object of a row (a resource instance). If we can't
+//! tell whether the next apply replaces an object, that is only worth reporting when someone else
+//! needs it.
 //!
 //! ```hcl
 //! # network: the variable is unknown, and another range would replace the VPC.
@@ -9,10 +10,10 @@
 //! data "aws_vpc" "main" { id = "vpc-0a1b2c3d4e5f60718" }
 //! ```
 //!
-//! Because `app` needs the VPC, its row (the resource instance) counts as not compared.
+//! Because `app` depends on the VPC, it is reported as not compared.
 //!
-//! The facts of a stack know no other stack, so each row has its doubt. Such doubts are so common
-//! that this filter must follow.
+//! Each stack is planned without knowledge of the others, so the planner records this uncertainty
+//! for every resource it applies to. That is so common that the results have to be filtered here.
 
 use gantrycd_claims::{RowRef, User, holds_object, object_of};
 use gantrycd_plan::{GapReason, ResourceCoverage};
@@ -39,7 +40,8 @@ pub fn is_needed_by_others(snapshot: &Snapshot, row: RowRef) -> bool {
         .any(|user| !user.is_only_possible())
 }
 
-/// The first row of another stack that makes the cloud refuse to delete the object of a row.
+/// Finds the first resource instance in another stack that would make the cloud refuse to delete
+/// `owner`'s object.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
     users_of(snapshot, owner)
@@ -51,9 +53,10 @@ pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
                 Some(row)
             }
             User::Mention(..) => None,
-            // A parent says in its own conflict whether a content holds it.
+            // Whether a contained resource blocks deletion is reported in the parent's own
+            // conflict.
             User::Content(..) => None,
-            // The cloud knows nothing of these.
+            // The cloud doesn't know about these dependencies, so they can't block a deletion.
             User::Manager(_)
             | User::IgnoredManager(_)
             | User::Reader(_)
@@ -62,7 +65,7 @@ pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
         })
 }
 
-/// The users within the workspace, then those in other repositories.
+/// Lists an object's consumers, first those in the workspace and then those in other repositories.
 pub(crate) fn users_of(snapshot: &Snapshot, owner: RowRef) -> Vec<User<'_>> {
     let mut users = Vec::new();
     for claims in snapshot

@@ -1,4 +1,5 @@
-//! Finds the resources without a state that get the id of an object from a data source.
+//! Finds resources that get an object's ID from a data source, in stacks whose state isn't
+//! available.
 //!
 //! ```hcl
 //! # network: the new range replaces the VPC.
@@ -12,14 +13,15 @@
 //! resource "aws_flow_log" "all" { vpc_id = data.aws_vpc.main.id }
 //! ```
 //!
-//! Afterwards the data source finds the new VPC, but the flow log still has the id of the old one.
-//! A state of `app` would show that id. Without one, the comparison with an older revision follows
-//! the references, in three steps:
+//! After the replacement, the data source finds the new VPC, but the flow log still holds the old
+//! ID. `app`'s state would reveal that. Without it, we assume that the base revision was applied,
+//! and follow the references in three steps:
 //!
-//! 1. `to_read` selects the data sources among the users of the object: `data.aws_vpc.main`.
-//! 2. `list_result_users` finds the references to their results: `data.aws_vpc.main.id`. A
-//!    reference counts if its value is a lost id, and the older revision has it too.
-//! 3. `to_affected_consumer` names the argument with that reference: `vpc_id` of `aws_flow_log.all`.
+//! 1. `to_read` picks the data sources among the object's consumers: `data.aws_vpc.main`.
+//! 2. `list_result_users` finds references to their results: `data.aws_vpc.main.id`. A reference is
+//!    affected if its value is a lost ID and it already exists in the base revision.
+//! 3. `to_affected_consumer` reports the argument that contains the reference: `vpc_id` in
+//!    `aws_flow_log.all`.
 
 use gantrycd_claims::{
     AffectedConsumer, Ambiguity, Confidence, HarmUncertainty, RowOrStack, RowRef, User, WeakUse,
@@ -30,18 +32,19 @@ use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
 
 use crate::snapshot::Snapshot;
 
-/// A data source that has found an object, and still asks for it. `address` is a text such as
-/// `data.aws_vpc.main`, and `confidence` is the evidence that it means this object.
+/// A data source that has found an object and still looks it up. `address` is a string such as
+/// `data.aws_vpc.main`, and `confidence` rates the evidence that it refers to this object.
 struct Read {
     stack: StackId,
     address: String,
     confidence: Confidence,
 }
 
-/// Lists the resources that keep a lost id, as in `vpc_id = data.aws_vpc.main.id`.
+/// Lists the resources that received a lost ID from a data source, as in
+/// `vpc_id = data.aws_vpc.main.id`.
 ///
-/// `users` need the object of `owner`, and `lost` has the ids and names that its next apply ends.
-/// The list is empty unless the change under review edits the owner's stack.
+/// `users` are the consumers of `owner`'s object, and `lost` holds the IDs and names that disappear
+/// with its next apply. The list is empty unless the change under review edits the owner's stack.
 pub(super) fn list_result_users(
     snapshot: &Snapshot,
     owner: RowRef,
@@ -58,7 +61,7 @@ pub(super) fn list_result_users(
     };
     for read in users.iter().filter_map(|user| to_read(snapshot, user)) {
         let older = revision.edited.get(&read.stack);
-        // A reference that the change adds gets the new object.
+        // A reference added by the change will resolve to the new object.
         let is_applied = |new: &Reference<FoundAttribute>| match older {
             Some(older) => older
                 .result_references()
@@ -66,7 +69,7 @@ pub(super) fn list_result_users(
                 .any(|old| old.export == new.export && old.block.address == new.block.address),
             None => !revision.edits(read.stack),
         };
-        // The carrier of a reference is the data source with the attribute that is read, such as
+        // Here, a reference's `export` is the data source and the attribute read from it, such as
         // `id`.
         for reference in snapshot.stacks.lazy(read.stack).result_references() {
             if reference.export.data_source.to_string() == read.address
@@ -83,11 +86,11 @@ pub(super) fn list_result_users(
     consumers
 }
 
-/// Returns the data source behind a user. Returns `None` for other kinds of users, and if a real
-/// state shows the ids of the user's stack.
+/// Returns the data source behind a consumer. Returns `None` for other kinds of consumer, or if the
+/// consumer's stack has real state, which shows the IDs directly.
 fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
-    // The row must come from an assumed state: the one that an apply of the older revision would
-    // write.
+    // The row must come from assumed state, which is what applying the base revision would have
+    // written.
     let for_row = |row: RowRef| {
         let state = snapshot.stacks.get_lazy(row.stack)?.assumed.as_ref()?;
         let read = state.reads.get(snapshot.address(row))?;
@@ -117,8 +120,8 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
     }
 }
 
-/// Builds the victim for the argument that has a reference. A link that is only possible, and an id
-/// in a permission, are only worth a note.
+/// Builds the `AffectedConsumer` for the argument that contains `reference`. A link that is merely
+/// possible, or an ID in a permission, only warrants a note.
 fn to_affected_consumer(
     snapshot: &Snapshot,
     read: &Read,
@@ -130,7 +133,8 @@ fn to_affected_consumer(
         read.confidence
     };
     let is_permission = reference.kind == MentionKind::Permission;
-    // A block without a row is named by its stack, so the part must have its address.
+    // A block without a row can only be identified by its stack, so `part` has to include its
+    // address.
     let (party, part): (RowOrStack, _) = match reference.row {
         Some(row) => (
             RowRef {

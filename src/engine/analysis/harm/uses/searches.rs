@@ -1,4 +1,5 @@
-//! Finds the data sources whose search no longer finds anything after another stack's apply.
+//! Finds data source lookups by tags or filters (*searches*) that will no longer match anything
+//! after another stack is applied.
 //!
 //! ```hcl
 //! # network: the tag was "main".
@@ -8,8 +9,9 @@
 //! data "aws_vpc" "main" { tags = { Name = "main" } }
 //! ```
 //!
-//! The index knows the objects that a search has found. The criteria are evaluated only if an apply
-//! changes all of these objects. They are then compared with the objects after the apply.
+//! The `ClaimIndex` knows which objects each lookup has found. A lookup's criteria are only
+//! evaluated if an apply changes all of those objects, and are then matched against the objects
+//! that will exist after the apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +31,8 @@ use rustc_hash::FxHashMap;
 
 use crate::snapshot::Snapshot;
 
-/// The objects that a search has found, and its criteria.
+/// A lookup's criteria and the objects it has found. This is the key under which identical lookups
+/// share a result.
 #[derive(PartialEq, Eq, Hash)]
 struct SearchQuestion {
     owners: Vec<RowRef>,
@@ -38,14 +41,15 @@ struct SearchQuestion {
     scope: ObjectScope,
 }
 
-/// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.
+/// Adds the lookups in `endangered` that will no longer find any object to `conflicts`, which holds
+/// `owner`'s conflicts so far.
 pub(super) fn add_broken_searches(
     snapshot: &Snapshot,
     owner: RowRef,
     endangered: Vec<(RowRef, Vec<RowRef>)>,
     conflicts: &mut Vec<Conflict>,
 ) {
-    // Many stacks ask the same question.
+    // Many stacks perform the same lookup, so cache the results.
     let mut results = FxHashMap::default();
     let mut consumers: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (reader, owners) in endangered {
@@ -53,7 +57,7 @@ pub(super) fn add_broken_searches(
             continue;
         };
         let is_removed = snapshot.row(owner).change.action.removes_object();
-        // These are among the readers of a removed object.
+        // These data sources are already reported as readers of the removed object.
         if is_removed
             && (search_type.has_further_arguments
                 || snapshot.row(reader).extras.lookup_name.is_some())
@@ -98,16 +102,16 @@ pub(super) fn add_broken_searches(
     }
 }
 
-/// The reason why a search no longer finds an object.
+/// Why a lookup no longer finds an object.
 #[derive(Clone, Copy)]
 enum SearchLoss<'a> {
     Removed,
-    /// The object stays, but no longer meets this criterion.
+    /// The object still exists, but no longer meets this criterion.
     Mismatch(&'a Criterion),
 }
 
-/// The part of the search that its first object no longer meets. `None` if it may still find an
-/// object.
+/// Names the part of the lookup that its first object no longer matches. Returns `None` if the
+/// lookup may still find an object.
 fn find_lost_part(snapshot: &Snapshot, question: &SearchQuestion) -> Option<ArcStr> {
     let mut losses = question
         .owners
@@ -124,8 +128,8 @@ fn find_lost_part(snapshot: &Snapshot, question: &SearchQuestion) -> Option<ArcS
     Some(label.unwrap_or(FILTER_BLOCK).into())
 }
 
-/// Finds the reason why the object of a row stops meeting the criteria. Returns `None` if the
-/// object may still match, or did not match before.
+/// Finds the reason why `owner`'s object stops meeting the criteria. Returns `None` if it may still
+/// match, or didn't match before either.
 fn find_loss<'a>(
     snapshot: &Snapshot,
     owner: RowRef,
@@ -144,9 +148,9 @@ fn find_loss<'a>(
     criteria.iter().find(is_lost).map(SearchLoss::Mismatch)
 }
 
-/// Whether the search finds another object. An object of an owner counts if it may match. An
-/// object of another stack must certainly match in the same account and region, because
-/// environments repeat their tags.
+/// Whether the lookup will find some other object. In a stack that owns one of the previous
+/// results, a possible match is enough. In any other stack, the match must be certain and in the
+/// same account and region, because environments tend to use the same tags.
 fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     let first = question.owners[0];
     let record = snapshot.stack(first).record(first.row);
@@ -159,7 +163,7 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     };
     let criteria = || question.criteria.iter();
     let may_match = |object: &SearchableObject| {
-        // The data source may move to another region together with its object.
+        // The data source may be moving to another region along with its object.
         let is_followed = differs_in_scope(&question.scope, &scope)
             && !differs_in_scope(&question.scope, &object.scope);
         (is_followed || !differs_in_scope(&object.scope, &scope))
@@ -185,8 +189,9 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     owners.iter().any(has_match) || is_exact && others.any(|stack| any_object(stack, &matches))
 }
 
-/// Whether the last search did not find an object whose properties stay the same. A state has no
-/// text for a wildcard. But a tag that the search has not found before still does not match.
+/// Whether an unchanged object was not among the lookup's previous results. Wildcards can't be
+/// matched against cached state, which doesn't keep the tag values, but a tag that didn't match
+/// before still won't.
 fn was_passed_over(
     snapshot: &Snapshot,
     question: &SearchQuestion,
@@ -203,7 +208,8 @@ fn was_passed_over(
         && record.is_some_and(|it| ObjectProperties::recorded(&it.row) == object.properties)
 }
 
-/// The edited searches that find their object only after its owner's apply.
+/// Finds the edited lookups that will only match their object in `stack` once `stack` has been
+/// applied.
 pub(crate) fn waiting_for_tags(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Conflict> {
     let mut conflicts = Vec::new();
     if !is_searched(&snapshot.claims, stack.id) {
@@ -242,7 +248,7 @@ pub(super) fn differs_in_scope(one: &ObjectScope, other: &ObjectScope) -> bool {
         .any(|(one, other)| one.is_some() && other.is_some() && one != other)
 }
 
-/// Decides without a plan whether a stack may have objects of a type in a scope.
+/// Whether a stack may have objects of `object_type` in `scope`. This doesn't plan the stack.
 fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &ObjectScope) -> bool {
     let records = stack.temporary_records();
     let rows = || records.unpack_all().iter().map(|record| &record.row);
@@ -256,8 +262,8 @@ fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &ObjectScope) -
             || rows().any(|it| !differs_in_scope(&recorded_scope(it), scope)))
 }
 
-/// Whether a stack may have resources that a search for this type finds. That holds for each real
-/// plan, because it can have resources whose blocks were not read.
+/// Whether a stack may have resources that a lookup for `object_type` can find. This is true of any
+/// stack with a saved plan, which can contain resources whose blocks we haven't read.
 pub(crate) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes.flat_map(|node| node.module.resources());

@@ -1,4 +1,5 @@
-//! Finds the searches that need exactly one object, and find two after another stack's apply.
+//! Finds data source lookups (*searches*) that require exactly one result, but will match two
+//! objects after another stack is applied.
 //!
 //! ```hcl
 //! # network: the second block is new.
@@ -9,7 +10,8 @@
 //! data "aws_vpc" "prod" { tags = { Env = "prod" } }
 //! ```
 //!
-//! The apply of `network` removes nothing, but the plan of `app` then fails with two results.
+//! Applying `network` removes nothing, yet the next plan of `app` fails because the lookup is
+//! ambiguous.
 
 use std::collections::BTreeSet;
 
@@ -27,12 +29,12 @@ use super::searches::{differs_in_scope, has_blocks_of_type};
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
-/// Finds the searches that get a second result. Returns one link from each of them to each object
-/// that starts to meet it, sorted by that object.
+/// Finds the lookups that will have a second result. Returns a link from each lookup to each object
+/// that starts to match it, sorted by object.
 pub fn find_second_matches(snapshot: &Snapshot, truncated: &mut TruncatedSearches) -> Vec<Link> {
     let (readers, types): (BTreeSet<_>, BTreeSet<_>) = single_searches(&snapshot.claims).unzip();
     let gained = list_gains(snapshot, &types, truncated);
-    // Most runs end here, before any search is evaluated.
+    // Most runs stop here, before evaluating any lookup.
     if gained.is_empty() {
         return Vec::new();
     }
@@ -54,7 +56,7 @@ pub fn find_second_matches(snapshot: &Snapshot, truncated: &mut TruncatedSearche
     links
 }
 
-/// Lists the new or edited objects of some types, which may start to meet a search.
+/// Lists the new or edited objects of the given types, which may start to match a lookup.
 fn list_gains<'a>(
     snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
@@ -91,7 +93,8 @@ fn link_search(
     let owners = owners_found_by(&snapshot.claims, reader);
     let mut found = Vec::new();
     for &(creator, object) in gained {
-        // Environments repeat their tags, so only the stack of the first result may lack a scope.
+        // Environments tend to use the same tags, so the account and region must be known to match,
+        // unless the object is in the same stack as the first result.
         let is_in_scope = if owners.iter().any(|owner| owner.stack == creator) {
             !differs_in_scope(&object.scope, &search.scope)
         } else {
@@ -114,15 +117,15 @@ fn link_search(
             });
         }
     }
-    // One new object may only take the place of the old one.
+    // A single new match may simply be taking the place of the old one.
     if found.len() == 1 && !keeps_result(snapshot, search, &owners) {
         found.clear();
     }
     found
 }
 
-/// Whether the object that a search has found still matches after the next apply. An object without
-/// a known owner stays as it is.
+/// Whether the object that a lookup found will still match after the next apply. An object with no
+/// known owner is assumed not to change.
 fn keeps_result(snapshot: &Snapshot, search: &ExactSearch, owners: &BTreeSet<RowRef>) -> bool {
     owners.iter().all(|owner| {
         searchable_objects(snapshot.stack(*owner))

@@ -1,4 +1,9 @@
-//! Finds the blocks that still use a name, an ID or a parent that an applied edit has removed.
+//! Finds blocks in other stacks that still use a name, ID or parent object which an already applied
+//! edit has removed.
+//!
+//! For example, a topic was renamed from `orders` to `orders-v2` and applied before merging, but
+//! another stack still looks up `orders`. The owner's plan is empty by now, so the old name is
+//! taken from the base revision.
 
 use gantrycd_claims::{
     AffectedConsumer, Confidence, ObjectKey, RowRef, User, WeakUse, may_share_objects,
@@ -14,14 +19,14 @@ use crate::revision::orphans::{OlderObject, find_uses};
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 
 impl StackEdit<'_> {
-    /// Adds the blocks that still use a name or an id which the owner's apply has ended.
+    /// Adds the blocks that still use a name or ID that disappeared when the edit was applied.
     pub(crate) fn add_users_of_names(&self, found: &mut ConsumersByAddress) {
         for (text, names) in self.list_ended_names() {
             let Some(address) = Address::parse(text) else {
                 continue;
             };
             let object = self.to_object(&address, &names);
-            // The other users of the row are those of its new object.
+            // Any other kind of consumer found for this row belongs to its new object.
             let mut users = object.find_users(&self.older.snapshot, self.current);
             users.retain(|user| matches!(user, User::Manager(_) | User::Reader(_)));
             let mut consumers = Vec::new();
@@ -58,8 +63,8 @@ impl StackEdit<'_> {
         }
     }
 
-    /// Describes the older object at an address. Its id is empty, unless that is among the ended
-    /// `names`.
+    /// Describes the object that the base revision has at `address`. Its ID is empty unless that is
+    /// among the removed `names`.
     fn to_object<'o>(&self, address: &'o Address, names: &[&DeclaredName]) -> OlderObject<'o> {
         let row = names
             .iter()
@@ -88,8 +93,9 @@ impl StackEdit<'_> {
             .any(|it| it.row == Some(user.row) && it.argument == argument)
     }
 
-    /// Adds the rows that need a parent or a slot which only the older revision has. A slot is a
-    /// name or a setting that only one resource can have, such as the policy of a bucket.
+    /// Adds the resource instances that need a parent object or a slot which only exists in the
+    /// base revision. A slot is a name or setting that only one resource can hold, such as a
+    /// bucket's policy.
     pub(crate) fn add_users_of_keys(&self, found: &mut ConsumersByAddress) {
         let claims = &self.current.claims;
         let uses = self
@@ -120,7 +126,7 @@ impl StackEdit<'_> {
                     && self.is_lost(address)
                 {
                     let consumers = found.entry(address.into()).or_default();
-                    // Its name often shows the same use.
+                    // The same dependency has often been found by name already.
                     if consumers.iter().all(|it| it.party.stack != row.stack) {
                         let uncertainty = claims
                             .facts(row.stack)

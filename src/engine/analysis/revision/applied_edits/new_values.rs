@@ -1,11 +1,12 @@
-//! Finds the objects that a reader loses through a new value, if the plan of the owner cannot show
-//! that.
+//! Finds the objects that a downstream stack would lose because of an output change that has
+//! already been applied, and so no longer shows up in the upstream plan.
 //!
 //! ```hcl
 //! output "prefix" { value = aws_sns_topic.store.name }  # Applied. It was aws_sns_topic.shop.name.
 //! ```
 //!
-//! The plan of a reader now replaces the table with this prefix, also with the code of the base.
+//! The downstream plan now replaces a table named with this prefix, even at the base revision. To
+//! attribute that to the edit, the downstream stack is planned with both the old and the new value.
 
 use gantrycd_claims::RowRef;
 use gantrycd_plan::assumed::ChangedValues;
@@ -17,7 +18,8 @@ use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_con
 use crate::snapshot::Snapshot;
 
 impl StackEdit<'_> {
-    /// Adds the objects that readers lose through an output whose new value the state has already.
+    /// Adds the objects that downstream stacks lose because of an output whose new value is already
+    /// in the state.
     pub(crate) fn add_applied_outputs(&self, reviewed: &Snapshot, found: &mut ConsumersByAddress) {
         let claims = &reviewed.claims;
         for state in claims.facts(self.new.id).state.addresses() {
@@ -47,8 +49,8 @@ impl StackEdit<'_> {
                         stack: reader.id,
                         row: id,
                     };
-                    // A loss that the usual plan lacks still awaits the owner's apply, and is
-                    // reported as a changed value.
+                    // If the reader's usual plan doesn't remove the object, the upstream change
+                    // hasn't been applied yet, and is reported as a changed value instead.
                     if removes(&after)
                         && !removes(&before)
                         && removes(reader.force())

@@ -1,4 +1,5 @@
-//! Finds the users of a replaced object that only need their own apply to get the new id.
+//! Finds consumers whose state still has the ID of an object that was replaced by an already
+//! applied edit, and that only need to be applied themselves to pick up the new ID.
 //!
 //! ```hcl
 //! # network: the user has applied a new range, which has replaced the VPC.
@@ -11,7 +12,7 @@
 //! }
 //! ```
 //!
-//! The code of `app` needs no edit, so the finding is only information.
+//! The configuration of `app` needs no changes, so the finding is only informational.
 
 use std::collections::BTreeSet;
 
@@ -24,13 +25,13 @@ use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 
 impl StackEdit<'_> {
-    /// Adds the resources that get a new object from an output, while their own state has another
-    /// one.
+    /// Adds the resources that receive a new object through an output or parameter, while their own
+    /// state still refers to a different one.
     pub(crate) fn add_readers_of_old_ids(&self, found: &mut ConsumersByAddress) {
         let claims = &self.current.claims;
         let ids = &claims.facts(self.new.id).ids;
         let named: BTreeSet<_> = found.values().flatten().map(|it| it.party.stack).collect();
-        // The apply of the older revision would remove the new object.
+        // The new objects are those that applying the base revision would remove.
         for lost in &self.older.snapshot.claims.facts(self.old.id).ids.lost {
             if ids.lost_by_row(lost.row).is_some() {
                 continue;
@@ -58,7 +59,7 @@ impl StackEdit<'_> {
                     && !named.contains(&user.stack)
                     && recorded.peek().is_some()
                     && recorded.all(|it| {
-                        // The loss of an old object that still exists has a finding already.
+                        // If the old object still exists, its removal already has a finding.
                         !own.contains(&it.mention.id)
                             && rows_losing(claims, it.mention.id).next().is_none()
                     })
@@ -76,7 +77,8 @@ impl StackEdit<'_> {
         }
     }
 
-    /// Adds the searches that find the new object of a row, while their state has another one.
+    /// Adds the data source lookups that would find `owner`'s new object, while their state still
+    /// has a different one.
     fn add_outdated_searches(
         &self,
         owner: RowRef,
