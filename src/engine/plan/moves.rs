@@ -1,4 +1,5 @@
-//! Which new resource is an old object, at another address or in another stack?
+//! Detects when a new resource is really an existing object that has moved to another address or
+//! another stack.
 //!
 //! ```hcl
 //! # app: the user deletes this block.
@@ -8,8 +9,9 @@
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! Terraform destroys the table with its data, and creates an empty one. To keep it, the user needs
-//! a `removed` and an `import` block, or a `moved` block within one stack.
+//! Terraform would destroy the table along with its data and create an empty one. To keep it, the
+//! user needs a `removed` and an `import` block, or a `moved` block if it stays in the same stack.
+//! `moved_objects` finds moves between stacks, and `new_addresses` finds renames within one.
 
 mod deployment;
 mod fingerprints;

@@ -1,4 +1,5 @@
-//! Which outputs does a stack read from other states, and how do its own outputs change?
+//! Finds the outputs that a stack reads from other states, and predicts how the next apply changes
+//! its own outputs.
 //!
 //! ```hcl
 //! # network: before the edit, the output had the name `vpc_id`.
@@ -8,8 +9,10 @@
 //! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! The apply of `network`, the *owner*, succeeds. Afterwards each plan of `app`, the *reader*,
-//! fails.
+//! Applying `network` succeeds, but every later plan of `app` fails. The code calls the upstream
+//! stack the *owner* and the downstream stack the *reader*. `tracer` follows outputs through the
+//! reader's configuration, `changes` compares the owner's next outputs with its state, and
+//! `simulation` evaluates the reader against them.
 
 mod addresses;
 mod blame;

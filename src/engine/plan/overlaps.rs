@@ -1,4 +1,5 @@
-//! Which slots, lists and parents do the resources of a stack use, now and after the next apply?
+//! Finds the points where a stack's resources can conflict with different resources in other
+//! stacks, both now and after the next apply.
 //!
 //! ```hcl
 //! # invoices
@@ -8,10 +9,10 @@
 //! resource "aws_s3_bucket_notification" "images" { bucket = "acme-uploads" }
 //! ```
 //!
-//! A bucket has only one such setting, so each apply overwrites that of the other stack. This is a
-//! *slot*. A *list* owns all children of an object, as the `route` blocks of a route table do. A
-//! *parent* contains other objects, as a DNS zone does. Two resources are compared if they have the
-//! same *key*: a hash of a few attributes, here of the bucket.
+//! A bucket has only one notification configuration, so each apply overwrites the other stack's. We
+//! call this a *slot*. Similarly, a *list* owns all children of an object, like a route table's
+//! `route` blocks, and a *parent* contains other objects, like a DNS zone. Two resources are
+//! compared if they have the same *key*, which is a hash of a few attributes (here, the bucket).
 
 mod configuration;
 mod new_names;
@@ -30,7 +31,8 @@ pub(super) use recorded_names::KeyNames;
 pub(super) use row_uses::{OverlapFinder, OverlapRow, PlannedChange};
 
 impl Stack {
-    /// The attributes that make the key of a use, with their values. It can be empty.
+    /// Describes the attributes that make up an overlap's key, along with their values. The result
+    /// may be empty.
     pub fn describe_overlap_use(&self, used: &OverlapUse) -> String {
         let row = used.row;
         match (self.record(row), &used.details) {
@@ -44,7 +46,8 @@ impl Stack {
         }
     }
 
-    /// Whether a slot lets other stacks find a second resource for the object of a row.
+    /// Whether a resource instance fills a slot, through which a second resource for the same
+    /// object can be detected in another stack.
     pub fn has_slot(&self, row: RowId) -> bool {
         overlap_uses_of_row(&self.overlap_uses, row)
             .iter()

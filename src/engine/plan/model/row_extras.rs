@@ -1,6 +1,8 @@
-//! The fields of a [`ResolvedRow`](super::ResolvedRow) that most rows leave empty.
+//! Stores the rarely used fields of a [`ResolvedRow`](super::ResolvedRow), which describes one
+//! resource instance and its planned change.
 //!
-//! For example, few resources get a new address from a `moved` block, or have an ignore comment.
+//! For example, few resources get a new address from a `moved` block or have an ignore comment.
+//! Keeping such fields behind an optional box saves memory in large states.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -12,27 +14,32 @@ use super::lookup_name::LookupName;
 use super::replacement::ReplacementUncertainty;
 use super::uncertainty::Uncertainty;
 
-/// The facts that only a few rows have.
+/// The fields that are empty for most resource instances.
 #[derive(Clone, Debug)]
 pub struct RowExtras {
-    /// The reason why its change is not proven. Such a row does not count as compared.
+    /// Why the predicted change isn't certain. If this is set, the resource isn't reported as
+    /// compared.
     pub uncertainty: Option<Uncertainty>,
-    /// Set if the next apply may replace its object. That is a gap only if another stack needs it.
+    /// Set if the next apply may replace the object. This is reported as not checked only if
+    /// another stack depends on the object.
     pub replacement_uncertainty: Option<ReplacementUncertainty>,
-    /// The identity that an ignore comment hides: the recorded one, or that of a new resource.
+    /// The identity hidden by an ignore comment. It comes from the state, or is predicted if the
+    /// resource is new.
     pub(crate) ignored_claim: Option<Box<Identity>>,
-    /// Whether that identity counts in spite of the comment, because the next apply removes its
-    /// object.
+    /// Whether `ignored_claim` is used despite the ignore comment, because the next apply removes
+    /// the object.
     pub is_ignored_removal: bool,
     /// Whether the row's identity is a [tentative claim](super::ResolvedRow::tentative_claim).
     pub is_tentative: bool,
-    /// The id by which an import or a data source names an object whose identity is unknown here.
+    /// The hashed ID by which an import or a data source refers to an object whose full identity is
+    /// unknown in this stack.
     pub short_id: Option<IdHash>,
-    /// For a data source: the name or id by which it asks for its object. `None` if it searches.
+    /// The name or ID that a data source looks up. `None` if it searches by tags or attributes
+    /// instead.
     pub lookup_name: Option<Arc<LookupName>>,
     /// The new address, if a `moved` block changes it.
     pub moved_to: Option<Box<Address>>,
-    /// The `removed` or `import` block, if there is no `resource` block.
+    /// The `removed` or `import` block that refers to the resource, if it has no `resource` block.
     pub refactoring_block: Option<Box<BlockRef>>,
 }
 
@@ -67,12 +74,12 @@ impl RowExtras {
     }
 }
 
-/// [`RowExtras`] that take only the size of a pointer while they are empty.
+/// A wrapper that stores empty [`RowExtras`] in the size of a pointer.
 #[derive(Clone, Debug, Default)]
 pub struct SparseExtras(Option<Box<RowExtras>>);
 
 impl SparseExtras {
-    /// Changes fields. It allocates only if one of them has a value afterwards.
+    /// Modifies the fields, and allocates only if at least one of them is set afterwards.
     pub(crate) fn update(&mut self, change: impl FnOnce(&mut RowExtras)) {
         let mut extras = self.0.take().map_or(RowExtras::EMPTY, |extras| *extras);
         change(&mut extras);

@@ -1,8 +1,8 @@
-//! The scopes of provider configurations, and the names that no identity or key compares.
+//! Types for a provider configuration's scope (its account, project, subscription or endpoint), and
+//! for comparing new resources by name when their identity is unknown.
 //!
-//! A scope is an account, a project, a subscription or an endpoint. While it is unknown, a new
-//! queue `jobs` has no ARN. Its name still shows a second queue `jobs` with the same provider
-//! block.
+//! For example, we can't build the ARN of a new queue `jobs` without knowing its account. Its name
+//! is still enough to detect a second queue `jobs` that uses the same provider block.
 
 use std::sync::Arc;
 
@@ -15,7 +15,8 @@ use gantrycd_inputs::project::ResourceId;
 use gantrycd_inputs::settings::ScopeSetting;
 use serde::{Deserialize, Serialize};
 
-/// A provider configuration of the root module, as the setting `scopes` names it.
+/// Identifies a provider configuration of the root module in the `scopes` setting, such as `aws` or
+/// `aws.eu`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ScopeKey(ArcStr);
 
@@ -33,29 +34,31 @@ impl ScopeKey {
     }
 }
 
-/// A setting for a provider configuration whose block, state or import shows its scope too.
+/// A `scopes` setting, together with the scope ID that the provider block, the state or an import
+/// reveals for the same provider configuration.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ShownScope {
     pub key: ScopeKey,
     pub setting: ScopeSetting,
     pub id: Arc<str>,
-    /// Whether the id is from an `import` block, which can be left over from another scope.
+    /// Whether `id` comes from an `import` block, which may be left over from another scope.
     pub is_imported: bool,
 }
 
-/// How a provider configuration of the root module logs in.
+/// Describes how a provider configuration of the root module selects its credentials.
 #[derive(Debug)]
 pub struct ProviderLogin {
     pub key: ScopeKey,
-    /// Stands for the profile, the role and the like, which can be secrets.
+    /// A digest of the profile, role and similar arguments, whose values may be secret.
     pub digest: Digest,
-    /// Whether the block leaves the login to the environment.
+    /// Whether no argument selects the credentials, which leaves them to the environment.
     pub is_inherited: bool,
-    /// The name of the profile, if nothing else decides the login.
+    /// The profile name, if no other argument affects the credentials.
     pub profile: Option<Arc<str>>,
 }
 
-/// A name that can exist only once. It may have stand-ins for its unknown parts.
+/// A name that must be unique: an object's ID, or the key of a slot (a name or setting that only
+/// one resource can own). It may contain placeholders for unknown parts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum UniqueName {
     Id {
@@ -66,31 +69,32 @@ pub enum UniqueName {
     Slot(OverlapKey),
 }
 
-/// The name of a new resource without an identity.
+/// The name of a new resource whose identity is unknown.
 #[derive(Clone, Debug)]
 pub struct NewName {
     pub block: ResourceId,
     pub address: Address,
     pub name: UniqueName,
-    /// For a slot: the arguments that make its key.
+    /// The arguments that make up the key, if the name is a slot.
     pub arguments: Box<[&'static str]>,
-    /// The provider configuration, if the name needs an unknown part of its placement.
+    /// A hash of the provider configuration, if the name depends on an unknown part of its
+    /// placement, such as the account or region.
     pub configuration: Option<u64>,
-    /// The setting that would give the scope, if the name needs it.
+    /// The `scopes` entry that would supply the scope, if the name depends on an unknown one.
     pub missing_scope: Option<ScopeKey>,
-    /// Whether all other parts of the name are known.
+    /// Whether every part of the name is known, except possibly the scope.
     pub lacks_only_scope: bool,
     /// Whether a second resource with this name in the same stack is certainly a mistake.
     pub is_exclusive: bool,
-    /// The applied resource of the same stack that has this name too, and its block.
+    /// The address and block of an already applied resource with the same name in the same stack.
     pub owner: Option<(Address, ResourceId)>,
 }
 
-/// The scope in the key of a slot, a list or a parent.
+/// The scope that is part of an `OverlapKey`, the hash that matches up conflicting resources.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct KeyScope {
-    /// An id, or the stand-in for a label.
+    /// The scope's ID, or a placeholder for its label.
     pub scope: CompactString,
-    /// For a slot: its key if the scope were unknown.
+    /// The key that a slot would have if its scope were unknown.
     pub unscoped_key: Option<OverlapKey>,
 }

@@ -1,16 +1,18 @@
-//! The names of the rows of a stack, for workspace symbols. With them, a search unpacks no row.
+//! Lists the names that the editor's workspace symbol search can match in a stack.
 //!
-//! In the editor, a user can find a bucket by `aws_s3_bucket.logs`, by its ARN or by its realm.
+//! A user can find a bucket by its address (`aws_s3_bucket.logs`), its ARN or its realm. Rows
+//! (resource instances) are stored in a packed form, so this index saves each search from unpacking
+//! them.
 
 use gantrycd_inputs::project::RowId;
 
 use super::Stack;
 
 pub struct IndexedName {
-    /// In lower case.
+    /// The name in lowercase.
     pub text: Box<str>,
     pub kind: IndexedNameKind,
-    /// `None` for the name of the stack.
+    /// The resource instance with this name, or `None` for the stack's own name.
     pub row: Option<RowId>,
 }
 
@@ -22,7 +24,8 @@ pub enum IndexedNameKind {
     Realm,
 }
 
-/// The name of a stack. Then, for each row: its address, and its recorded and planned claim.
+/// Lists the stack's name, followed by each resource instance's address and the IDs and realms of
+/// its current and predicted identities.
 pub(super) fn list_names(stack: &Stack) -> Box<[IndexedName]> {
     let mut names = Vec::new();
     let mut add = |row, kind, name: &str| {

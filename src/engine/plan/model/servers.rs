@@ -1,17 +1,18 @@
-//! The servers that have the objects of a stack.
+//! Records which server hosts each object in a stack, since objects on different servers can have
+//! the same ID.
 //!
-//! That is the cloud itself, unless `endpoints` in a provider block sends a service such as S3 to
-//! another server.
+//! The server is normally the cloud itself, but `endpoints` in a provider block can redirect a
+//! service such as S3 elsewhere.
 
 use gantrycd_identity::Server;
 use gantrycd_inputs::project::RowId;
 use serde::{Deserialize, Serialize};
 
-/// The server of each row. By default, all are unknown.
+/// The server of each resource instance. In the default value, all servers are unknown.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct RowServers {
     pub(crate) usual: Server,
-    /// Sorted by row.
+    /// The resource instances that don't use the `usual` server, sorted by `RowId`.
     pub(crate) exceptions: Box<[(RowId, Server)]>,
 }
 

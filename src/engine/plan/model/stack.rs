@@ -1,7 +1,9 @@
-//! A stack: a root module, one state of it, and the identity of each resource.
+//! Defines [`Stack`], our counterpart to the result of `terraform plan` for one root module and one
+//! of its states.
 //!
-//! A `Stack` is our counterpart of the result of `terraform plan`. Each of its rows is one resource
-//! instance, with the change that the next apply makes to it.
+//! A stack has a row for each resource instance, which holds its identity and the change that the
+//! next apply makes to it. It also records the other states that it reads, its own outputs, and the
+//! other facts needed to compare it with other stacks.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;
@@ -37,18 +39,21 @@ use super::search_index::{IndexedName, list_names};
 use super::servers::RowServers;
 use super::successor::{Successor, Successors};
 
-/// A planned stack.
+/// A stack together with the predicted result of its next apply.
 #[derive(Clone, Debug)]
 pub struct Stack {
     pub(crate) context: StackContext,
     pub rows: ResolvedRows,
-    /// The slots, lists and parents of its rows, sorted by row.
+    /// The slots, lists and parents that the stack's resources use, sorted by row. These are the
+    /// ways in which different resources can conflict, such as a bucket's only policy, a route
+    /// table's routes or a record's DNS zone.
     pub overlap_uses: Arc<[OverlapUse]>,
-    /// Those that an ignore comment hides. They count only if another stack destroys the object.
+    /// The overlap uses hidden by an ignore comment. They only matter if another stack destroys the
+    /// object.
     pub ignored_overlap_uses: Arc<[OverlapUse]>,
     /// The new resources whose identity is unknown, sorted by block.
     pub(crate) unidentified: Box<[UnidentifiedInstances]>,
-    /// The names of these resources, as far as they can be compared.
+    /// The names of the `unidentified` resources, where they are comparable.
     pub new_names: Box<[NewName]>,
     /// Replaces `new_names` in a stack that may never be deployed. These only produce notes.
     pub tentative_names: Box<[NewName]>,
@@ -57,41 +62,44 @@ pub struct Stack {
     pub(crate) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
     pub successors: Successors,
-    /// For each object that a change of a real plan leaves behind.
+    /// The scope of each object that exists after a change in a saved plan.
     pub(crate) planned_scopes: Arc<HashMap<Address, ObjectScope>>,
     pub servers: RowServers,
-    /// The places that the provider blocks of the root module and the settings name.
+    /// The accounts and regions named by the root module's provider blocks and by the settings.
     pub(crate) provider_places: Box<[Place]>,
-    /// The names that rows give up although their blocks stay. Sorted.
+    /// The names that resource instances lose in the next apply even though their blocks remain.
+    /// The list is sorted.
     pub(crate) ended_names: Box<[(RowId, IdHash)]>,
-    /// The data sources that ask for an object which they have not read before.
+    /// The data sources that look up an object they haven't read before.
     pub new_reads: Box<[NewRead]>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
     pub provider_configs: Vec<ProviderConfig>,
-    /// The address of its own state, if that is known.
+    /// Where the stack's own state is stored, if known.
     pub state_address: Option<StateAddress>,
-    /// The states whose outputs or parameters it may evaluate, sorted.
+    /// The states whose outputs or parameters the stack may evaluate, sorted.
     pub read_states: Arc<[StateAddress]>,
-    /// The states whose outputs its data sources read.
+    /// The states whose outputs the stack's data sources read.
     pub remote_states: Vec<RemoteState>,
-    /// Its references to the outputs of these states, sorted by location.
+    /// The references to outputs of `remote_states`, sorted by location.
     pub output_reads: Vec<OutputRead>,
-    /// Its reads whose state or name is unknown, sorted.
+    /// The output references whose state or output name is unknown, sorted.
     pub possible_reads: Vec<(PossibleRead, Location)>,
-    /// Its own outputs.
+    /// The outputs of the stack's root module.
     pub outputs: StackOutputs,
-    /// All realms of its rows after the next apply.
+    /// The realms that the stack's resource instances will be in after the next apply.
     pub realms: BTreeSet<Realm>,
     pub(crate) footprint: Footprint,
-    /// The declared rows, sorted by resource.
+    /// The rows that belong to a resource block, sorted by `ResourceId`.
     rows_by_resource: Box<[RowId]>,
-    /// All copies of a stack share them.
+    /// Lazily computed query results, shared by all copies of the stack.
     pub(crate) query_cache: Arc<QueryCache>,
-    /// The strictest spelling that the realm at each location must suit. Built by the first fix.
+    /// The strictest tag scheme that the realm at each location must satisfy. Built when a fix
+    /// first needs it.
     pub realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
-    /// Whether an endpoint or a recorded row shows that its objects are in an emulator.
+    /// Whether a provider endpoint or a resource in the state shows that the stack uses an
+    /// emulator.
     pub uses_emulator: bool,
 }
 
@@ -121,10 +129,10 @@ pub(crate) struct StackPlan {
     pub footprint: Footprint,
 }
 
-/// The positions in [`Stack::output_reads`], sorted by name.
+/// Indices into [`Stack::output_reads`], sorted by output name.
 struct ReadsByName(Box<[usize]>);
 
-/// The fields of the context and of the input can be used like those of the stack.
+/// Makes the fields of the context and its input accessible directly on the stack.
 impl Deref for Stack {
     type Target = StackContext;
 
@@ -134,7 +142,8 @@ impl Deref for Stack {
 }
 
 impl Stack {
-    /// The recorded rows whose object, name or key ends with the next apply.
+    /// Returns the resource instances in the state that lose their object, a name or an overlap key
+    /// in the next apply.
     pub fn losing_rows(&self) -> impl Iterator<Item = RowId> {
         self.rows.indices().take(self.record_count()).filter(|row| {
             let action = self.rows.change(*row).action;
@@ -155,8 +164,9 @@ impl Stack {
         !self.unidentified.is_empty()
     }
 
-    /// The rows whose object the next apply destroys, although it has contents. A deposed object
-    /// was replaced by an earlier apply.
+    /// Returns the resource instances whose object has contents, such as data, and is destroyed or
+    /// replaced by the next apply. Deposed objects are skipped, because an earlier apply already
+    /// replaced them.
     pub fn rows_that_lose_data(&self) -> impl Iterator<Item = RowId> {
         self.rows.indices().filter(|row| {
             matches!(
@@ -170,7 +180,8 @@ impl Stack {
         })
     }
 
-    /// The rows of the resources that the next apply adds. A new resource can also lack a row.
+    /// Returns the rows of the resources that the next apply creates or imports. Not every new
+    /// resource has a row.
     pub(crate) fn arriving_rows(&self) -> impl Iterator<Item = RowId> {
         let arriving =
             self.rows
@@ -247,8 +258,8 @@ impl Stack {
         }
     }
 
-    /// The same stack without its unpacked rows. A real plan decides identities that do not follow
-    /// from the state, so its rows stay as they are.
+    /// Packs the rows to save memory. A stack with a saved plan is left as it is, because the plan
+    /// determines identities that can't be recomputed from the state.
     pub(crate) fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
         if self.plan.is_none() {
             let records = self.records.packed();
@@ -258,7 +269,8 @@ impl Stack {
         self
     }
 
-    /// A copy for work on all rows. It frees the rows that it unpacks.
+    /// Returns a copy for processing all rows. The rows that it unpacks are freed when the copy is
+    /// dropped.
     pub fn temporary(&self) -> Self {
         let mut copy = self.clone();
         copy.context.records = self.records.temporary();
@@ -266,28 +278,29 @@ impl Stack {
         copy
     }
 
-    /// Whether both come from one planning, although one of them may be a packed copy.
+    /// Whether both stacks come from the same planning run, even if one is a packed copy.
     pub fn is_same_plan(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.query_cache, &other.query_cache)
     }
 
-    /// The number of its rows that are in memory.
+    /// The number of rows that are currently unpacked.
     pub(crate) fn unpacked_row_count(&self) -> usize {
         let records = self.records.unpacked_count();
         records.max(self.rows.unpacked_count())
     }
 
-    /// The evaluated tags of a row, if the plan needed them.
+    /// Returns a resource instance's evaluated tags, if planning needed them.
     pub fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[self.rows.config_index(row)? as usize])
     }
 
-    /// The evaluated tags of one of [`Self::rows`], if the plan needed them.
+    /// Returns the evaluated tags for an element of [`Self::rows`], if planning needed them.
     pub fn config_of(&self, row: &ResolvedRow) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[row.config_index? as usize])
     }
 
-    /// The realms of provider blocks, and of resources that have no row.
+    /// Returns the realms set by provider blocks and by resources that have no row, with their
+    /// locations.
     pub fn realms_without_row<'a>(
         &'a self,
         registry: &'a IdentityRegistry,
@@ -311,7 +324,7 @@ impl Stack {
             })
     }
 
-    /// The rows that a resource block declares.
+    /// Returns the rows for the instances of a resource block.
     pub fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = RowId> {
         let resource_of = |at: &RowId| self.rows.resource_id(*at);
         let from = self
@@ -331,7 +344,8 @@ impl Stack {
         &self.rows[row].address
     }
 
-    /// The addresses of the successors that have no row and whose name may match `id`.
+    /// Returns the addresses of the successors (new objects that may replace a removed one) that
+    /// have no row of their own and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
         let unplanned = self.query_cache.get_or_init(|| {
             self.successors
@@ -348,7 +362,7 @@ impl Stack {
             .get_or_init(|| RelatedRemovals::new(&self.temporary()))
     }
 
-    /// The references of this stack to one output of a state.
+    /// Returns this stack's references to the output `name` of another state.
     pub fn reads_of_output(
         &self,
         state: &StateAddress,
@@ -366,7 +380,7 @@ impl Stack {
             .filter(move |read| *read.state == *state)
     }
 
-    /// The references to outputs whose name is at a location.
+    /// Returns the output references whose output name is at exactly `location`.
     pub fn reads_at(&self, location: &Location) -> &[OutputRead] {
         let reads = &self.output_reads;
         let first = reads.partition_point(|read| read.location < *location);
@@ -374,7 +388,7 @@ impl Stack {
         &reads[first..end]
     }
 
-    /// The limits that make a part of the stack unknown.
+    /// Returns the limits that were exceeded, leaving part of the stack unknown.
     pub fn exceeded_limits(&self) -> ExceededLimits {
         let cut_call = self.tree.as_ref().and_then(|tree| {
             let (node, limit) = tree.truncated_node?;

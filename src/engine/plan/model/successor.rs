@@ -1,4 +1,5 @@
-//! New objects that a reader may find in place of a removed one.
+//! Tracks successors: new objects that a data source may find instead of an object that the same
+//! apply removes.
 //!
 //! ```hcl
 //! # queues: the block was called "old", and no moved block exists.
@@ -8,8 +9,8 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! The apply destroys the queue that `app` reads, but creates a successor with the same name. So
-//! the data source finds a queue afterwards.
+//! The apply destroys the queue that `app` reads, but also creates one with the same name. The data
+//! source still finds a queue afterwards, so the lookup doesn't break.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -32,27 +33,30 @@ use super::uncertainty::Uncertainty;
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Successor {
     pub resource_type: ArcStr,
-    /// `None` if the instances of its block are unknown.
+    /// The new resource's address, or `None` if its block's instances are unknown.
     pub address: Option<Address>,
     pub(crate) name: SuccessorName,
     pub place: Place,
-    /// The name of the object within which its own name is unique.
+    /// The hashed name of the parent object within which the successor's name is unique.
     pub parent: Option<IdHash>,
-    /// The reason why the object may get another name, or may not exist.
+    /// Why the object may end up with a different name, or may not be created at all.
     pub uncertainty: Option<Uncertainty>,
 }
 
-/// One block can have several successors, one for each kind of evidence for its name.
+/// What is known about a successor's name. One block can produce several successors, one for each
+/// kind of evidence.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum SuccessorName {
     Known(Arc<str>),
-    /// An unknown name. A reader with the same [`LookupName::template`] asks for the same name.
+    /// The name is unknown, but a data source with the same [`LookupName::template`] looks up the
+    /// same name.
     Template(ArcStr),
-    /// The known parts of an unknown name.
+    /// The name is only partly known.
     Pattern(TextPattern),
 }
 
-/// The types of the objects that the next apply removes. Only these need successors.
+/// Returns the resource types of the identified objects that the next apply removes. Only these
+/// types need successors.
 pub(crate) fn removed_types(rows: &IndexSlice<RowId, [ResolvedRow]>) -> BTreeSet<&str> {
     let removed = rows
         .iter()
@@ -62,7 +66,7 @@ pub(crate) fn removed_types(rows: &IndexSlice<RowId, [ResolvedRow]>) -> BTreeSet
         .collect()
 }
 
-/// The successors of one stack.
+/// A stack's successors, searchable by name.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub struct Successors {
     all: Box<[Successor]>,
@@ -70,12 +74,13 @@ pub struct Successors {
     by_name: OnceLock<SuccessorIndex>,
 }
 
-/// The positions of successors.
+/// Maps names to indices into `Successors::all`.
 #[derive(Clone, Default, Debug)]
 struct SuccessorIndex {
-    /// By the last segment of a known name, by its hash, and by a template.
+    /// A known name is indexed by both its last segment and its hash, and a template by its text.
     by_name: FxHashMap<String, Vec<usize>>,
-    /// By the rarest known part of a pattern, which a matching id contains. It can be empty.
+    /// A pattern is indexed by its rarest known part, which any matching ID must contain. That part
+    /// may be empty.
     by_part: FxHashMap<String, Vec<usize>>,
     part_lengths: BTreeSet<usize>,
 }
@@ -121,12 +126,13 @@ impl SuccessorIndex {
         index
     }
 
-    /// Finds the positions of all successors that may match a name, and of some others.
+    /// Returns the indices of all successors that may match `wanted`. The result can include false
+    /// positives.
     fn find(&self, wanted: &LookupName) -> BTreeSet<usize> {
         let segment = last_segment(&wanted.text);
         let names = [&*segment].into_iter().chain(wanted.template.as_deref());
         let mut lists: Vec<_> = names.filter_map(|name| self.by_name.get(name)).collect();
-        // A pattern can have the final dot of a host name.
+        // A pattern may include the trailing dot of a host name.
         let id = wanted.text.to_ascii_lowercase() + ".";
         if id.is_ascii() {
             for &length in self.part_lengths.range(..=id.len()) {
@@ -154,14 +160,15 @@ impl Successors {
         }
     }
 
-    /// The successors that a reader may find, in their order.
+    /// Returns the successors that a lookup of `wanted` may find, in their original order.
     pub fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
         let index = self.by_name.get_or_init(|| SuccessorIndex::new(&self.all));
         let candidates = index.find(wanted).into_iter().map(|at| &self.all[at]);
         candidates.filter(|it| it.name.may_match(wanted)).collect()
     }
 
-    /// The successors with a known name and no row.
+    /// Returns the successors with a known name and address but no row. Rows that exist only to
+    /// hold overlap keys or an ignored identity are disregarded.
     pub(super) fn without_rows(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
         let rows = rows.iter().filter(|row| !row.has_only_keys());
         let rows: FxHashSet<_> = rows.map(|row| &row.address).collect();
@@ -197,8 +204,8 @@ impl SuccessorName {
         Self::Pattern(TextPattern::unknown())
     }
 
-    /// Whether a reader may find the successor. For a reader in another repository, the hash of the
-    /// name may be all that is known.
+    /// Whether a lookup of `wanted` may find the successor. For a consumer in another repository,
+    /// we may only know a hash of the name.
     pub(crate) fn may_match(&self, wanted: &LookupName) -> bool {
         match self {
             Self::Known(name) => id_has_name(&wanted.text, name) || wanted.text == hash_name(name),
@@ -208,7 +215,7 @@ impl SuccessorName {
     }
 }
 
-/// Whether an id may end with a partly known name. [`id_has_name`] tests a known name.
+/// Whether `id` may end with a partly known name. Use [`id_has_name`] for a fully known one.
 pub(crate) fn may_be_named(id: &str, name: &TextPattern) -> bool {
     let id = id.trim_end_matches('.').to_ascii_lowercase();
     let mut name = name.clone();

@@ -1,7 +1,9 @@
-//! The two gantrycd tags in the configuration of a resource.
+//! The evaluated values of the two gantrycd tags in a resource's or provider's configuration.
 //!
-//! `gantrycd:resource-identity` gives an object an id of the user's choice.
-//! `gantrycd:resource-identity-realm` keeps equal ids apart, as on two LocalStack emulators.
+//! `gantrycd:resource-identity` assigns an object an ID of the user's choice.
+//! `gantrycd:resource-identity-realm` distinguishes objects that share an ID, such as those on two
+//! LocalStack emulators. Source locations are kept so that diagnostics and fixes can point at the
+//! key or value.
 
 use std::sync::Arc;
 
@@ -12,11 +14,11 @@ use gantrycd_language::eval::{Location, ValueOrigin};
 
 use super::unknown_reference::UnknownReference;
 
-/// One gantrycd tag in one section.
+/// One gantrycd tag in a resource's tags or a provider's `default_tags`.
 #[derive(Clone, Debug)]
 pub struct Tag {
     pub value: ResolvedTagValue,
-    /// The location of the key, with quotes.
+    /// The location of the key, including its quotes.
     pub key: Option<Location>,
     /// The expression that computes an unknown or sensitive value.
     pub(crate) unknown_origin: Option<Box<ValueOrigin>>,
@@ -27,16 +29,16 @@ pub struct Tag {
 pub enum ResolvedTagValue {
     /// The tag is missing or null.
     Absent,
-    /// The text, and where it was written.
+    /// A known string, and where it was written.
     Text(Arc<str>, Option<ValueOrigin>),
     Sensitive,
-    /// The references that make it unknown. They are collected only for explanations, and the list
-    /// may be incomplete.
+    /// The value is unknown because of these references. They are only collected for explanations,
+    /// so the list may be incomplete.
     Unknown(Vec<UnknownReference>),
 }
 
-/// The gantrycd tags of one section: the own tags of a resource, or the `default_tags` of its
-/// provider.
+/// The gantrycd tags in one section, which is either a resource's own tags or its provider's
+/// `default_tags`.
 #[derive(Clone, Debug)]
 pub struct SectionTags {
     /// `gantrycd:resource-identity`
@@ -50,7 +52,7 @@ pub struct SectionTags {
 /// A key that looks like a gantrycd tag but has no effect.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct UnrecognizedKey {
-    /// The location of the key, with quotes.
+    /// The location of the key, including its quotes.
     pub location: Location,
     pub key: Arc<str>,
     /// The tag that the user probably meant.
@@ -58,7 +60,7 @@ pub struct UnrecognizedKey {
 }
 
 impl Tag {
-    /// A valid realm, and where it is written.
+    /// Returns the value and its location, if the value is a valid realm.
     pub fn as_realm(&self, scheme: &TagScheme) -> Option<(&str, Option<Location>)> {
         let realm = self
             .text()
@@ -74,7 +76,7 @@ impl Tag {
         }
     }
 
-    /// The text, if it is known.
+    /// Returns the value if it is a known string.
     pub fn text(&self) -> Option<&str> {
         match &self.value {
             ResolvedTagValue::Text(text, _) => Some(text),
@@ -82,8 +84,8 @@ impl Tag {
         }
     }
 
-    /// The references that make the value unknown, as far as they were collected. `None` unless the
-    /// value is unknown.
+    /// Returns the collected references that make the value unknown, or `None` if the value isn't
+    /// unknown.
     pub fn unknown_references(&self) -> Option<&[UnknownReference]> {
         match &self.value {
             ResolvedTagValue::Unknown(references) => Some(references),
@@ -91,7 +93,7 @@ impl Tag {
         }
     }
 
-    /// The location of the known text.
+    /// Returns the location of the value if it is a known string.
     pub fn location(&self) -> Option<&Location> {
         match &self.value {
             ResolvedTagValue::Text(_, Some(origin)) => Some(&origin.location),
@@ -99,7 +101,7 @@ impl Tag {
         }
     }
 
-    /// Where the value was written or computed, also if it is unknown.
+    /// Returns where the value was written or computed, even if it is unknown.
     pub fn origin(&self) -> Option<&ValueOrigin> {
         match &self.value {
             ResolvedTagValue::Text(_, origin) => origin.as_ref(),
@@ -107,7 +109,8 @@ impl Tag {
         }
     }
 
-    /// Whether this identity tag opts its resource out. `None` if it is unknown.
+    /// Whether this identity tag declares that its resource has no identity. Returns `None` if the
+    /// value is unknown.
     pub fn opts_out(&self) -> Option<bool> {
         match &self.value {
             ResolvedTagValue::Absent | ResolvedTagValue::Sensitive => Some(false),
@@ -116,12 +119,13 @@ impl Tag {
         }
     }
 
-    /// Whether the tag certainly is missing.
+    /// Whether the tag is known to be missing or null.
     pub fn is_absent(&self) -> bool {
         matches!(self.value, ResolvedTagValue::Absent)
     }
 
-    /// The value that the state will have. The outer `None` means unknown.
+    /// Returns the value that the state will record: `None` if it is unknown, and `Some(None)` if
+    /// the tag is absent.
     pub(crate) fn planned_value(&self) -> Option<Option<ArcStr>> {
         match &self.value {
             ResolvedTagValue::Absent => Some(None),
@@ -154,7 +158,7 @@ impl SectionTags {
         unrecognized_keys: Vec::new(),
     };
 
-    /// Both tags with their keys.
+    /// Returns both tags, each with its key as spelled in `scheme`.
     pub fn with_keys(&self, scheme: &TagScheme) -> [(&'static str, &Tag); 2] {
         [
             (scheme.identity_key, &self.identity),
@@ -162,8 +166,9 @@ impl SectionTags {
         ]
     }
 
-    /// The tags that the state will have, with these own tags over `default`. `None` if a tag that
-    /// counts is unknown.
+    /// Predicts the tags in the state when these resource tags override the provider's `default`
+    /// tags. Returns the resource's own tags and the merged tags, or `None` if a relevant value is
+    /// unknown.
     pub fn planned_over(&self, default: &Self) -> Option<(identity::RowTags, identity::RowTags)> {
         let over = |own: &Tag, default: &Tag| match own.planned_value()? {
             None => Some((None, default.planned_value()?)),
@@ -171,7 +176,7 @@ impl SectionTags {
         };
         let (own_identity, identity) = over(&self.identity, &default.identity)?;
         let realms = over(&self.realm, &default.realm);
-        // The realm of an opted-out resource does not matter.
+        // The realm is irrelevant if the resource opts out of having an identity.
         let needs_realm = !identity.as_deref().is_some_and(identity::opts_out);
         let (own_realm, realm) = match realms {
             None if !needs_realm => (None, None),

@@ -1,10 +1,11 @@
-//! The reasons why a configuration does not show whether its stack still uses an object.
+//! The reasons why we can't tell from a stack's configuration whether it will keep, use or create
+//! an object.
 //!
 //! For example, a data source with `count = var.enabled ? 1 : 0` may be gone after the next apply
-//! if the variable is unknown. A warning then names this doubt.
+//! if the variable is unknown. The resulting warning includes that reason.
 //!
-//! A reader counts until its configuration proves that it is gone, and a new object in place of a
-//! removed one counts only if it is certain.
+//! We assume that a consumer still exists until its configuration proves otherwise, whereas a new
+//! object only makes up for a removed one if it is certain to be created.
 
 use std::path::Path;
 
@@ -18,8 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::gap::GapReason;
 
-/// The reason why it is unknown whether a stack keeps, uses or creates an object after its next
-/// apply.
+/// Why it is unknown whether a stack keeps, uses or creates an object after its next apply.
 #[derive(
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
@@ -28,10 +28,11 @@ pub enum Uncertainty {
     ModuleNotInstalled(ArcStr),
     #[error("the installed copy of `{0}` is outdated")]
     OutdatedModule(ArcStr),
-    /// A local module is missing or excluded, or the source of the call is unknown.
+    /// A local module is missing or excluded, or the module call's `source` is unknown.
     #[error("`{0}` couldn't be read")]
     UnreadModule(ArcStr),
-    /// The source is a path into `.terraform/modules`, which only the tool fills.
+    /// The module's `source` points into `.terraform/modules`, which only Terraform or OpenTofu
+    /// populates.
     #[error("`{0}` is not installed")]
     ModuleInDownload(ArcStr),
     #[error("{0}")]
@@ -57,19 +58,20 @@ pub enum Uncertainty {
     UnknownState(ArcStr),
     #[error("whether the reference is evaluated depends on an unknown value")]
     UnknownCondition,
-    /// Holds the expression of `enabled` in a `dependency` block.
+    /// A Terragrunt `dependency` block may be disabled. Holds its `enabled` expression.
     #[error("the dependency is only enabled if `{0}`")]
     UnknownEnabled(ArcStr),
     #[error("its state is empty")]
     EmptyState,
     #[error("its cached state doesn't include the name that the lookup found")]
     UnrecordedName,
-    /// Holds an argument of the resource that has the doubt.
+    /// An argument of the uncertain resource may have changed. Holds the argument's name.
     #[error("`{0}` may differ from the value in the state")]
     UnconfirmedArgument(ArcStr),
     #[error("its provider uses a different region or account from the existing object")]
     OtherPlacement,
-    /// For example, Terraform destroys it and OpenTofu forgets it.
+    /// The object may or may not be destroyed, for example because Terraform would destroy it while
+    /// OpenTofu would forget it.
     #[error(
         "whether the object is kept depends on an unknown setting, or on whether you use Terraform \
          or OpenTofu"
@@ -78,7 +80,7 @@ pub enum Uncertainty {
 }
 
 impl Uncertainty {
-    /// The doubt about a call in `caller` whose module was not read.
+    /// Explains why the module of a call in `caller` wasn't read.
     pub fn for_unread_call(stack: &StackInput, caller: NodeId, call: &str) -> Self {
         let path = module_address(stack, caller, Some(call));
         match &stack.tree {
@@ -88,7 +90,8 @@ impl Uncertainty {
         }
     }
 
-    /// The doubt about any call. `None` if the version of the module that it asks for was read.
+    /// Returns the uncertainty about a module call, or `None` if the requested version of the
+    /// module was read.
     pub(crate) fn for_call(stack: &StackInput, caller: NodeId, call: &str) -> Option<Self> {
         let tree = stack.tree.as_ref()?;
         match tree.child(caller, call) {
@@ -109,7 +112,8 @@ impl Uncertainty {
         Self::SyntaxError(path_text(file).into())
     }
 
-    /// The doubt about a module that has a syntax error, or may have more blocks than were read.
+    /// Returns the uncertainty for a module that has a syntax error or may contain more blocks than
+    /// we could read.
     pub fn for_incomplete_module(stack: &StackInput, module: &Module) -> Self {
         let gap = stack.unit.as_ref().and_then(|unit| unit.gap);
         let gap = if module.missing_files == Some(MissingFiles::Terragrunt) {
@@ -125,7 +129,7 @@ impl Uncertainty {
         }
     }
 
-    /// The gap in the coverage for a resource with this doubt.
+    /// Returns the reason under which a resource with this uncertainty is reported as not checked.
     pub fn gap(&self) -> GapReason {
         match self {
             Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => GapReason::ModuleNotInstalled,
@@ -150,7 +154,7 @@ fn describe_argument(argument: &str) -> String {
     }
 }
 
-/// The address of a module node, or of a call in it, such as `module.net.module.dns`.
+/// Formats the address of a module node, or of a call inside it, such as `module.net.module.dns`.
 pub(crate) fn module_address(stack: &StackInput, node: NodeId, call: Option<&str>) -> ArcStr {
     let calls = stack.tree.iter().flat_map(|tree| tree.call_path(node));
     let path: Vec<_> = calls.chain(call.map(Box::from)).collect();

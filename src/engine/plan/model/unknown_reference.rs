@@ -1,15 +1,17 @@
-//! The references that make a value unknown.
+//! Describes the references that make a value unknown, so that we can tell the user why it couldn't
+//! be evaluated.
 //!
-//! Each gives a sentence for the user, such as "aws_vpc.main.id is known only to the provider".
+//! Each reference and its reason form a sentence such as "aws_vpc.main.id is known only to the
+//! provider".
 
 use gantrycd_language::eval::Location;
 
 /// A reference whose value is unknown.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct UnknownReference {
-    /// The reference as written: `var.realm`.
+    /// The reference as written, such as `var.realm`.
     pub reference: Box<str>,
-    /// The declaration of the variable without a value, or the reference itself.
+    /// The location of the unset variable's declaration, or else of the reference itself.
     pub location: Location,
     pub reason: UnknownReason,
 }
@@ -27,23 +29,24 @@ impl UnknownReference {
 /// Why the value of a reference is unknown.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum UnknownReason {
-    /// A root variable without any value.
+    /// A root variable has no value at all.
     NoValue,
-    /// A root variable that a file may set: one for `-var-file`, or one that cannot be read.
+    /// A root variable may be set by a `-var-file` or by a file that can't be read.
     MayHaveValue,
     /// Only the provider knows the value.
     ProviderValue,
-    /// An output of another stack. Only the ids in a state's outputs are kept.
+    /// The value is an output of another stack. We only keep the IDs in a state's outputs, not
+    /// arbitrary values.
     OtherState,
-    /// The instances of its block are unknown.
+    /// The value depends on a block whose instances are unknown.
     UnknownInstances,
-    /// Its module was not read.
+    /// The value comes from a module that wasn't read.
     UnreadModule,
-    /// It is declared nowhere.
+    /// The referenced name isn't declared.
     Undeclared,
-    /// `terraform.workspace`.
+    /// The value is only known when Terraform runs, like `terraform.workspace`.
     RuntimeValue,
-    /// A function that needs the time, the environment or a missing file, or is not supported.
+    /// A function is unsupported, or depends on the time, the environment or a missing file.
     Function,
 }
 

@@ -1,4 +1,5 @@
-//! Tells a renamed directory from another deployment of the same code.
+//! Distinguishes a renamed stack directory from a different deployment of the same code, by
+//! comparing the inputs, names, accounts and regions of both stacks.
 //!
 //! ```hcl
 //! module "db" {            # The change deletes acme/, and adds globex/.
@@ -7,7 +8,8 @@
 //! }
 //! ```
 //!
-//! With a copy of the old state, the new stack would replace the database of acme.
+//! Treating this as a rename would be harmful: given a copy of the old state, the new stack would
+//! replace acme's database.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,12 +22,12 @@ use crate::evaluation::{BlockInstance, Evaluation, Evaluations, InstanceId};
 use crate::model::{Place, PlaceMatch, Stack, StackContext};
 use crate::predict::{is_plain_name, with_evaluations};
 
-/// Texts, as far as they are known, by the name of their argument or variable.
+/// Fully or partly known strings, keyed by the name of their argument or variable.
 #[derive(Default)]
 pub(super) struct KnownTexts(BTreeMap<String, TextPattern>);
 
 impl KnownTexts {
-    /// The arguments that name the object of a resource.
+    /// Collects the arguments that name a resource's object.
     pub(super) fn for_names(evaluation: &Evaluation, resource: &BlockInstance) -> Self {
         let mut texts = Self::default();
         texts.add_arguments(evaluation, resource, "");
@@ -42,7 +44,7 @@ impl KnownTexts {
         }
     }
 
-    /// The name of a text that certainly differs.
+    /// Returns the name of an entry that is certain to differ in `other`.
     pub(super) fn find_difference(&self, other: &Self) -> Option<&str> {
         self.0
             .iter()
@@ -51,8 +53,8 @@ impl KnownTexts {
     }
 }
 
-/// Whether an argument may decide which objects a block has. A module may build a name from any of
-/// its inputs.
+/// Whether an argument may determine which objects a block manages. This includes every module
+/// input, since a module can build names from any of them.
 fn selects_objects(block: &MergedBlock, argument: &str) -> bool {
     match block.base().resource() {
         Some((_, resource_type, _)) => is_plain_name(resource_type, argument),
@@ -60,11 +62,11 @@ fn selects_objects(block: &MergedBlock, argument: &str) -> bool {
     }
 }
 
-/// The known values that decide which objects a stack has.
+/// The known values that determine which objects a stack manages.
 #[derive(Default)]
 pub struct Deployment {
     inputs: KnownTexts,
-    /// One for each cloud.
+    /// The default account and region for each cloud, in the order of `CLOUDS`.
     places: Vec<Place>,
 }
 
@@ -118,12 +120,12 @@ impl Deployment {
         Self { inputs, places }
     }
 
-    /// The name of an input or of a naming argument whose text certainly differs.
+    /// Returns the name of an input or naming argument whose value is certain to differ in `other`.
     pub fn find_other_input(&self, other: &Self) -> Option<&str> {
         self.inputs.find_difference(&other.inputs)
     }
 
-    /// Whether the accounts or the regions certainly differ.
+    /// Whether the two deployments are certain to use different accounts or regions.
     pub fn has_other_place(&self, other: &Self) -> bool {
         self.places
             .iter()
@@ -132,7 +134,8 @@ impl Deployment {
     }
 }
 
-/// Keeps the addresses that a stack declares, or that its unread code may declare.
+/// Filters `addresses` to those that the stack may declare, including in files or modules that we
+/// couldn't read.
 pub fn select_declared<'a>(
     stack: &StackContext,
     addresses: impl Iterator<Item = &'a Address>,

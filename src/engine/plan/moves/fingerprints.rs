@@ -1,4 +1,5 @@
-//! Hashes that an old and a new resource share if an object moves between their stacks.
+//! Computes the hashes that an old and a new resource share when an object moves between their
+//! stacks.
 //!
 //! ```hcl
 //! # The state of app has the role "ci", but its block is gone. The stack iam gets:
@@ -8,9 +9,9 @@
 //! }
 //! ```
 //!
-//! Such a hash is a sign. Here the hash of the type and the import id is a leaving sign of `app`,
-//! and an arriving sign of `iam`. The outline of each stack has its signs, so only two stacks with
-//! a common sign are planned and compared.
+//! Here the hash of the resource type and import ID is a *leaving* fingerprint of `app` and an
+//! *arriving* fingerprint of `iam`. Fingerprints are stored in each stack's outline (its cached
+//! summary), so the search for moves only has to plan and compare stacks that share one.
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash};
@@ -25,22 +26,23 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row};
 
-/// The hash of a property that a moved object keeps. The strongest kind comes first.
+/// The hash of a property that an object keeps when it moves. Variants are ordered from strongest
+/// to weakest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum MoveFingerprint {
-    /// An identity, a short id, or a slot: a name or a setting that only one resource can have.
+    /// An identity, a short ID, or a slot (a name or setting that only one resource can own).
     Id(u64),
-    /// The `id` of an `import` block, which mostly lacks the account.
+    /// The `id` of an `import` block, which usually doesn't include the account.
     ImportId(u64),
-    /// The last part of an id whose account is unknown.
+    /// The last segment of an ID, for matching when the account is unknown.
     Name(u64),
-    /// The address of a `resource` or `module` block, without keys.
+    /// The address of a `resource` or `module` block, without instance keys.
     Block(u64),
-    /// The type of a resource. Only its values can show that it has a new label.
+    /// A resource type. If the block was renamed, only its argument values can confirm the move.
     Type(u64),
 }
 
-/// The signs of one stack, each list sorted.
+/// The fingerprints of the objects that leave a stack and that arrive in it. Both lists are sorted.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct MoveFingerprints {
     pub leaving: Box<[MoveFingerprint]>,
@@ -51,8 +53,8 @@ fn hash(value: impl Hash) -> u64 {
     FxBuildHasher.hash_one(value)
 }
 
-/// The resource type without its version. `kubernetes_namespace_v1` has the objects of
-/// `kubernetes_namespace`.
+/// Strips the version suffix from a resource type, because `kubernetes_namespace_v1` manages the
+/// same objects as `kubernetes_namespace`.
 fn unversioned_type(address: &Address) -> &str {
     match address.resource_type.rsplit_once("_v") {
         Some((name, version)) if version.parse::<u8>().is_ok() => name,
@@ -74,8 +76,8 @@ impl MoveFingerprint {
         Self::ImportId(hash((unversioned_type(address), id)))
     }
 
-    /// Builds the sign of a block. `labels` are those of the module calls above the block, and then
-    /// its own.
+    /// Builds a block's fingerprint from the labels of its enclosing module calls, followed by its
+    /// own.
     fn for_labels<'a>(labels: impl Iterator<Item = &'a str>) -> Self {
         Self::Block(labels.fold(0, |outer, label| hash((outer, label))))
     }
@@ -118,7 +120,8 @@ impl MoveFingerprints {
                 .into_iter()
                 .map(|(fingerprint, _)| fingerprint),
         );
-        // Without a state each resource looks new, and most stacks have some of the common types.
+        // Without state every resource looks new, and common resource types would match most other
+        // stacks.
         if stack.knows_all_rows() {
             arriving.extend(stack.new_type_fingerprints());
         }
@@ -132,8 +135,9 @@ impl MoveFingerprints {
 }
 
 impl Stack {
-    /// The rows whose object the next apply destroys or forgets for good. A stack without a
-    /// configuration may be deleted, and then gives up all.
+    /// Returns the resource instances whose object the next apply may permanently destroy or
+    /// forget. A stack without configuration may have been deleted, so all of its managed resources
+    /// are included.
     pub fn leaving_rows(&self) -> impl Iterator<Item = RowId> {
         let has_only_state = self.has_only_state();
         let leaving = self.records_enumerated().filter(move |(id, record)| {
@@ -142,7 +146,8 @@ impl Stack {
                 change.action,
                 Action::Destroy | Action::Replace | Action::Forget
             ) && change.identity_after != IdentityAfter::Unchanged;
-            // A default VPC has no import and probably stays, so it must not stop the fix.
+            // An uncertain removal needs a `removed` or `import` block, or an import ID. A default
+            // VPC can't be imported and probably survives, so it must not block the fix.
             let row = &self.rows[*id];
             let is_uncertain = row.has_open_removal()
                 && (row.extras.refactoring_block.is_some()
@@ -154,7 +159,7 @@ impl Stack {
         leaving.map(|(id, _)| id)
     }
 
-    /// The signs of the object of a leaving row, the strongest first.
+    /// Returns the fingerprints of a leaving resource instance's object, strongest first.
     pub(crate) fn leaving_fingerprints(&self, row: RowId) -> Vec<MoveFingerprint> {
         let address = self.address(row);
         let claim = self.rows[row].recorded_claim();
@@ -186,13 +191,14 @@ impl Stack {
         fingerprints
     }
 
-    /// The signs of the objects that the next apply creates or imports.
+    /// Returns the fingerprints of the objects that the next apply creates or imports.
     pub fn arriving_fingerprints(&self) -> Vec<(MoveFingerprint, &Address)> {
         let mut fingerprints = Vec::new();
         for id in self.arriving_rows() {
             let row = &self.rows[id];
             let mut add = |fingerprint| fingerprints.push((fingerprint, &row.address));
-            // A real plan has a replaced import in its prior state.
+            // In a saved plan, an object that is imported and then replaced appears in the prior
+            // state.
             if let Some(claim) = row.recorded_claim().or(row.planned_claim()) {
                 add(MoveFingerprint::for_identity(&row.address, claim));
                 if has_placeholder(&claim.id) {
@@ -233,7 +239,8 @@ impl Stack {
             .map(move |used| MoveFingerprint::Id(hash((resource_type, used.key))))
     }
 
-    /// The blocks with new instances, and the calls of unread modules, which may have some.
+    /// Returns fingerprints for the blocks with new instances, and for new calls to unread modules,
+    /// which may contain some.
     fn new_block_fingerprints(&self) -> Vec<MoveFingerprint> {
         let with_rows = self
             .arriving_rows()
@@ -270,7 +277,8 @@ impl Stack {
         with_rows.chain(others).map(MoveFingerprint::for_type)
     }
 
-    /// The calls whose module was not read, and that have no recorded rows. Each has its caller.
+    /// Returns the module calls whose module wasn't read and that have no resources in the state,
+    /// as pairs of caller and call name.
     pub fn new_unread_calls(&self) -> Vec<(NodeId, &str)> {
         let Some(tree) = &self.tree else {
             return Vec::new();
@@ -296,7 +304,8 @@ impl Stack {
     }
 }
 
-/// The outermost call above an address that has no module in the tree, with its caller.
+/// Finds the outermost module call in `address` whose module isn't in the tree, and returns its
+/// caller and name.
 pub(crate) fn first_unread_call<'a>(
     tree: &ModuleTree,
     address: &'a Address,

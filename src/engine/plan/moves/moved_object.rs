@@ -1,91 +1,103 @@
-//! An object that one stack gives up, and that another stack starts to declare.
+//! Describes an object that one stack stops managing and another stack starts to declare.
 //!
-//! For a bucket whose block is cut and pasted, these types say whether the old stack destroys it,
-//! whether the new one has an `import` block, and which data is at risk.
+//! If a bucket's block is cut and pasted into another stack, these types record whether the old
+//! stack destroys the bucket, whether the new one imports it, what could be lost, and how strong
+//! the evidence for the move is.
 
 use gantrycd_identity::{Address, ImportRefusal, OnConflict};
 use gantrycd_inputs::project::RowId;
 
 use crate::model::{ImportRisks, Uncertainty};
 
+/// A resource instance in the old stack, paired with the new resource that appears to take over its
+/// object.
 #[derive(Clone, Debug)]
 pub struct MovedObject {
-    /// Its row in the old stack.
+    /// The resource instance in the old stack.
     pub old_row: RowId,
-    /// Whether the old stack destroys it. Otherwise that stack only forgets it.
+    /// Whether the old stack destroys the object instead of just forgetting it.
     pub is_destroyed: bool,
     pub new_address: Address,
     pub arrival: DestinationAction,
     pub evidence: MoveEvidence,
     pub placement: PlacementMatch,
-    /// The `id` that an `import` block of the new resource needs.
+    /// The `id` to use in an `import` block for the new resource, or why we can't provide one.
     pub import_id: Result<String, ImportRefusal>,
-    /// The reason why the new block may lack the instance, or give it another name.
+    /// Why the new block may not have this instance, or may give it a different name.
     pub uncertainty: Option<Uncertainty>,
     pub mismatch: Option<Mismatch>,
-    /// The risks of its import, also if that is not written yet.
+    /// The risks of importing the object, even if there is no `import` block yet.
     pub risks: ImportRisks,
-    /// `None` if a new object is as good as the old one.
+    /// What recreating the object would lose, or `None` if a new one is just as good.
     pub loss: Option<Loss>,
 }
 
-/// The reason why a pasted block cannot import its object.
+/// Why a pasted block can't import the old object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mismatch {
-    /// The block gives another name, region or replacing argument than the object has.
+    /// The block differs from the object in its name, its region or an argument that forces
+    /// replacement.
     OtherValues,
-    /// Several blocks or instances fit as well, and all have new labels or keys.
+    /// Several blocks or instances match equally well, and all of them have new labels or keys.
     EqualBlocks,
 }
 
-/// The part of an object that a new one lacks.
+/// What is lost when an object is destroyed and recreated.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Loss {
-    /// Its data, or the means to decrypt the data of other objects.
+    /// The object's data, or the ability to decrypt other objects' data.
     Data,
-    /// Has the words for it, such as "its messages".
+    /// Other contents, described by a phrase such as "its messages".
     Content(&'static str),
-    /// The value of an argument that Terraform does not compare, so that it may be set by hand.
+    /// The value of the named argument, which Terraform doesn't compare and which may therefore
+    /// have been set by hand.
     OutsideValue(Box<str>),
-    /// No table says that its type loses nothing.
+    /// Our resource type tables don't confirm that the object can be recreated without loss.
     Unknown,
 }
 
-/// The action of the new stack on a moved object.
+/// What the new stack's next apply does with a moved object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum DestinationAction {
-    /// Has the result of the creation while the old object exists, if that is known.
+    /// The apply creates the object. Holds what happens if the old one still exists, if known.
     Created(Option<OnConflict>),
     Imported,
-    /// The apply imports the object, but the block has [unread arguments](ImportRisks::unread).
+    /// The apply imports the object, but the block sets [arguments that the import doesn't
+    /// read](ImportRisks::unread).
     ImportedInPart,
-    /// The apply imports the object and replaces it. Has the cause, as a clause after "because".
+    /// The apply imports the object and then replaces it. Holds the cause, worded to follow
+    /// "because".
     Replaced(String),
 }
 
-/// The reason to take a new resource for an old object. The weakest comes first.
+/// Why we believe that a new resource is an existing object. Variants are ordered from weakest to
+/// strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum MoveEvidence {
-    /// It fits the object, which belongs to another moved object. Alone, it shows no move.
+    /// The resource is compatible with the object, but that only suggests a move if a related
+    /// object moves too.
     AccompaniesMove,
-    /// It has the old address, and no recorded argument differs.
+    /// The resource has the old address, and no argument differs from the state.
     Address,
-    /// It imports an object of the type, and no state shows the id of the old one.
+    /// The resource imports an object of the same type, and no state reveals the old object's ID.
     Import,
-    /// Its block has the text of the old one, or a recorded value that few objects share.
+    /// The block has the same text as the old one, or matches a value in the state that few objects
+    /// share.
     Arguments,
-    /// It has the recorded name.
+    /// The resource has the name recorded in the state.
     Name,
-    /// It has the id of the object, or fills its slot. Only this is a proof.
+    /// The resource has the object's ID or fills the same slot, such as a bucket's only policy.
+    /// This is the only evidence that proves a move.
     Id,
 }
 
-/// How the account and the region of a new resource relate to those of an object.
+/// How a new resource's account and region compare with those of an existing object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum PlacementMatch {
     Same,
     Unknown,
-    /// The state does not show them, and the default provider block of the old stack has others.
+    /// The state doesn't record the account or region, but the old stack's default provider block
+    /// uses a different one.
     Unlikely,
     Different,
 }

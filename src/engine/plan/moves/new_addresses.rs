@@ -1,4 +1,4 @@
-//! Finds the resources and module calls that the user renamed without a `moved` block.
+//! Finds the resources and module calls that were renamed within a stack without a `moved` block.
 //!
 //! ```hcl
 //! module "orders" {  # It was "db".
@@ -6,8 +6,8 @@
 //! }
 //! ```
 //!
-//! Terraform destroys all objects in `module.db`, and creates them again in `module.orders`. The
-//! result has the `from` and the `to` of the `moved` block that prevents this.
+//! Terraform would destroy every object in `module.db` and recreate it in `module.orders`. The
+//! result contains the `from` and `to` addresses of the `moved` block that prevents this.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -24,31 +24,36 @@ use crate::predict::with_evaluations;
 
 use super::similarity::{Pairing, Similarity, compare_arguments, pair};
 
-/// The destroyed rows of a stack, and the new resources of their types.
+/// Matches a stack's destroyed resource instances with its new resources of the same types.
 struct AddressSearch<'a> {
     evaluations: &'a Evaluations<'a>,
     stack: &'a Stack,
     destroyed: Vec<RowId>,
     created: BTreeSet<Address>,
-    /// The new resource that certainly gets the id or the name of a destroyed row.
+    /// Maps a destroyed resource instance to the new resource that is certain to get its ID or
+    /// name.
     same_name_addresses: FxHashMap<RowId, &'a Address>,
 }
 
-/// The new address of each destroyed row. A destroyed row without an entry is not created again.
+/// The new address of each destroyed resource instance. Instances without an entry aren't
+/// recreated.
 pub type NewAddresses = BTreeMap<RowId, NewAddress>;
 
-/// The new address of a resource whose old one is gone.
+/// Where a destroyed resource is recreated, and how sure we are of it.
 #[derive(Clone, Debug)]
 pub enum NewAddress {
-    /// The new resource has the recorded name, or a new module call declares the same resources.
+    /// The new resource has the name recorded in the state, or a new module call declares the same
+    /// resources.
     Evident(Move),
-    /// The object has no name, and only this new resource fits it.
+    /// No name confirms the move, but this new resource is the single best match.
     Likely(Move),
-    /// Several new resources fit the object, or the name of one is unknown.
+    /// We can't suggest a `moved` block, for example because several new resources match, a name is
+    /// unknown, or Terraform would reject the move.
     Unknown,
 }
 
-/// The addresses of a `moved` block in the root module: two resources, or two module calls.
+/// The addresses for a `moved` block in the root module. Both refer to resources, or both to module
+/// calls.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Move {
     pub from: Arc<str>,
@@ -68,7 +73,7 @@ impl Move {
     }
 }
 
-/// The addresses at which the next apply recreates destroyed objects.
+/// Returns the addresses at which the next apply recreates the objects that it destroys.
 pub fn new_addresses(stack: &Stack) -> &NewAddresses {
     stack.query_cache.get_or_init(|| {
         let stack = &stack.temporary();
@@ -97,7 +102,7 @@ fn find_new_addresses(evaluations: &Evaluations, stack: &Stack) -> NewAddresses 
     found
 }
 
-/// The new resources that have the type of a destroyed row.
+/// Lists the new resources that have the same type as a destroyed one and aren't imported.
 fn created_resources(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -120,7 +125,8 @@ fn created_resources(
                     && types.contains(resource_type)
                 {
                     for instance in evaluations.instances(ResourceId::new(module_node, resource)) {
-                        // A `moved` block needs the keys of the new address.
+                        // Skip unknown instances, because a `moved` block needs the keys of the new
+                        // address.
                         if let Instance::Known(address) = instance {
                             created.insert(address);
                         }
@@ -138,8 +144,9 @@ fn created_resources(
     created
 }
 
-/// The destroyed rows whose slot a new resource of another type cannot fill while their object
-/// exists. Neither a `moved` block nor a `removed` block alone lets that apply succeed.
+/// Finds the destroyed resource instances whose slot (a name or setting that only one resource can
+/// own) is claimed by a new resource of another type, which can't be created while the old object
+/// exists. Neither a `moved` block nor a `removed` block alone makes that apply succeed.
 fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
     let slots = |action| {
         stack
@@ -179,7 +186,7 @@ fn find_addresses_with_same_name<'a>(
     let find = |row: RowId| {
         let id = &stack.rows[row].recorded_claim()?.id;
         let resource_type = &stack.address(row).resource_type;
-        // A successor without a row has no predicted id, so its name decides.
+        // A new resource without a row has no predicted ID, so match it by name.
         let mut with_name = stack.unplanned_successors(id);
         let with_id = by_id.get(&(id, resource_type)).copied();
         with_id.or_else(|| with_name.find(|new| new.resource_type == *resource_type))
@@ -195,7 +202,8 @@ impl AddressSearch<'_> {
         self.stack.rows[row].planned_address()
     }
 
-    /// Pairs the module instances that are gone with new ones. Their resources leave the search.
+    /// Pairs removed module instances with new ones, and excludes their resources from the rest of
+    /// the search.
     fn take_renamed_calls(&mut self) -> NewAddresses {
         let (gone, new) = self.changed_modules();
         let pairings = pair(self.evaluations, &gone, &new, |(old, rows), new| {
@@ -226,7 +234,8 @@ impl AddressSearch<'_> {
         found
     }
 
-    /// The outermost module instances that are gone, with their rows, and those that are new.
+    /// Returns the outermost removed module instances with their destroyed resources, and the
+    /// module instances that are new.
     fn changed_modules(&self) -> (Vec<(ModulePath, Vec<RowId>)>, Vec<ModulePath>) {
         let mut has_staying_row = FxHashMap::<_, bool>::default();
         let rows = self
@@ -258,8 +267,8 @@ impl AddressSearch<'_> {
         )
     }
 
-    /// Rates how well a new module instance fits an old one. Returns `None` unless it declares each
-    /// row of the old one again.
+    /// Rates how well a new module instance matches an old one. Returns `None` unless it declares a
+    /// compatible resource for each of `rows`.
     fn compare_modules(
         &self,
         old: &ModulePath,
@@ -277,7 +286,8 @@ impl AddressSearch<'_> {
         Some(similarity)
     }
 
-    /// One move for all instances of a deleted call, if each keeps its key in the same new call.
+    /// Returns a single move for a deleted module call, if all of its instances keep their keys and
+    /// move to the same new call.
     fn move_whole_call<'m>(
         &self,
         mut instances: impl Iterator<Item = (&'m ModulePath, Option<&'m ModulePath>)> + Clone,
@@ -335,7 +345,8 @@ impl AddressSearch<'_> {
         let old = self.old_address(row);
         // Terraform refuses to move a whole block that is still declared.
         let is_declared = resolved.resource_id.is_some() && old.key.is_none() && new.key.is_none();
-        // A `moved` block turns off the move that follows from a new `count`.
+        // An explicit `moved` block disables the implicit move that Terraform makes when `count` is
+        // added.
         let is_recounted = resolved.address.key != old.key && resolved.address.name == old.name;
         match (is_declared || is_recounted, is_named) {
             (true, _) => NewAddress::Unknown,
@@ -344,8 +355,8 @@ impl AddressSearch<'_> {
         }
     }
 
-    /// Rates how well a new resource fits a destroyed row. Returns `None` if it certainly is
-    /// another object.
+    /// Rates how well a new resource matches a destroyed one. Returns `None` if it is certainly a
+    /// different object.
     fn compare_resources(&self, row: RowId, new: &Address) -> Option<Similarity> {
         let old = self.old_address(row);
         let mut similarity = Similarity::from_addresses(old.name == new.name, old.key == new.key);
@@ -357,13 +368,13 @@ impl AddressSearch<'_> {
     }
 }
 
-/// The module instances around a resource, the outermost first.
+/// Returns the module instances that enclose a resource, outermost first.
 fn enclosing_modules(address: &Address) -> impl Iterator<Item = ModulePath> {
     let steps = address.module.steps();
     (1..=steps.len()).map(|length| steps[..length].iter().cloned().collect())
 }
 
-/// The call of a module instance.
+/// Turns a module instance's path into that of its module call by dropping the last key.
 fn without_key(module: &ModulePath) -> ModulePath {
     let mut steps = module.steps().to_vec();
     if let Some((_, key)) = steps.last_mut() {
@@ -372,7 +383,7 @@ fn without_key(module: &ModulePath) -> ModulePath {
     steps.into_iter().collect()
 }
 
-/// An address below the module instance `old`, as it is below `new`.
+/// Rewrites an address inside the module instance `old` to the corresponding address inside `new`.
 fn with_module(address: &Address, old: &ModulePath, new: &ModulePath) -> Address {
     let inner = &address.module.steps()[old.steps().len()..];
     Address {

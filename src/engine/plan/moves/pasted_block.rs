@@ -1,43 +1,48 @@
-//! A block that one change deletes from one stack, and a like one that it adds to another.
+//! Represents a block that appears to have been cut from one stack and pasted into another, which
+//! is evidence that its objects are moving.
 //!
-//! The pair translates addresses: if `module "db"` is pasted as `module "orders"`, then
-//! `module.db.aws_kms_key.main` becomes `module.orders.aws_kms_key.main`.
+//! The pair of blocks translates addresses between the stacks: if `module "db"` is pasted as
+//! `module "orders"`, then `module.db.aws_kms_key.main` becomes `module.orders.aws_kms_key.main`.
 
 use gantrycd_identity::Address;
 
-/// The labels of the module calls above a block, and then its own: `db`, `aws_kms_key`, `main`.
+/// The labels of a block's enclosing module calls followed by its own, such as `db`, `aws_kms_key`,
+/// `main`.
 pub type BlockLabels = Box<[Box<str>]>;
 
-/// Two `resource` blocks of one type, or two `module` blocks.
+/// A deleted block and a similar new block in another stack. They are either `resource` blocks of
+/// the same type or `module` blocks.
 #[derive(Clone, Debug)]
 pub struct PastedBlock {
     pub old: BlockLabels,
     pub new: BlockLabels,
     pub similarity: BlockSimilarity,
-    /// Whether further blocks fit as well, so that this pair may be the wrong one.
+    /// Whether other blocks match equally well, so that this pair may be wrong.
     pub is_ambiguous: bool,
 }
 
-/// The relation between the texts of two blocks. The weakest comes first.
+/// How closely the source text of two blocks matches. Variants are ordered from weakest to
+/// strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum BlockSimilarity {
-    /// They have the same labels, but another description or name tag.
+    /// The blocks have the same labels but a different `description` or `Name` tag.
     OtherDescription,
-    /// They are equal, but so are many unrelated blocks. That counts only beside another moved
-    /// object.
+    /// The blocks are equal, but so are many unrelated ones. This only suggests a move if a related
+    /// object moves too.
     Common,
-    /// The new one has an `import` block, and no state shows the id of the old object.
+    /// The new block has an `import` block, and no state reveals the old object's ID.
     Imported,
-    /// They are equal, or have one description, or have the same labels and one stack absorbs the other.
+    /// The blocks have equal settings or the same description, or they have the same labels and one
+    /// stack absorbs the other.
     Likely,
-    /// They are equal, and have the same labels or a text of their own. Even another name is a
-    /// paste.
+    /// The blocks are equal, and either have the same labels or contain literal strings. We treat
+    /// this as a paste even if the object's name evaluates differently.
     Same,
 }
 
 impl PastedBlock {
-    /// The address that a resource of the old stack has in the new one, if its keys stay. `None` if
-    /// it is not in this block.
+    /// Translates an address in the old stack to the new one, assuming that its instance keys stay
+    /// the same. Returns `None` if the resource isn't in this block.
     pub fn find_new_address(&self, address: &Address) -> Option<Address> {
         replace_labels(address, &self.old, &self.new)
     }
@@ -46,7 +51,7 @@ impl PastedBlock {
         replace_labels(address, &self.new, &self.old)
     }
 
-    /// Whether the new block declares a resource of the new stack.
+    /// Whether `address` in the new stack belongs to the new block.
     pub(super) fn declares(&self, address: &Address) -> bool {
         strip_labels(address, &self.new).is_some()
     }
@@ -58,7 +63,8 @@ fn replace_labels(address: &Address, from: &[Box<str>], to: &[Box<str>]) -> Opti
     let [calls @ .., _, name] = &labels[..] else {
         return None;
     };
-    // The calls below the pasted one are the same, so the keys line up from the inside.
+    // The module calls inside the pasted one are unchanged, so align the keys starting with the
+    // innermost call.
     let mut keys = address
         .module
         .steps()
@@ -88,7 +94,8 @@ pub(crate) fn block_labels(address: &Address) -> Vec<&str> {
         .collect()
 }
 
-/// The labels of a resource below those of a block. `None` if it is not in that block.
+/// Strips the prefix `outer` from a resource's labels. Returns `None` if the resource isn't in that
+/// block.
 fn strip_labels<'a>(address: &'a Address, outer: &[Box<str>]) -> Option<Vec<&'a str>> {
     let labels = block_labels(address);
     let (start, inner) = labels.split_at_checked(outer.len())?;

@@ -1,4 +1,5 @@
-//! Compares recorded objects with new resources, and pairs those that fit best.
+//! Scores how well new resources match objects in the state and pairs up the best matches, in order
+//! to detect renames and moves.
 //!
 //! ```hcl
 //! # The state has aws_subnet.a with the range 10.0.1.0/24, and its block is gone.
@@ -6,8 +7,8 @@
 //! resource "aws_subnet" "private" { cidr_block = "10.0.2.0/24" }
 //! ```
 //!
-//! A new subnet has no id yet, so its arguments decide. `public` has the recorded range, which few
-//! objects share. `private` certainly is another subnet.
+//! A new subnet has no ID yet, so we compare its arguments. `public` has the CIDR range recorded in
+//! the state, which few objects share, whereas `private` is certainly a different subnet.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_identity::mention::{NameForm, OwnName};
@@ -22,17 +23,20 @@ use ipnet::IpNet;
 use crate::evaluation::Evaluations;
 use crate::predict::{NameProof, compare_id};
 
-/// The evidence that a new resource or module instance is an old one. A greater value fits better.
+/// The evidence that a new resource or module instance is the same as an old one. Values are
+/// compared field by field, and a greater value is a better match.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Similarity {
-    /// Whether an argument has the recorded name of the object.
+    /// Whether an argument matches the object's name in the state.
     pub(super) is_named: bool,
-    /// Whether it has the prefix of the recorded name, the range of addresses, or the tag `Name`.
+    /// Whether a value that few objects share matches, such as a name prefix, a CIDR range or the
+    /// `Name` tag.
     has_rare_value: bool,
     equal_arguments: usize,
     has_same_label: bool,
     has_same_key: bool,
-    /// Whether a name is unknown, so that the apply may replace a moved object.
+    /// Whether a name is unknown, in which case the apply may replace the object even after it is
+    /// moved.
     pub(super) has_unknown_name: bool,
 }
 
@@ -52,12 +56,13 @@ impl Similarity {
         }
     }
 
-    /// Whether an unrelated object of the type would hardly fit as well.
+    /// Whether an unrelated object of the same type would be unlikely to match this well.
     pub(super) fn is_distinct(&self) -> bool {
         self.is_named || self.has_rare_value
     }
 
-    /// Adds the evidence that the arguments of a resource give.
+    /// Merges in the evidence from a resource's arguments, leaving the label and key evidence
+    /// unchanged.
     pub(super) fn add(&mut self, other: Self) {
         self.is_named |= other.is_named;
         self.has_rare_value |= other.has_rare_value;
@@ -66,8 +71,8 @@ impl Similarity {
     }
 }
 
-/// Rates how well the arguments of a new resource fit a recorded object. Returns `None` if an
-/// argument certainly differs from the recorded one.
+/// Rates how well a new resource's arguments match an object in the state. Returns `None` if a name
+/// or another identifying argument is certain to differ, or if a difference forces replacement.
 pub(super) fn compare_arguments(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -105,7 +110,8 @@ pub(super) fn compare_arguments(
         let source = if has_prefix { &prefix } else { argument };
         let in_id = names.iter().find(|name| name.argument == argument);
         let fits = |text: &str| match recorded {
-            // The id of a database has its name in lower case, so it can only confirm a name.
+            // A database's ID contains its name in lowercase, so the ID can confirm a name but not
+            // rule one out.
             None if !has_prefix && in_id.is_some_and(|it| id_has_name(it.text, text)) => Some(true),
             Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
             Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
@@ -138,7 +144,7 @@ pub(super) fn compare_arguments(
         similarity.has_rare_value |= has_name_tag(row, &likely.argument(&block, "tags"));
     }
     if names.is_empty() && !known.loses_nothing() {
-        // No rule shows the name of such an object, but its row has a hash of it.
+        // No rule extracts the name of such an object, but the row stores a hash of it.
         let old = row.own_names();
         let mut paths: Vec<_> = old.iter().map(|name| &*name.path).collect();
         paths.retain(|path| !block.block.may_ignore_path(path));
@@ -148,7 +154,8 @@ pub(super) fn compare_arguments(
     Some(similarity)
 }
 
-/// Whether two objects share a name that is not common. `None` if one of their names differs.
+/// Whether two objects share a name that is more distinctive than `main` or `default`. Returns
+/// `None` if any of their names differ.
 pub(super) fn compare_names(old: &[OwnName], new: &[OwnName]) -> Option<bool> {
     let is_proven = |name: &&OwnName| !matches!(name.form, NameForm::Guessed(_));
     let mut is_named = false;
@@ -162,7 +169,7 @@ pub(super) fn compare_names(old: &[OwnName], new: &[OwnName]) -> Option<bool> {
     Some(is_named)
 }
 
-/// Whether some tags have the recorded tag `Name`.
+/// Whether `tags` contains the same `Name` tag as the object in the state.
 fn has_name_tag(row: &StateRow, tags: &Value) -> bool {
     let Some(name) = tags.entry_value(NAME_TAG).and_then(Value::as_text) else {
         return false;
@@ -179,11 +186,12 @@ fn has_name_tag(row: &StateRow, tags: &Value) -> bool {
 fn is_ip_range(value: &Value) -> bool {
     let first = value.elements().first().unwrap_or(value);
     let range = first.as_text().and_then(|text| text.parse::<IpNet>().ok());
-    // Each route and rule can have `0.0.0.0/0`.
+    // `0.0.0.0/0` can appear in any route or rule, so it doesn't identify anything.
     range.is_some_and(|range| range.prefix_len() > 0)
 }
 
-/// Whether a provider has made a name from this prefix. `logs-` is also the start of written names.
+/// Whether the provider generated `name` from `prefix`. The suffix has to be checked too, because a
+/// hand-written name can also start with `logs-`.
 fn is_generated_from(name: &str, prefix: &Value) -> bool {
     let suffix = prefix.as_text().and_then(|text| name.strip_prefix(text));
     suffix.is_some_and(|it| {
@@ -191,14 +199,15 @@ fn is_generated_from(name: &str, prefix: &Value) -> bool {
     })
 }
 
-/// The new item that an old one became.
+/// The result of searching for the new item that corresponds to an old one.
 pub(super) enum Pairing<'n, New> {
     None,
     One(&'n New, Similarity),
     Unknown,
 }
 
-/// Pairs each old item with a new one, if each of the two fits the other better than all others do.
+/// Pairs each old item with a new one, provided that each is the other's single best match. The
+/// result has one entry per old item.
 pub(super) fn pair<'n, Old, New>(
     evaluations: &Evaluations,
     old: &[Old],
@@ -226,7 +235,8 @@ pub(super) fn pair<'n, Old, New>(
             .clone()
             .chain(row.iter().copied())
             .filter(|other| *other == Some(best));
-        // The pair itself counts twice: once in its row and once in its column.
+        // The pair itself appears in `ties` twice: once for its row of the table and once for its
+        // column.
         if others.max() > Some(Some(best)) {
             Pairing::None
         } else if best.has_unknown_name || ties.count() > 2 {

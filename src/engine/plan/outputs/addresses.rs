@@ -1,4 +1,4 @@
-//! Finds the outputs of a stack that have the address of a cluster or a server.
+//! Finds the outputs of a stack that contain the address of a cluster or server.
 //!
 //! ```hcl
 //! # cluster
@@ -8,9 +8,8 @@
 //! provider "kubernetes" { host = data.terraform_remote_state.cluster.outputs.endpoint }
 //! ```
 //!
-//! The output shows which cluster contains the Kubernetes objects of `app`.
-//!
-//! This needs neither its plan nor another stack. So all stacks can still be planned in any order.
+//! The output tells us which cluster holds the Kubernetes objects of `app`. Evaluating it requires
+//! neither the stack's own plan nor any other stack, so stacks can still be planned in any order.
 
 use std::sync::Arc;
 
@@ -21,6 +20,7 @@ use crate::evaluation::{AddressTime, Evaluation};
 use crate::model::StackContext;
 use crate::predict::with_evaluations;
 
+/// Fills in `address_outputs` with the root outputs that contain a cluster or server address.
 pub fn with_address_outputs(input: StackInput) -> StackInput {
     let Some(tree) = input.tree.clone().filter(|tree| may_offer_address(tree)) else {
         return input;

@@ -1,4 +1,4 @@
-//! Finds the changed outputs that cause each failure of a reader.
+//! Works out which changed outputs of an upstream stack cause each failure in a downstream stack.
 //!
 //! ```hcl
 //! # The owner removes the outputs `vpc_id`, `vpc` and `zone`.
@@ -8,39 +8,42 @@
 //! }
 //! ```
 //!
-//! The first two removals cause the failure together. That of `zone` is harmless.
+//! Here the first two removals cause the failure together, while removing `zone` is harmless.
 //!
-//! Each question needs a run of the whole reader. With many changes, those that lack a selected key
-//! are therefore tested together. If they do not explain all failures, a run tests half of the
-//! changes: those whose position has a certain bit. A failure with one cause then spells its
-//! position.
+//! Testing a set of changes means evaluating the whole downstream stack, so we test them in groups
+//! when there are many. First come the suspects: outputs that lack a key which some expression
+//! selects. If they don't explain every failure, we split the changes in half by each bit of their
+//! index. For a failure with a single cause, the halves that fail spell out that index. Any
+//! remaining failures are tested against one change at a time.
 
 use gantrycd_base::text::Span;
 use gantrycd_language::eval::Location;
 
 use super::failures::{FailingPart, Failure, Failures};
 
-/// Up to this number of changes, two runs for each are no more than two runs for each bit.
+/// With up to this many changes, each is tested individually instead of in groups.
 const FEW_CHANGES: usize = 8;
 
-/// A failure that several changes cause needs two runs for each change. Only this many get them.
+/// The maximum number of changes that are tested individually, at two runs each. Failures with
+/// several causes require these tests.
 const MAX_SINGLE_TESTS: usize = 64;
 
-/// Runs the reader with the changes whose position passes a test.
+/// Evaluates the downstream stack with only the changes whose index satisfies a predicate.
 pub(super) type RunWith<'a> = &'a dyn Fn(&dyn Fn(usize) -> bool) -> Failures;
 
-/// The failures of one change.
+/// The failures attributed to one changed output.
 #[derive(Clone, Default)]
 pub(super) struct Blame<'a> {
-    /// In the order of their parts.
+    /// The failures, sorted by `FailingPart`.
     pub failures: Vec<(&'a FailingPart, &'a Failure)>,
-    /// Whether it may cause further ones.
+    /// Whether the change wasn't tested individually, and so may cause further failures.
     pub is_untested: bool,
 }
 
-/// Finds the failures that each of `count` changes causes. `new` has the failures that all of them
-/// cause together. `suspects` are the positions of the changes that lack a key, each with the
-/// argument that selects it.
+/// Attributes failures to each of `count` changes.
+///
+/// `new` contains the failures caused by all changes together. `suspects` yields the index of each
+/// changed output that lacks a key, along with the argument that selects the key.
 pub(super) fn blame_changes<'a>(
     new: &'a Failures,
     count: usize,
@@ -79,7 +82,8 @@ pub(super) fn blame_changes<'a>(
             blame.is_untested = true;
             continue;
         }
-        // `[x, y]` fails for each change alone, and `try(x, y)` only for both.
+        // Both runs are needed: `[x, y]` fails with either change alone, but `try(x, y)` only fails
+        // with both.
         let alone = run(&|position| position == tested);
         let others = run(&|position| position != tested);
         let own = open
@@ -91,8 +95,8 @@ pub(super) fn blame_changes<'a>(
     blames
 }
 
-/// Blames each suspect for the failures of the argument that selects its missing key. Returns
-/// `None` unless the suspects cause all failures, and the other changes cause none.
+/// Blames each suspect for the failures in the argument that selects its missing key. Returns
+/// `None` unless the suspects reproduce all of the failures and the other changes reproduce none.
 fn blame_suspects<'a>(
     new: &'a Failures,
     count: usize,
@@ -120,8 +124,8 @@ fn blame_suspects<'a>(
     Some(blames)
 }
 
-/// Finds the position of the only change that causes a failure. Returns `None` unless, for each
-/// bit, exactly one half has the failure.
+/// Finds the index of the single change that causes a failure. Returns `None` unless, for each bit,
+/// the failure occurs in exactly one half.
 fn find_single_cause(
     halves: &[[Failures; 2]],
     part: &FailingPart,

@@ -1,4 +1,5 @@
-//! Finds the blocks that may read outputs, and decides whether Terraform evaluates their arguments.
+//! Walks a stack's blocks to find references to other states' outputs, and decides whether
+//! Terraform actually evaluates each one.
 //!
 //! ```hcl
 //! resource "aws_subnet" "a" {
@@ -7,11 +8,12 @@
 //! }
 //! ```
 //!
-//! This block has no instance, so its read is optional: the plan works without the output. With an
-//! unknown `count`, the read gets a doubt.
+//! This block has no instances, so the read is optional: the plan succeeds without the output. If
+//! `count` were unknown, the read would be marked as uncertain.
 //!
-//! A block is parsed only if its text has a *carrier*: a name whose value contains the outputs of
-//! another state, such as `terraform_remote_state` or `local.network`.
+//! To save time, a block is only parsed if its text mentions a name whose value contains another
+//! state's outputs, such as `terraform_remote_state` or `local.network`. The code calls these names
+//! `exports`.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -31,16 +33,17 @@ use crate::model::{OutputRead, PossibleRead, StackContext, Uncertainty};
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
 
-/// Parts of a block in which an error does not certainly fail a plan. JSON has nested blocks as
-/// arguments, and `//` as a comment.
+/// The parts of a block in which an error doesn't necessarily fail the plan. In JSON, nested blocks
+/// look like arguments and `//` is a comment.
 const OPTIONAL_PARTS: &[&str] = &["provisioner", "connection", "depends_on", "dynamic", "//"];
 
-/// A reference without indexes.
+/// Matches a reference without indices, such as `local.net.vpc_id`.
 static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?-u)\b(data|local|var|module)(\.[\w-]+)+").expect("the pattern is valid")
 });
 
-/// The reads of a stack, sorted by location, and those whose state or name is unknown.
+/// Finds a stack's references to other states' outputs. Returns the resolved ones sorted by
+/// location, followed by those whose state or output name is unknown.
 pub(super) fn find_output_reads<'a>(
     stack: &'a StackContext,
     tree: &'a ModuleTree,
@@ -67,14 +70,14 @@ pub(super) fn find_output_reads<'a>(
     (reads, possible_reads.into_iter().collect::<Vec<_>>())
 }
 
-/// A read whose state has `*` for each unknown part of its address.
+/// A reference to an output whose state address may contain `*` for unknown parts.
 pub struct GuessedRead {
     pub state: Arc<StateAddress>,
     pub name: ArcStr,
     pub location: Location,
 }
 
-/// The reads of named outputs, also those of which only a part of the address is known.
+/// Finds the references to named outputs, including those whose state address is only partly known.
 pub(crate) fn guess_output_reads<'a>(evaluations: &'a Evaluations<'a>) -> Vec<GuessedRead> {
     let mut tracer = OutputTracer::new(
         evaluations.stack,
@@ -107,7 +110,8 @@ pub(crate) fn guess_output_reads<'a>(evaluations: &'a Evaluations<'a>) -> Vec<Gu
     reads
 }
 
-/// Sorts the instances of one read: the required ones first, then the doubtful ones.
+/// Groups the instances of the same reference, ordering them as required, then uncertain, then
+/// optional.
 fn sort_key(read: &OutputRead) -> (impl Ord, [bool; 2]) {
     (
         (&read.location, &read.name, &read.state, read.module_node),
@@ -115,7 +119,7 @@ fn sort_key(read: &OutputRead) -> (impl Ord, [bool; 2]) {
     )
 }
 
-/// The reads that a block would have in a module of a stack.
+/// Finds the output references that `block` would have if it were in the module `node`.
 pub fn find_output_reads_in_block(
     stack: &StackContext,
     node: NodeId,
@@ -138,6 +142,8 @@ pub fn find_output_reads_in_block(
 }
 
 impl OutputTracer<'_> {
+    /// Visits the blocks of a module instance that may read outputs, then recurses into the modules
+    /// it calls.
     pub(super) fn visit_module(
         &self,
         instance: InstanceId,
@@ -148,7 +154,8 @@ impl OutputTracer<'_> {
         let uncertainty = uncertainty.or_else(|| self.find_module_uncertainty(node));
         let exports = match self.simulation {
             Some(_) if mode != ReadMode::Required => return,
-            // Each text has the empty carrier. A changed value can make any block fail.
+            // A changed value can make any block fail, so use the empty string, which matches every
+            // block.
             Some(_) => BTreeSet::from([String::new()]),
             None => self.find_exports(instance),
         };
@@ -178,7 +185,7 @@ impl OutputTracer<'_> {
                     .map(|file| file.source().text().len())
                     .sum();
                 for repetition in self.repetitions(instance, call) {
-                    // Each visit searches the text of the module.
+                    // Each visit scans the module's source, so the cost depends on its size.
                     if !self.evaluation.budget().spend_stack_steps(50 + bytes / 128) {
                         let location = || call.base().header_location();
                         return self.evaluation.report_refusal(instance, location);
@@ -205,7 +212,9 @@ impl OutputTracer<'_> {
         is_unreadable.then(|| Uncertainty::for_incomplete_module(self.stack, &called.module))
     }
 
-    /// The scope of the instances of a block, whose number can be zero or unknown.
+    /// Returns the scope for a block's body. Its reads are optional if the block has no instances
+    /// or `count` or `for_each` may guard them, and otherwise uncertain if the instances are
+    /// unknown.
     fn instance_scope<'s>(&self, block: &MergedBlock, outer: &TraceScope<'s>) -> TraceScope<'s> {
         let outer = self.unless_broken(block.is_complete(), outer);
         let has_instances = self.has_instances(outer.instance, block);
@@ -217,14 +226,15 @@ impl OutputTracer<'_> {
         outer.branch_on(has_instances.or_else(|| is_guarded().then_some(false)))
     }
 
-    /// The scope of a part that may have a syntax error.
+    /// Returns `scope`, marked as uncertain because of a syntax error unless `is_complete` is true.
     fn unless_broken<'s>(&self, is_complete: bool, scope: &TraceScope<'s>) -> TraceScope<'s> {
         let uncertainty =
             (!is_complete).then(|| Uncertainty::for_syntax_error(self.stack, &scope.file.path));
         scope.clone().with_uncertainty(uncertainty)
     }
 
-    /// Records the references of a file with syntax errors that the parser has lost.
+    /// Scans the text of a file with syntax errors, and records the references that the parser
+    /// missed.
     fn visit_unparsed_text(&self, scope: TraceScope) {
         let parsed = self.reads.take();
         let code = scope.file.code();
@@ -238,7 +248,7 @@ impl OutputTracer<'_> {
         self.reads.replace([parsed, lost].concat());
     }
 
-    /// Whether a module instance passes all outputs of a state to a module that it calls.
+    /// Whether a module instance passes a state's whole `outputs` object to the module `child`.
     fn passes_outputs(&self, instance: InstanceId, child: NodeId) -> bool {
         let called = self
             .evaluation
@@ -254,6 +264,8 @@ impl OutputTracer<'_> {
         inputs.filter(move |name| !self.trace_symbol(instance, &["var", name]).is_empty())
     }
 
+    /// Lists the data source types, variables, module calls and locals through which a module
+    /// instance may access a state's whole `outputs` object.
     fn find_exports(&self, instance: InstanceId) -> BTreeSet<String> {
         let node = &self.tree.nodes()[self.evaluation.module_node(instance)];
         let mut exports: BTreeSet<_> = sources(&node.module)
@@ -273,7 +285,7 @@ impl OutputTracer<'_> {
         exports
     }
 
-    /// The locals that take all outputs of a state from one of `exports`.
+    /// Finds the locals that obtain a state's whole `outputs` object from one of `exports`.
     fn find_carrying_locals(
         &self,
         instance: InstanceId,
@@ -309,7 +321,7 @@ impl OutputTracer<'_> {
                 return self.visit_block(block, &MergedBlock::new(block.clone()), scope);
             }
             "check" | "variable" => {
-                // Terraform turns the errors of a nested data source into warnings.
+                // Terraform downgrades errors in a nested data source to warnings.
                 for nested in &block.body().blocks {
                     let is_required = matches!(&*nested.keyword.text, "assert" | "validation");
                     self.visit_nested(nested, &scope.branch(is_required));
@@ -335,8 +347,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Records a possible read if an unread module gets all outputs of a state as one value. The
-    /// module may need any of them.
+    /// Records a possible read if a state's whole `outputs` object is passed to a module that we
+    /// couldn't read, since the module may need any of them.
     fn visit_unread_call(&self, name: &str, scope: &TraceScope) {
         let node = self.evaluation.module_node(scope.instance);
         let Some(call) = self.module(scope.instance).calls.get(name) else {
@@ -370,7 +382,7 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Whether a resource uses a provider block. Terraform does not evaluate the others.
+    /// Whether any resource uses this provider block. Terraform doesn't evaluate unused ones.
     fn is_used(&self, block: &MergedBlock) -> bool {
         self.tree.current_nodes().any(|(at, node)| {
             node.module
@@ -386,8 +398,8 @@ impl OutputTracer<'_> {
         })
     }
 
-    /// Visits each value of a `locals` block. Terraform also evaluates unused locals, but not those
-    /// that an override file replaces.
+    /// Visits each value in a `locals` block. Terraform evaluates even unused locals, but not those
+    /// replaced by an override file.
     fn visit_locals(&self, block: &BlockRef, scope: &TraceScope) {
         let body = block.body();
         let scope = self.unless_broken(body.errors.is_empty(), scope);
@@ -398,7 +410,7 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Visits each instance of `block`, which is one part of `merged`.
+    /// Visits each instance of `block`. `merged` is the result of combining it with any overrides.
     fn visit_block(&self, block: &BlockRef, merged: &MergedBlock, outer: &TraceScope) {
         let body = block.body();
         let outer = self.unless_broken(merged.is_complete(), outer);
@@ -491,13 +503,13 @@ impl OutputTracer<'_> {
     }
 }
 
-/// Whether a value in JSON has the key of a `dynamic` block, at any depth.
+/// Whether a JSON value contains a `dynamic` key at any depth.
 fn has_dynamic_key(value: &Expression) -> bool {
     matches!(&value.kind, ExpressionKind::Object(entries) if entries.iter().any(|entry| matches!(entry.key.literal(), Some(("dynamic", _)))))
         || value.children().into_iter().any(has_dynamic_key)
 }
 
-/// The blocks whose text has a carrier.
+/// Returns the blocks whose text may mention one of `exports`.
 fn find_blocks(module: &Module, exports: &BTreeSet<String>) -> impl Iterator<Item = BlockRef> {
     module
         .files
@@ -510,7 +522,7 @@ fn find_blocks(module: &Module, exports: &BTreeSet<String>) -> impl Iterator<Ite
         })
 }
 
-/// The files with a carrier and a syntax error.
+/// Returns the files that have a syntax error and may mention one of `exports`.
 fn find_broken_files<'a>(
     module: &'a Module,
     exports: &BTreeSet<String>,
@@ -528,7 +540,8 @@ fn has_export(text: &str, exports: &BTreeSet<String>) -> bool {
     })
 }
 
-/// Whether a text may have `root.name`. Spaces and comments can stand between both.
+/// Whether `text` may contain the reference `root.name`, allowing for whitespace and comments
+/// between the two parts.
 fn may_have_reference(text: &str, root: &str, name: &str) -> bool {
     text.match_indices(root).any(|(start, _)| {
         let rest = &text[start + root.len()..];

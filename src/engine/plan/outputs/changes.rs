@@ -1,12 +1,14 @@
-//! Compares the recorded shapes of a stack's outputs with their values after its next apply.
+//! Predicts how a stack's next apply changes its outputs, so that we can find the downstream stacks
+//! it breaks.
 //!
 //! ```hcl
 //! # Before the edit, the key was `host`.
 //! output "db" { value = { address = aws_db_instance.main.address } }
 //! ```
 //!
-//! The *shape* of an output is its type, its length and its keys. Here the output stays but gets
-//! other keys, so a reader with `outputs.db.host` fails.
+//! Instead of an output's value, we keep its *shape* from the state: its type, length and keys.
+//! Comparing that shape with the planned value shows that `db` still exists but has different keys,
+//! so a consumer of `outputs.db.host` will fail.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,23 +25,26 @@ use crate::predict::search_stack;
 
 use super::lasting_rows::LastingRows;
 
-/// The effect of a stack's next apply on its recorded outputs.
+/// The effect of a stack's next apply on the outputs in its state.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub struct OutputChanges {
-    /// The shapes in which each part that may change is unknown. `None` if no part may change.
+    /// The shapes from the state, with every part that may change replaced by an unknown. `None` if
+    /// nothing may change.
     pub lasting: Option<OutputShapes>,
     pub changed: BTreeMap<ArcStr, OutputChange>,
-    /// The outputs with a known value that their recorded shape does not confirm. It may be new.
+    /// The outputs with a known planned value that the recorded shape can't confirm, so the value
+    /// may be new.
     pub(crate) known_values: BTreeSet<ArcStr>,
     pub limits: ExceededLimits,
-    /// Stands for all that a reader can get of each output, also with the defaults of variables.
-    /// See [`StackContext::start_value_digest`].
+    /// A digest of everything that a consumer can see of each output, including its value when
+    /// variable defaults are used. See [`StackContext::start_value_digest`].
     digests: BTreeMap<ArcStr, Digest>,
     pub(super) outputs: StackOutputs,
     rows: LastingRows,
 }
 
-/// The outputs after the next apply. They can have secrets, so they are never stored or shown.
+/// The output values after the next apply. They may contain secrets, so they are never stored or
+/// shown.
 pub type PlannedOutputs = BTreeMap<ArcStr, Value>;
 
 #[derive(Default)]
@@ -48,16 +53,17 @@ struct OutputPrediction {
     planned: PlannedOutputs,
 }
 
-/// A change of one output that can make a reader fail.
+/// A change to one output that could break a downstream stack.
 #[derive(Clone, Copy, PartialEq, Hash, Debug, Serialize, Deserialize)]
 pub struct OutputChange {
-    /// `None` if the state loses the output.
+    /// How the shape changes, or `None` if the output is removed from the state.
     pub shape: Option<ShapeChange>,
-    /// Whether only the default of a root variable shows the change.
+    /// Whether the change only appears if root variables take their default values.
     pub(super) needs_default: bool,
 }
 
-/// A certain difference between two shapes. The first variant is the most likely to break a reader.
+/// A definite difference between two output shapes. Variants that are more likely to break a
+/// consumer come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ShapeChange {
     OtherType,
@@ -68,13 +74,13 @@ pub enum ShapeChange {
     FewerElements,
     NullPart,
     MoreEntries,
-    /// The output is sensitive, or is a document in a text. No shape of it is stored, so only a
-    /// reader that fails shows a difference.
+    /// The output is sensitive, or is a string that contains JSON or YAML. We don't store its
+    /// shape, so a difference only shows up when a consumer fails.
     Unrecorded,
 }
 
 impl ShapeChange {
-    /// Whether the destruction of objects can cause the change.
+    /// Whether destroying objects could explain the change.
     pub fn may_be_teardown(self) -> bool {
         matches!(self, Self::FewerKeys | Self::FewerElements | Self::NullPart)
     }
@@ -115,8 +121,8 @@ impl OutputChanges {
         }
     }
 
-    /// Computes a digest of the next outputs that pass `is_read`. An edit of anything but these
-    /// outputs and the variables leaves it equal.
+    /// Computes a digest of the next outputs for which `is_read` returns true. It is unaffected by
+    /// edits to anything but those outputs and the variables.
     pub fn digest(&self, is_read: impl Fn(&str) -> bool) -> Digest {
         let mut builder = DigestBuilder::default();
         builder.add((
@@ -134,12 +140,13 @@ impl OutputChanges {
         builder.build()
     }
 
-    /// Evaluates the outputs again. It needs no plan.
+    /// Re-evaluates the output values without planning the stack.
     pub fn evaluate(&self, owner: &StackContext) -> PlannedOutputs {
         OutputPrediction::new(owner, &self.outputs, &self.rows).planned
     }
 
-    /// The outputs whose next value can give a reader another plan than the recorded shape does.
+    /// Lists the outputs whose next value could change a consumer's plan, compared with their
+    /// recorded shape. Changes that rely on a variable's default are excluded.
     pub fn list_telling(&self) -> BTreeSet<&ArcStr> {
         let changed = self
             .changed
@@ -153,8 +160,8 @@ impl OutputChanges {
         names
     }
 
-    /// Whether the configuration certainly differs from the state. The other changes can last
-    /// forever.
+    /// Whether the configured outputs certainly differ from the state. Changes that rely on a
+    /// default or have no recorded shape are ignored, because they can persist even after an apply.
     pub fn are_pending(&self) -> bool {
         self.changed
             .values()
@@ -172,7 +179,8 @@ impl OutputPrediction {
             Some(plan) => {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
                 let mut prediction = Self::compare(outputs, state, planned, |_| None);
-                // Only the shapes of a plan's outputs are kept, so the configuration gives the texts.
+                // We only keep the shapes of a saved plan's outputs, so take the actual values from
+                // the configuration.
                 let Self { changes, planned } = predicted.found;
                 for (name, value) in planned {
                     let is_known = value.is_wholly_known() && changes.known_values.contains(&name);
@@ -193,8 +201,8 @@ impl OutputPrediction {
         prediction
     }
 
-    /// Counts each output with JSON or YAML in a text as changed. A reader can decode the text, and
-    /// select a key that the next text lacks.
+    /// Treats each string output that may contain JSON or YAML as changed, because a consumer could
+    /// decode it and select a key that the new string lacks.
     fn add_documents(&mut self, state: &State) {
         for (name, value) in &self.planned {
             if is_document(value) && state.output_shapes.get(name) == Some(&OutputShape::Text) {
@@ -209,8 +217,8 @@ impl OutputPrediction {
         }
     }
 
-    /// Adds the sensitive outputs as possible changes. Neither a state nor a plan gives their
-    /// shapes, but the configuration does.
+    /// Adds sensitive outputs as possible changes. We can't get their shapes from the state or a
+    /// saved plan, but we can evaluate their next values from the configuration.
     fn add_sensitive_outputs(
         &mut self,
         stack: &StackContext,
@@ -219,7 +227,7 @@ impl OutputPrediction {
     ) {
         let shapes = &state.output_shapes;
         let sensitive = outputs.actions.iter().filter(|(name, action)| {
-            // An older inventory has no shapes at all.
+            // State cached by an older release has no shapes at all.
             let was_sensitive = !shapes.is_empty() && shapes.get(name).is_none();
             let is_assumed = stack.assumed.is_some() && shapes.get(name).is_some();
             matches!(action, Action::Keep | Action::Update)
@@ -242,7 +250,8 @@ impl OutputPrediction {
                         .filter_map(|(evaluation, needs_default)| {
                             Some((evaluation.root_output(&name)?, needs_default))
                         });
-                // Most secrets come from a provider, and their readers are spared a rehearsal in each run.
+                // Skip values of unknown type. Most secrets come from a provider, and their
+                // consumers would otherwise be simulated on every run.
                 let has_type = |value: &Value| value.is_collection() || value.is_primitive();
                 let Some((value, needs_default)) = values.find(|(value, needs_default)| {
                     has_type(value) || value.is_null() && !needs_default
@@ -268,8 +277,10 @@ impl OutputPrediction {
         self.changes.limits.extend(searched.limits);
     }
 
-    /// Evaluates the outputs, and compares them with the state. A default proves no other shape,
-    /// because the user may override it. But if it gives the recorded value, that value stays.
+    /// Evaluates the outputs and compares them with the state.
+    ///
+    /// A variable's default can't prove that a shape changes, because the user may override it. If
+    /// the default reproduces the recorded value, however, we assume that the value stays the same.
     fn predict(
         outputs: &StackOutputs,
         state: &State,
@@ -282,7 +293,8 @@ impl OutputPrediction {
         let likely = evaluations.with_defaults.with_objects(objects.clone());
         let evaluate = |evaluation: &Evaluation, name: &str| {
             let mut value = evaluation.root_output(name).unwrap_or_else(Value::unknown);
-            // The state has its shape, so only this apply makes it sensitive.
+            // An output with a recorded shape only becomes sensitive with this apply, so it can
+            // still be compared.
             if is_sensitive_output(stack, name) {
                 value = value.to_nonsensitive();
             }
@@ -301,7 +313,7 @@ impl OutputPrediction {
                 if let Some(value) = evaluate(&likely, name) {
                     value.hash_without_locations(&mut digest);
                 }
-                // `OutputChanges::find` completes it.
+                // `OutputChanges::find` adds the rest of the digest's inputs.
                 prediction
                     .changes
                     .digests
@@ -311,9 +323,11 @@ impl OutputPrediction {
         prediction
     }
 
-    /// Compares each recorded shape with the planned value of its output. `certain` gives the
-    /// planned value of an output, or `None` if it stays the same. `likely` gives a value that can
-    /// show that further parts stay the same.
+    /// Compares each recorded shape with the output's planned value.
+    ///
+    /// `certain` returns the planned value, or `None` if the output stays the same. `likely`
+    /// returns the value with variable defaults, which can show that more parts are unchanged or
+    /// reveal a change that relies on a default.
     fn compare(
         outputs: &StackOutputs,
         state: &State,
@@ -335,7 +349,7 @@ impl OutputPrediction {
                 let mut comparison = ShapeComparison::new(&state.rows);
                 let parts = comparison.lasting_parts(shape, value);
                 let change = comparison.change.map(|change| OutputChange {
-                    // A state has no null output, so the apply removes it.
+                    // Terraform doesn't store null outputs, so the apply removes this one.
                     shape: if value.is_null() { None } else { Some(change) },
                     needs_default,
                 });
@@ -378,7 +392,8 @@ impl OutputPrediction {
     }
 }
 
-/// The outputs of a stack that lose a part of their recorded shape in an evaluation.
+/// Finds the outputs whose value in `evaluation` differs from their recorded shape by more than
+/// just added entries.
 pub(super) fn find_reshaped_outputs(
     stack: &StackContext,
     evaluation: &Evaluation,
@@ -398,17 +413,17 @@ pub(super) fn find_reshaped_outputs(
     reshaped.map(|(name, _)| name.clone()).collect()
 }
 
-/// The difference between the value of an output and its recorded shape.
+/// The difference between an output's value and its recorded shape.
 pub(crate) struct ShapeDifference {
-    /// Whether the value certainly has another shape.
+    /// Whether the value definitely has a different shape.
     pub is_certain: bool,
     /// Whether the value is unknown where the shape has keys or elements.
     pub has_unknown_parts: bool,
     pub lost_keys: Vec<KeyHash>,
 }
 
-/// Compares the value of one output with its recorded shape. Returns `None` if the state has no
-/// shape of the output, or no block declares it.
+/// Compares one output's value with its recorded shape. Returns `None` if the output has no
+/// recorded shape or isn't declared.
 pub(crate) fn compare_with_recorded_shape(
     stack: &StackContext,
     evaluation: &Evaluation,
@@ -449,7 +464,7 @@ fn count_references(shape: &OutputShape) -> usize {
     }
 }
 
-/// Whether it is a text that may come from `jsonencode` or `yamlencode`.
+/// Whether `value` is a string that may come from `jsonencode` or `yamlencode`.
 fn is_document(value: &Value) -> bool {
     value
         .as_text()
@@ -461,7 +476,8 @@ fn is_sensitive_output(stack: &StackContext, name: &str) -> bool {
     output.is_some_and(|it| it.sensitive_mark().is_sensitive())
 }
 
-/// Makes a sensitive part unknown, and drops marks and origins.
+/// Replaces a sensitive value with an unknown one, and strips marks and origins from any other
+/// value.
 pub(crate) fn to_visible_part(value: Value) -> Value {
     if value.is_sensitive() {
         Value::unknown()
@@ -472,12 +488,13 @@ pub(crate) fn to_visible_part(value: Value) -> Value {
     }
 }
 
+/// Collects the differences found while comparing a recorded shape with a planned value.
 pub(super) struct ShapeComparison<'a> {
     rows: &'a RecordedRows,
-    /// The first of the certain differences so far.
+    /// The definite difference found so far that is most likely to break a consumer.
     pub(super) change: Option<ShapeChange>,
     lost_keys: Vec<KeyHash>,
-    /// Whether the value may or may not have a recorded key.
+    /// Whether we couldn't tell if the value still contains one of the recorded keys.
     has_unknown_keys: bool,
 }
 
@@ -491,7 +508,8 @@ impl<'a> ShapeComparison<'a> {
         }
     }
 
-    /// The recorded shape, in which each part that may differ from the planned value is unknown.
+    /// Returns `shape` with every part that may differ from `planned` replaced by an unknown, and
+    /// records the definite differences.
     pub(super) fn lasting_parts(&mut self, shape: &OutputShape, planned: &Value) -> OutputShape {
         use OutputShape as Shape;
         use ValueData::{List, Map, Null, Object, Partial, Set, Tuple, Unknown};
@@ -589,7 +607,8 @@ impl<'a> ShapeComparison<'a> {
         OutputShape::keyed(lasting)
     }
 
-    /// Records a difference. Returns the unknown shape, because no part of the changed one lasts.
+    /// Records a difference. Returns the unknown shape, since nothing of the changed part is
+    /// preserved.
     fn add_change(&mut self, change: ShapeChange) -> OutputShape {
         self.change = Some(self.change.map_or(change, |earlier| earlier.min(change)));
         OutputShape::Unknown

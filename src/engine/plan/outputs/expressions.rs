@@ -1,4 +1,4 @@
-//! Follows the outputs of other states through an expression, and records each read of one.
+//! Follows other states' outputs through an expression, and records each output that it reads.
 //!
 //! ```hcl
 //! locals {
@@ -8,11 +8,12 @@
 //! }
 //! ```
 //!
-//! This reads three outputs. The plan needs the first two, but `zone` has a fallback. The *trace*
-//! of a value says which of its parts are the outputs of a state.
+//! These locals read three outputs. The plan requires the first two, but `zone` has a fallback. To
+//! find them, we compute a *trace* for each subexpression, which says where in its value a state's
+//! `outputs` object is.
 //!
-//! Conditions and collections are evaluated only if a trial without their values finds outputs.
-//! Their evaluation is slow, and makes the stack depend on more modules and files.
+//! Evaluating conditions and collections is slow, and makes the stack depend on more modules and
+//! files. We therefore only do so if a trial pass without their values finds outputs.
 
 use std::sync::Arc;
 
@@ -29,17 +30,17 @@ use crate::model::{OutputRead, PossibleRead};
 use super::trace::{OutputParts, OutputTrace};
 use super::tracer::{OutputTracer, ReadMode, SPLAT_ELEMENT, TraceScope};
 
-/// The cost of tracing one node of an expression.
+/// The evaluation budget spent on tracing one expression node.
 const STEPS_PER_NODE: usize = 4;
 
-/// One element of the collection of a loop.
+/// One element of the collection that a loop iterates over.
 pub(super) struct LoopElement {
     pub key: Value,
     pub value: Value,
     pub trace: OutputTrace,
 }
 
-/// The key by which an expression selects a part of a value.
+/// The attribute name or index that an expression uses to select part of a value.
 struct SelectedKey<'a> {
     text: &'a str,
     span: Span,
@@ -60,7 +61,8 @@ impl OutputTracer<'_> {
         self.evaluation.report_refusal(scope.instance, location);
         let trace = trace.unwrap_or_default();
         if self.simulation.is_some() {
-            // The test of the whole argument misses an error behind an unknown condition or function.
+            // Test the subexpression separately, since testing the whole argument would miss an
+            // error behind an unknown condition or function.
             if self.selections.get() > selections {
                 self.test(expression, scope, |_| false);
             }
@@ -103,7 +105,7 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Records the reads in parts whose values do not reach the result as they are.
+    /// Records the reads in subexpressions whose values don't appear unchanged in the result.
     fn trace_parts(&self, parts: &[Part], scope: &TraceScope) -> OutputTrace {
         for part in parts {
             self.trace_part(part, scope);
@@ -116,7 +118,7 @@ impl OutputTracer<'_> {
             Part::Plain(expression) => return self.trace(expression, scope),
             Part::Guarded(guard, parts) => (*guard, &parts[..]),
         };
-        // The result of `try` is that of an argument.
+        // `try` returns one of its arguments, so a single part keeps its trace.
         let trace_single = |scope: &TraceScope| match parts {
             [only] => self.trace_part(only, scope),
             _ => self.trace_parts(parts, scope),
@@ -200,7 +202,8 @@ impl OutputTracer<'_> {
         self.select(source, &key, reference, scope)
     }
 
-    /// Selects a part of a value. If the value is the outputs of a state, this is a read.
+    /// Selects `key` from a traced value, and records a read if that value is a state's `outputs`
+    /// object.
     fn select(
         &self,
         source: &OutputTrace,
@@ -213,7 +216,8 @@ impl OutputTracer<'_> {
             if let OutputTrace::Outputs(outputs) = alternative
                 && scope.mode > ReadMode::Unrecorded
             {
-                // Otherwise the value may come from a fallback, as in `merge`.
+                // If the outputs are just one alternative, as in `merge`, the key may come from a
+                // fallback instead.
                 let is_selected =
                     matches!(source, OutputTrace::Outputs(_)) || outputs.uncertainty.is_some();
                 let may_fail = scope.mode == ReadMode::Required
@@ -250,8 +254,8 @@ impl OutputTracer<'_> {
         source.get(Some(key.text))
     }
 
-    /// Records the reads in a reference such as `local.net.vpc_id` that is only known as text.
-    /// `start` is its offset in the file.
+    /// Records the reads in an unparsed reference such as `local.net.vpc_id`. `start` is its offset
+    /// in the file.
     pub(super) fn trace_text(&self, reference: &str, start: usize, scope: &TraceScope) {
         let names: Vec<_> = reference.split('.').collect();
         let length = if names[0] == "data" { 3 } else { 2 };
@@ -277,7 +281,8 @@ impl OutputTracer<'_> {
             .set(self.selections.get() + usize::from(!source.is_empty()));
     }
 
-    /// Runs a trial of `part`. Returns its trace if no values need to be evaluated for it.
+    /// Traces `part` in `ReadMode::Trial`, without evaluating any values. Returns the trace if that
+    /// is sufficient, or `None` if the caller has to trace it again with values.
     fn try_without_values(
         &self,
         scope: &TraceScope,
@@ -289,7 +294,8 @@ impl OutputTracer<'_> {
         (scope.mode == ReadMode::Trial || trace.is_empty() && !may_read).then_some(trace)
     }
 
-    /// Calls `branch` for both values of a condition. Returns the trace of the chosen branch.
+    /// Calls `branch` for both outcomes of a condition. Returns the trace of the chosen branch, or
+    /// of both if the condition is unknown.
     fn trace_branches(
         &self,
         condition: &Expression,
@@ -301,7 +307,8 @@ impl OutputTracer<'_> {
         });
         trial.unwrap_or_else(|| {
             let chosen = self.evaluate(condition, scope).as_bool();
-            // `can(outputs.vpc)` is true for the recorded outputs, but not once that output is gone.
+            // `can(outputs.vpc)` is true for the current outputs, but becomes false once that
+            // output is removed.
             let tests_outputs = || {
                 let trace = |scope: &TraceScope| self.trace(condition, scope);
                 self.try_without_values(scope, trace).is_none()
@@ -318,8 +325,9 @@ impl OutputTracer<'_> {
         })
     }
 
-    /// Calls `body` for each element of a collection. Without a certain element, it is called once
-    /// for an unknown one, and the result is its trace.
+    /// Calls `body` for each element of a collection and returns `None`. If the elements aren't
+    /// needed, aren't known, or are too many, or if there are none, it traces a single unknown
+    /// element instead and returns that trace.
     pub(super) fn trace_loop(
         &self,
         (collection, trace): (&Expression, OutputTrace),
@@ -446,7 +454,7 @@ impl OutputTracer<'_> {
             ("try" | "merge" | "coalesce", _) => OutputTrace::uncertain(traces.iter().cloned()),
             ("can", _) => OutputTrace::Empty,
             _ => {
-                // The tracer sees neither the conditions of a template, nor the code of a provider.
+                // We can't see the conditions inside a template or the code of a provider function.
                 if function.starts_with("template") || function.starts_with("provider::") {
                     self.lose(all_parts(), scope);
                 }
@@ -465,7 +473,7 @@ impl LoopElement {
         }
     }
 
-    /// The scope in which the variables of a `for` stand for this element.
+    /// Returns a scope in which the variables of a `for` are bound to this element.
     fn bind<'a>(
         self,
         key: Option<&'a Name>,
@@ -481,7 +489,8 @@ impl LoopElement {
     }
 }
 
-/// The first name of a reference, unless it is the variable of a loop.
+/// Returns the name if `expression` is a bare identifier such as `local`, and isn't a loop
+/// variable.
 fn root_name<'a>(expression: &'a Expression, scope: &TraceScope) -> Option<&'a str> {
     match &expression.kind {
         ExpressionKind::Variable(name) if scope.find_variable(name).is_none() => Some(name),
@@ -489,7 +498,7 @@ fn root_name<'a>(expression: &'a Expression, scope: &TraceScope) -> Option<&'a s
     }
 }
 
-/// The keys and values of a collection. Empty if they are unknown or must not be shown.
+/// Returns a collection's keys and values, or nothing if they are unknown or sensitive.
 fn known_elements(collection: &Value) -> Vec<(Value, Value)> {
     let elements = collection.elements().iter().cloned();
     match &collection.data {
@@ -508,7 +517,8 @@ fn known_elements(collection: &Value) -> Vec<(Value, Value)> {
     }
 }
 
-/// The trace of a collection. One unknown key makes all keys uncertain.
+/// Builds a collection's trace from its entries. If any key is unknown, all keys are treated as
+/// unknown.
 fn collect_entries(entries: Vec<(Option<Arc<str>>, OutputTrace)>) -> OutputTrace {
     let (keys, traces): (Vec<_>, Vec<_>) = entries.into_iter().unzip();
     match keys.into_iter().collect::<Option<Vec<_>>>() {

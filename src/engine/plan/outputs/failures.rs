@@ -1,5 +1,6 @@
-//! The tracer's part in a rehearsal: it evaluates the expressions that it visits, and records the
-//! outputs that the evaluation cannot follow.
+//! Evaluates a downstream stack's expressions against the outputs that its upstream stacks will
+//! have after their next applies, and collects the ones that fail. This is one run of an
+//! `OutputSimulation`.
 //!
 //! ```hcl
 //! # The output `ips` becomes an empty list.
@@ -10,8 +11,8 @@
 //! }
 //! ```
 //!
-//! A *rehearsal* evaluates a reader with the outputs after the owner's next apply. Here `first`
-//! certainly fails. In `chosen`, the outputs are *lost*: it is unknown which one the reader needs.
+//! Here `first` is certain to fail. In `chosen`, we can't tell which output is needed, so the
+//! outputs are recorded as *lost*, meaning that the effect of changing them is unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -33,39 +34,42 @@ use super::trace::{OutputPart, OutputParts, OutputTrace};
 use super::tracer::{OutputTracer, ReadMode, TraceScope};
 use super::{OutputSimulation, ShapeChange};
 
-/// An argument, and the part of it that fails.
+/// The location of an argument, and the span of the failing expression within it.
 pub(super) type FailingPart = (Location, Span);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Failure {
-    /// The reason why Terraform may not evaluate the part.
+    /// Why Terraform may not evaluate the failing expression at all.
     pub uncertainty: Option<Uncertainty>,
     pub kind: FailureKind,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum FailureKind {
-    /// The expression has no value.
+    /// Evaluating the expression produces an error.
     Error,
-    /// Its argument does not take the value. That rests on assumptions, such as that `…_id` is a
-    /// text, so it counts only if the recorded value passes.
+    /// The argument rejects the value. This relies on assumptions, such as `…_id` taking a string,
+    /// so it is only trusted if the value in the state is accepted.
     Refusal,
 }
 
+/// The result of evaluating a downstream stack once against a given set of outputs.
 #[derive(Default)]
 pub(super) struct Failures {
     pub expressions: BTreeMap<FailingPart, Failure>,
-    /// The reader's own outputs that lose their recorded shape. Only set if it has readers.
+    /// The downstream stack's own outputs that lose their recorded shape. Only set if other stacks
+    /// read them.
     pub reshaped: BTreeSet<ArcStr>,
-    /// The outputs that reach code which is unknown, or which selects by an unknown key.
+    /// The outputs that we can't follow, because they reach unknown code or are indexed with an
+    /// unknown key.
     lost: OutputParts,
-    /// The outputs that lack a selected key, each with the argument that selects it.
+    /// The outputs that lack a key which the stack selects, each with the argument that selects it.
     pub missing_keys: BTreeSet<(OutputPart, Location)>,
     pub limits: ExceededLimits,
 }
 
 impl Failures {
-    /// Whether the part fails here too, and with no more doubt.
+    /// Whether `part` also fails in this run, and at least as certainly as `other`.
     pub(crate) fn has(&self, part: &FailingPart, other: &Failure) -> bool {
         let own = self.expressions.get(part);
         own.is_some_and(|own| own.uncertainty.is_none() || other.uncertainty.is_some())
@@ -79,7 +83,8 @@ impl Failures {
                 .any(|(own, output)| **own == *state && output.as_ref().is_none_or(|it| it == name))
     }
 
-    /// Records a failure. Of the instances of one part, the most certain failure counts.
+    /// Records a failure. If several instances fail at the same expression, the most certain
+    /// failure is kept.
     fn add(&mut self, part: FailingPart, kind: FailureKind, uncertainty: Option<Uncertainty>) {
         let new = Failure { uncertainty, kind };
         if self.expressions.get(&part).is_none_or(|known| new < *known) {
@@ -98,14 +103,14 @@ impl FailureKind {
     }
 }
 
-/// The value of a root variable that has only a default.
+/// Whether a root variable that only has a default is assumed to take it, or is treated as unknown.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Defaults {
     Assumed,
     Unknown,
 }
 
-/// Evaluates the blocks of a reader once, and collects the expressions that fail.
+/// Evaluates a downstream stack's blocks once, and collects the expressions that fail.
 pub(super) fn find_failures(
     stack: &StackContext,
     simulation: &OutputSimulation,
@@ -144,7 +149,8 @@ impl OutputTracer<'_> {
         self.simulation.is_some() && scope.mode == ReadMode::Required
     }
 
-    /// Records a failure if an expression has an error, or if `refuses` holds for its value.
+    /// Records a failure if `expression` produces an error or `refuses` returns true for its value.
+    /// Does nothing unless this is a simulation and the scope is required.
     pub(super) fn test(
         &self,
         expression: &Expression,
@@ -165,7 +171,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Whether `try` evaluates its last argument after these. `None` if that is unknown.
+    /// Whether all of the `earlier` arguments of `try` fail, so that it reaches the fallback.
+    /// Returns `None` if that is unknown.
     pub(super) fn reaches_fallback(
         &self,
         earlier: &[Expression],
@@ -192,9 +199,11 @@ impl OutputTracer<'_> {
             .evaluate_with_uncertainty(position, scope.file, &scope.values, expression)
     }
 
-    /// Notes a use of outputs that names none of them, as in `jsonencode(outputs)`. After any change
-    /// of them, only a new evaluation shows whether the reader fails. Returns the trace of a value
-    /// that is computed from them.
+    /// Notes that outputs are used without being named individually, as in `jsonencode(outputs)`.
+    /// After any change to them, only re-evaluating the stack can show whether it fails.
+    ///
+    /// In a simulation, this returns the trace of a value derived from the outputs. Otherwise it
+    /// records a possible read and returns an empty trace.
     pub(super) fn escape(&self, parts: OutputParts, span: Span, scope: &TraceScope) -> OutputTrace {
         if parts.is_empty() {
             return OutputTrace::Empty;
@@ -213,14 +222,16 @@ impl OutputTracer<'_> {
         OutputTrace::Empty
     }
 
-    /// Records that the rehearsal cannot follow these outputs, so their effect is unknown.
+    /// Records that the simulation can't follow these outputs, so the effect of changing them is
+    /// unknown.
     pub(super) fn lose(&self, parts: OutputParts, scope: &TraceScope) {
         if self.is_testing(scope) {
             self.failures.borrow_mut().lost.extend(parts);
         }
     }
 
-    /// The trace of the part of `source` with a known key, in a rehearsal.
+    /// Returns the trace for selecting a known `key` from `source` during a simulation, and records
+    /// the key if it is missing.
     pub(super) fn follow_selection(
         &self,
         (source, trace): (&Expression, &OutputTrace),
@@ -228,7 +239,7 @@ impl OutputTracer<'_> {
         scope: &TraceScope,
     ) -> OutputTrace {
         let mut parts = trace.own_parts(Some(key));
-        // An element of a splat has no value of its own. The test of the whole splat decides.
+        // A splat element can't be evaluated on its own, so rely on testing the whole splat.
         if !parts.is_empty() && !scope.is_in_splat() {
             let value = self.evaluate(source, scope);
             let selected = match value.get(key) {
@@ -258,7 +269,7 @@ impl OutputTracer<'_> {
                 return OutputTrace::Empty;
             }
         }
-        // The users of an output that loses a part are followed further.
+        // Keep following an output if its shape changes by more than just added entries.
         parts.retain(|(state, name)| {
             let outputs = self.simulation.and_then(|it| it.states.get(state));
             let change = outputs.and_then(|it| it.changed.get(name.as_ref()?)?.0.shape);
@@ -270,7 +281,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Whether the value of an argument reaches expressions that the rehearsal does not evaluate.
+    /// Whether the value of the argument `name` flows into expressions that the simulation doesn't
+    /// evaluate, such as those in an unread module or in stacks further downstream.
     pub(super) fn hides_users(&self, name: &str, scope: &TraceScope) -> bool {
         let Some((simulation, block)) = self.simulation.zip(scope.block) else {
             return false;
@@ -286,8 +298,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// The whole outputs in an input of the stack's unit. The empty name stands for `inputs`
-    /// itself.
+    /// Returns the dependencies whose whole `outputs` object is used in the Terragrunt input
+    /// `name`. An empty name refers to `inputs` itself.
     pub(super) fn parts_in_input(&self, name: &str) -> OutputParts {
         let reads = self.stack.unit.iter().flat_map(|unit| &unit.indirect_reads);
         let own = reads.filter(|read| {
@@ -296,6 +308,8 @@ impl OutputTracer<'_> {
         own.map(|read| all_outputs(&read.directory)).collect()
     }
 
+    /// Records the failures in a Terragrunt unit's inputs and other expressions that use dependency
+    /// outputs, along with the outputs that can't be followed.
     fn test_unit(&self, unit: &Unit) {
         let stack = self.stack;
         let budget = self.evaluation.budget();
@@ -310,7 +324,8 @@ impl OutputTracer<'_> {
                 failures.add((input.location(), input.location().span), kind, None);
             }
         }
-        // Only inputs are evaluated again, and an unknown condition hides the errors in them.
+        // Mark the reads that this test can't judge as lost: only inputs are re-evaluated, and an
+        // unknown condition hides the errors in them.
         for read in unit
             .output_reads
             .iter()
@@ -348,8 +363,9 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// Records the variables that fail with a unit's `inputs` whose keys come from outputs. With
-    /// `inputs = dependency.a.outputs`, a required variable needs the output of its name.
+    /// Records the variables that are missing or invalid when the keys of a Terragrunt unit's
+    /// `inputs` come from outputs. With `inputs = dependency.a.outputs`, each required variable
+    /// needs an output of the same name.
     fn test_open_inputs(&self, unit: &Unit, inputs: &Value) {
         let mut failures = self.failures.borrow_mut();
         for (name, variable) in unit.module.variables.iter() {
@@ -381,8 +397,8 @@ impl OutputTracer<'_> {
     }
 }
 
-/// Returns a doubt if a Terragrunt unit depends on defaults. A local may have the default of a
-/// feature, which the command line can override.
+/// Returns an uncertainty if a Terragrunt unit reads the default of a feature flag, which can be
+/// overridden on the command line.
 fn find_feature_uncertainty(unit: &Unit) -> Option<Uncertainty> {
     unit.inputs_without_defaults
         .as_ref()

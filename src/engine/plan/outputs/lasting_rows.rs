@@ -1,8 +1,8 @@
-//! The only part of a plan that the outputs of a stack need. With it, a cached stack can evaluate
-//! them.
+//! Lists the resource instances (rows) in the state whose objects survive the next apply.
 //!
-//! It lists the recorded resources whose objects stay. For these, an output such as
-//! `value = aws_vpc.main.id` gets the id from the state.
+//! For these, an output such as `value = aws_vpc.main.id` can take the ID from the state. This is
+//! the only part of the plan that outputs need, so storing it lets a cached stack evaluate them
+//! without being planned again.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -15,7 +15,7 @@ use crate::evaluation::{Evaluations, LastingObjects};
 use crate::model::{Stack, StackContext};
 use crate::overlaps::StackConfiguration;
 
-/// The stored form of [`LastingObjects`].
+/// The serializable form of [`LastingObjects`].
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub(super) struct LastingRows {
     rows: Vec<RowId>,
@@ -30,7 +30,8 @@ impl LastingRows {
         let mut found = Self::default();
         for (id, record) in stack.records_enumerated() {
             let address = stack.rows[id].planned_address();
-            // A deposed object has the address of the current one.
+            // A deposed object has the same address as the current one, so check that this is the
+            // same record.
             if objects
                 .get(address)
                 .is_some_and(|it| std::ptr::eq(*it, &record.row.attributes))

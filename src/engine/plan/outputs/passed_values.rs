@@ -1,5 +1,5 @@
-//! Evaluates the values that data sources of other stacks return, such as that of a parameter. Like
-//! an output, such a value can make its reader fail.
+//! Evaluates values that one stack passes to another through a resource and a data source, such as
+//! an SSM parameter. As with an output, changing such a value can break the downstream stack.
 //!
 //! ```hcl
 //! # network: before the edit, the value was "a,b".
@@ -13,7 +13,7 @@
 //! locals { second = split(",", data.aws_ssm_parameter.zones.value)[1] }
 //! ```
 //!
-//! The parameter stays, but its new value has no second element, so the plan of `app` fails.
+//! The parameter still exists, but its new value has no second element, so planning `app` fails.
 
 use std::collections::BTreeMap;
 
@@ -30,17 +30,17 @@ use crate::predict::{search_stack, with_evaluations};
 use super::OutputSimulation;
 use super::failures::{Defaults, FailureKind, find_failures};
 
-/// A resource whose value is certain after the next apply. That value can be a secret, so it is
-/// never stored or shown.
+/// A resource whose value after the next apply is known. The value may be a secret, so it is never
+/// stored or shown.
 #[derive(Serialize, Deserialize)]
 pub struct PassedValue {
     address: Address,
-    /// See [`StackContext::start_value_digest`].
+    /// A digest of the value. See [`StackContext::start_value_digest`].
     pub digest: Digest,
 }
 
 impl PassedValue {
-    /// Evaluates some values of one stack again.
+    /// Re-evaluates the given values, all of which must belong to the stack `owner`.
     pub fn evaluate_all<'a>(
         owner: &StackContext,
         all: impl Iterator<Item = &'a Self>,
@@ -86,7 +86,8 @@ fn read_value(evaluations: &Evaluations, address: &Address) -> Option<Value> {
     let evaluation = evaluations.without_defaults;
     let names = &ResourceType::find(&address.resource_type).passed_values;
     let resource = evaluation.resource_at(address)?;
-    // Many blocks have only a placeholder, and a person sets the real value.
+    // With `ignore_changes`, the configured value is often a placeholder and the real one is set by
+    // hand.
     if names
         .iter()
         .any(|name| resource.block.may_ignore_path(name))
@@ -101,7 +102,8 @@ fn read_value(evaluations: &Evaluations, address: &Address) -> Option<Value> {
     ))
 }
 
-/// The first argument that certainly fails because of the `read_values` of a stack.
+/// Finds the first argument that is certain to fail when the stack's data sources return its
+/// `read_values`, and doesn't fail without them.
 pub fn find_value_failure(reader: &StackInput, limits: &mut ExceededLimits) -> Option<Location> {
     let simulation = OutputSimulation {
         states: BTreeMap::new(),

@@ -1,7 +1,7 @@
-//! Explains which state each instance of a data source reads, or why that is unknown.
+//! Explains which state each instance of a remote state data source reads, or why that is unknown.
 //!
-//! For a `terraform_remote_state` with `key = "${var.env}/network.tfstate"`, the answer is the
-//! address of that state, or else that `var.env` is unknown.
+//! For a `terraform_remote_state` with `key = "${var.env}/network.tfstate"`, the answer is either
+//! the address of that state or the fact that `var.env` is unknown.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::ResourceId;
@@ -10,15 +10,16 @@ use crate::evaluation::{Evaluations, Instance, OutputSource};
 use crate::model::{ReadTarget, Stack, StackContext};
 use crate::predict::with_evaluations;
 
-/// The state that each instance of a data source reads. The address is `None` for unknown
-/// instances.
+/// Returns the state that each instance of a data source reads. The instance address is `None` if
+/// the instances are unknown.
 pub fn read_targets(stack: &Stack, block: ResourceId) -> Vec<(Option<Address>, ReadTarget)> {
     let has_rows = stack.rows_of_resource(block).next().is_some();
     with_evaluations(stack, |it| explain_targets(it, block, has_rows)).unwrap_or_default()
 }
 
 impl StackContext {
-    /// The blocks that read the outputs of a state, without those that opt out.
+    /// Returns the `data` blocks that read another state's outputs, except those with an ignore
+    /// comment.
     pub fn state_readers(&self) -> impl Iterator<Item = ResourceId> {
         let nodes = self
             .tree
@@ -32,7 +33,8 @@ impl StackContext {
     }
 }
 
-/// The target of each instance of a block. The address is `None` for unknown instances.
+/// Returns the target of each known instance of a block, plus one entry without an address for any
+/// unknown instances.
 fn explain_targets(
     evaluations: &Evaluations,
     id: ResourceId,
@@ -81,7 +83,7 @@ fn unknown_instances_target(
     let causes = evaluation.unknown_references(causes.into_iter().collect());
 
     match source.explain_state(evaluations.stack, evaluation, &data) {
-        // Recorded rows show that the block has instances.
+        // If the block has rows, we know that it has instances even though we can't list them.
         ReadTarget::Known { .. } if !has_rows => ReadTarget::UnknownInstances(causes),
         ReadTarget::Gap(gap, references) => ReadTarget::Gap(gap, [causes, references].concat()),
         target => target,

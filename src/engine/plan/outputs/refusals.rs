@@ -1,4 +1,5 @@
-//! Decides whether Terraform refuses the value of an argument.
+//! Decides whether Terraform would reject an argument's value. A changed output can break a
+//! downstream stack this way even though the expression still evaluates.
 //!
 //! ```hcl
 //! # The output `subnet` changes from one id to a list of ids.
@@ -7,7 +8,7 @@
 //! }
 //! ```
 //!
-//! The expression still has a value, but `subnet_id` takes no list, so the plan fails.
+//! Here `subnet_id` doesn't accept a list, so the plan fails.
 
 use gantrycd_identity::naming::NamedObjects;
 use gantrycd_inputs::config::MergedBlock;
@@ -16,8 +17,9 @@ use gantrycd_language::eval::{Type, Value, ValueData};
 use super::tracer::{OutputTracer, TraceScope};
 
 impl OutputTracer<'_> {
-    /// Whether Terraform certainly refuses a value for the argument `name`. This covers the types
-    /// of variables, `count`, `for_each`, conditions, and arguments whose name shows their type.
+    /// Whether Terraform is certain to reject `value` for the argument `name`. This covers variable
+    /// type constraints, `count`, `for_each`, conditions, and arguments whose name implies their
+    /// type.
     pub(super) fn refuses(&self, name: &str, value: &Value, scope: &TraceScope) -> bool {
         let Some(header) = scope.block.map(|block| block.block()) else {
             return false;
@@ -42,14 +44,14 @@ impl OutputTracer<'_> {
     }
 }
 
-/// Whether the type of a variable certainly refuses an input.
+/// Whether a variable's type constraint is certain to reject `input`.
 pub(super) fn is_refused(variable: Option<&MergedBlock>, input: &Value) -> bool {
     let variable = variable.filter(|variable| variable.is_complete());
     let constraint = variable.and_then(MergedBlock::type_constraint);
     constraint.is_some_and(|constraint| constraint.refuses(input))
 }
 
-/// Whether a value is certainly no text, or no list of texts.
+/// Whether `value` is certainly not the string or list of strings that `expected` calls for.
 fn has_wrong_type(expected: NamedObjects, value: &Value) -> bool {
     let is_sequence = |value: &Value| match &value.data {
         ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => true,
@@ -63,8 +65,8 @@ fn has_wrong_type(expected: NamedObjects, value: &Value) -> bool {
     }
 }
 
-/// Whether `for_each` certainly refuses a value. Terraform needs a map or a set of texts. A list of
-/// an unknown type may stand for a set.
+/// Whether `for_each` is certain to reject `value`. Terraform requires a map or a set of strings,
+/// but a list with an unknown element type may really be a set.
 fn is_invalid_for_each(value: &Value) -> bool {
     match &value.data {
         ValueData::Null(_) | ValueData::Tuple(_) => true,

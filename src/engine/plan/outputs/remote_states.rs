@@ -1,4 +1,5 @@
-//! Finds the states whose outputs the data sources of a stack read.
+//! Finds the states that a stack reads through `terraform_remote_state` and `tfe_outputs` data
+//! sources.
 //!
 //! ```hcl
 //! data "terraform_remote_state" "network" {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! This stack depends on the stack whose backend has that bucket and key, also before its first
-//! apply.
+//! This stack depends on the stack whose backend uses that bucket and key. The address comes from
+//! the configuration, so the dependency is known even before the first apply.
 
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{ResourceId, RowId, StateAddress};
@@ -19,10 +20,11 @@ use crate::model::{PlanReason, PlannedOutcome, RemoteState, ResolvedRow, StackPl
 
 use super::blocks::find_output_reads;
 
-/// Recorded rows, by their address after `moved` blocks.
+/// Resource instances in the state, keyed by their address after `moved` blocks are applied.
 type RowsByAddress = FxHashMap<Address, RowId>;
 
-/// Evaluates the data sources that read a state, and adds a row for each instance without one.
+/// Adds the remote states that the stack reads, and its references to their outputs, to `plan`. A
+/// data source instance with a known target gets a row if it doesn't have one yet.
 pub(crate) fn plan_remote_states(evaluations: &Evaluations, plan: &mut StackPlan) {
     let blocks = evaluations.stack.state_readers();
     let blocks = blocks.filter(|id| !evaluations.tree.nodes()[id.module_node].is_outdated);
@@ -32,7 +34,7 @@ pub(crate) fn plan_remote_states(evaluations: &Evaluations, plan: &mut StackPlan
         let rows = recorded.remove(&resource_id).unwrap_or_default();
         plan_remote_state(evaluations, resource_id, rows, plan);
     }
-    // A block whose state is unknown can still have doubtful reads.
+    // Even a block whose state is unknown can have possible reads.
     if evaluations.stack.state_readers().next().is_some() {
         (plan.output_reads, plan.possible_reads) =
             find_output_reads(evaluations.stack, evaluations.tree, evaluations);
@@ -50,7 +52,7 @@ fn plan_remote_state(
     let mut has_instances = !recorded.is_empty();
     let mut found = Vec::new();
     for instance in evaluations.instances(resource_id) {
-        // The unknown instances get no rows. Their state follows below.
+        // Unknown instances don't get rows. The state they read is handled below.
         let Instance::Known(address) = instance else {
             continue;
         };
@@ -66,7 +68,8 @@ fn plan_remote_state(
             }
         }
     }
-    // If all instances read the same state, uncertain and removed instances read it too.
+    // If the state address is the same for all instances, it applies to unknown and removed
+    // instances too.
     if !has_instances || !recorded.is_empty() {
         let instance = evaluation.any_resource_instance(resource_id);
         if let Some(state) = read_state(evaluations, &instance) {
@@ -80,7 +83,7 @@ fn plan_remote_state(
         .extend(found.map(|(row, address)| RemoteState { row, address }));
 }
 
-/// The recorded rows of each `data` block.
+/// Groups the data source instances in the state by their `data` block.
 fn recorded_data_sources(
     evaluations: &Evaluations,
     plan: &StackPlan,
@@ -99,7 +102,7 @@ fn recorded_data_sources(
     blocks
 }
 
-/// The state that one instance of the block reads. `None` if it is unknown.
+/// Returns the state that one data source instance reads, or `None` if it is unknown.
 fn read_state(evaluations: &Evaluations, data: &BlockInstance) -> Option<StateAddress> {
     OutputSource::from_block(data.block)?.find_state(
         evaluations.stack,

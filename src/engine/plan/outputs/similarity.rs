@@ -1,12 +1,12 @@
-//! Decides whether an output may be a recorded one under a new name.
+//! Decides whether a new output may be a renamed version of one in the state.
 //!
 //! ```hcl
 //! # The state has the id of this VPC in the output `vpc`, whose block is gone.
 //! output "vpc_id" { value = aws_vpc.main.id }
 //! ```
 //!
-//! Outputs have no `moved` block. The equal value is evidence that the readers of `vpc` can use
-//! `vpc_id` instead.
+//! Outputs have no `moved` block, so we compare values instead. An equal value is evidence that
+//! consumers of `vpc` can switch to `vpc_id`.
 
 use gantrycd_identity::Mode;
 use gantrycd_identity::overlap::OverlapType;
@@ -21,12 +21,15 @@ use crate::predict::with_evaluations;
 
 use super::changes::{ShapeComparison, to_visible_part};
 
-/// The object with the visible parts of the planned outputs. `None` without a configuration.
+/// An object containing the non-sensitive parts of the planned outputs, or `None` if the stack has
+/// no configuration.
 struct VisibleOutputs(Option<Value>);
 
 impl Stack {
-    /// Whether the output `new` gets the value that the state has for `old`. `None` if that is
-    /// unknown: of a recorded value, only its shape and the resources that it names are kept.
+    /// Whether the output `new` will have the value that `old` has in the state.
+    ///
+    /// Returns `None` if we can't tell, since all we keep of the old value is its shape and the
+    /// resources that it names.
     pub fn has_output_value(&self, old: &str, new: &str) -> Option<bool> {
         let value = self.planned_output(new)?;
         if value.is_null() {
@@ -45,9 +48,10 @@ impl Stack {
         (!is_same || !state.output_shapes.named_rows(old).is_empty()).then_some(is_same)
     }
 
-    /// Whether an output is the attribute of a row that has a text. The evaluation knows few
-    /// computed attributes, so this follows the syntax. `None` unless it is a plain reference to a
-    /// resource.
+    /// Whether `output` refers to the attribute of `row` whose value in the state is `text`.
+    ///
+    /// Few computed attributes can be evaluated, so this follows the syntax instead. Returns `None`
+    /// if it can't tell, for example because the output isn't a plain reference to a resource.
     fn names_row(&self, output: &str, row: RowId, text: &str) -> Option<bool> {
         let (resource, attribute) = find_attribute(self.tree.as_ref()?, NodeId::ROOT, output)?;
         if self.rows[row].resource_id != Some(resource) {
@@ -61,7 +65,8 @@ impl Stack {
         {
             return Some(recorded == text);
         }
-        // Few rows keep their `id`, but a generated one such as `i-0a1b2c3d` shows what it is.
+        // Few rows store their `id`, but a generated one such as `i-0a1b2c3d` is recognizable by
+        // its format.
         let (_, digits) = text.split_once('-')?;
         let is_generated = digits.len() >= 8 && digits.bytes().all(|it| it.is_ascii_hexdigit());
         is_generated.then_some(attribute == "id")
@@ -86,7 +91,7 @@ impl Stack {
     }
 }
 
-/// Whether a value has all parts of a recorded shape.
+/// Whether `value` matches every part of a recorded shape, or `None` if we can't tell.
 fn compare_value(shape: &OutputShape, value: &Value, rows: &RecordedRows) -> Option<bool> {
     match shape {
         OutputShape::Reference(row) if value.as_text().is_some() => {
@@ -104,7 +109,7 @@ fn compare_value(shape: &OutputShape, value: &Value, rows: &RecordedRows) -> Opt
     }
 }
 
-/// Follows an output through those of called modules, to the attribute of a managed resource.
+/// Follows an output through child modules' outputs to an attribute of a managed resource.
 fn find_attribute(tree: &ModuleTree, node: NodeId, output: &str) -> Option<(ResourceId, String)> {
     let module = &tree.nodes()[node].module;
     let value = module.outputs.get(output)?.attribute("value")?.value;
@@ -118,7 +123,8 @@ fn find_attribute(tree: &ModuleTree, node: NodeId, output: &str) -> Option<(Reso
     }
 }
 
-/// The names in a reference. Modules often write it as `try(aws_vpc.this[0].arn, null)`.
+/// Splits a reference into its names, ignoring indices. It also looks inside `try`, since modules
+/// often write `try(aws_vpc.this[0].arn, null)`.
 fn list_names(expression: &Expression) -> Option<Vec<&str>> {
     match &expression.kind {
         ExpressionKind::Variable(name) => Some(vec![name.as_str()]),

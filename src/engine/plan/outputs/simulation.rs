@@ -1,5 +1,6 @@
-//! A rehearsal evaluates a reader with the outputs that other stacks have after their next applies.
-//! It blames each new failure on the outputs that cause it.
+//! Evaluates a downstream stack (the *reader*) against the outputs that its upstream stacks (the
+//! *owners*) will have after their next applies, and attributes each new failure to the outputs
+//! that cause it.
 //!
 //! ```hcl
 //! # network: the edit has removed the key `b`.
@@ -9,8 +10,9 @@
 //! locals { range = data.terraform_remote_state.network.outputs.ranges.b }
 //! ```
 //!
-//! The local works with the recorded outputs and fails with the next ones, so the change of
-//! `ranges` breaks `app`. If a reader fails with both, the state is a *misfit*.
+//! The local evaluates with the current outputs but fails with the next ones, so the change to
+//! `ranges` breaks `app`. If the reader fails with both versions of a state's outputs, that state
+//! is called a *misfit*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,40 +27,42 @@ use super::blame::blame_changes;
 use super::changes::{OutputChange, OutputChanges, PlannedOutputs, ShapeChange};
 use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
-/// The question to one reader.
+/// The upstream output changes to evaluate one downstream stack against.
 pub struct OutputSimulation {
     pub states: BTreeMap<StateAddress, NextOutputs>,
-    /// The states whose owner or reader is known to be edited. Only these are searched for misfits.
+    /// The states whose upstream or downstream stack is known to have been edited. Only these are
+    /// checked for misfits.
     pub edited: BTreeSet<StateAddress>,
-    /// Whether further stacks read the outputs of the reader.
+    /// Whether other stacks read the downstream stack's own outputs.
     pub has_readers: bool,
 }
 
-/// The outputs of one state after its owner's next apply.
+/// A state's outputs after the next apply of the stack that owns it.
 pub struct NextOutputs {
     owner: StackId,
     values: BTreeMap<ArcStr, Value>,
     is_complete: bool,
-    /// The changes in question, each with the recorded value.
+    /// The changes being tested, each with the output's value in the current state.
     pub(super) changed: BTreeMap<ArcStr, (OutputChange, Value)>,
 }
 
-/// The effect of the next outputs on a reader.
+/// The effect of the next outputs on a downstream stack.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub enum ReadVerdict {
-    /// Holds the first argument that fails, and the reason why Terraform may not evaluate it.
+    /// The stack fails. Holds the first failing argument, and any reason why Terraform may not
+    /// evaluate it.
     Fails(Location, Option<Uncertainty>),
     Unknown,
 }
 
-/// The answer of one reader. Harmless outputs have no entry.
+/// The result of simulating one downstream stack. Harmless changes have no entry.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct ReadVerdicts {
-    /// By state and changed output.
+    /// The verdict for each changed output, keyed by state and output name.
     pub(crate) changes: BTreeMap<(StateAddress, ArcStr), ReadVerdict>,
-    /// The states whose outputs fit the reader neither before nor after the apply.
+    /// The states whose outputs make the stack fail both before and after the upstream apply.
     pub misfits: BTreeMap<StateAddress, ReadVerdict>,
-    /// The reader's own outputs that get another shape because of the changes.
+    /// The downstream stack's own outputs that change shape as a result of the upstream changes.
     pub reshaped: BTreeSet<ArcStr>,
     pub limits: ExceededLimits,
 }
@@ -74,22 +78,23 @@ impl ReadVerdicts {
     }
 }
 
-/// The outputs that one run gives to the reader.
+/// Which version of the outputs the downstream stack sees in one run.
 #[derive(Clone, Copy)]
 enum OutputVersion<'a> {
     Next,
     Recorded,
-    /// Only the outputs that pass this test change.
+    /// Only the outputs that satisfy this predicate change.
     Only(&'a dyn Fn(&StateAddress, &ArcStr) -> bool),
-    /// All change, and nothing is known about this state.
+    /// This state's outputs are unknown, and all other states have their next outputs.
     Hiding(&'a StateAddress),
 }
 
 type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 
 impl NextOutputs {
-    /// Builds the outputs of an owner after its next apply. Only the outputs in `names` change,
-    /// because the failures of others would hide theirs.
+    /// Builds the outputs of `owner` after its next apply. Of the outputs in `changes.changed`,
+    /// only those in `names` take their new value, because failures caused by the others would mask
+    /// theirs.
     pub fn new(
         owner: &StackInput,
         changes: &OutputChanges,
@@ -111,10 +116,11 @@ impl NextOutputs {
                     changed.insert(name.clone(), (*change, old));
                     change.shape.and(new)
                 }
-                // The mocks of Terragrunt replace a state without any output.
+                // Keep the state empty if the apply removes every output, since Terragrunt then
+                // uses its mock outputs.
                 Some(_) if outputs.planned().next().is_none() => None,
                 Some(_) => Some(old),
-                // A state has no null outputs.
+                // Terraform doesn't store null outputs.
                 None if new.as_ref().is_some_and(Value::is_null) => None,
                 None => new.or(Some(old)),
             };
@@ -128,12 +134,12 @@ impl NextOutputs {
         }
     }
 
-    /// The object with all outputs of `state` after the apply.
+    /// Returns the `outputs` object of `state` after the apply.
     pub fn to_next_value(&self, state: &StateAddress) -> Value {
         self.to_value(state, OutputVersion::Next)
     }
 
-    /// The object with all outputs of `state`.
+    /// Returns the `outputs` object of `state` in the given version.
     fn to_value(&self, state: &StateAddress, version: OutputVersion) -> Value {
         if matches!(version, OutputVersion::Hiding(hidden) if hidden == state) {
             return Value::partial(Vec::new(), true);
@@ -157,9 +163,12 @@ impl NextOutputs {
 }
 
 impl OutputSimulation {
-    /// Evaluates the reader, and judges each changed output. A pipeline may override the defaults
-    /// of the reader's variables. They count if the recorded outputs fit them. Without that
-    /// evidence, a result that needs them is only a doubt.
+    /// Evaluates the downstream stack and returns a verdict for each changed output that may break
+    /// it.
+    ///
+    /// A pipeline may override the defaults of the stack's variables, so we only trust them if they
+    /// work with the recorded outputs. Without that evidence, a result that relies on a default
+    /// becomes `ReadVerdict::Unknown`.
     pub fn perform(&self, reader: &StackInput) -> ReadVerdicts {
         let find = |defaults| self.judge(&|version| self.run(reader, version, defaults));
         let mut verdicts = find(Defaults::Assumed);
@@ -204,7 +213,8 @@ impl OutputSimulation {
         verdicts
     }
 
-    /// Runs the reader with the next outputs, and tells the new failures from the old ones.
+    /// Evaluates the downstream stack with the next outputs, and separates new failures from those
+    /// that already occur with the recorded outputs.
     fn judge(&self, run: Run) -> ReadVerdicts {
         let mut after = run(OutputVersion::Next);
         let mut old = BTreeMap::new();
@@ -222,8 +232,8 @@ impl OutputSimulation {
         }
     }
 
-    /// Gives a verdict to each changed output that may break the reader. `new` has only the
-    /// failures that the recorded outputs do not cause.
+    /// Returns a verdict for each changed output that may break the downstream stack. `new`
+    /// contains only the failures that don't occur with the recorded outputs.
     fn judge_changes(
         &self,
         new: &Failures,
@@ -257,7 +267,8 @@ impl OutputSimulation {
         });
         let mut verdicts = BTreeMap::new();
         for (&((state, name), change), blame) in changes.iter().zip(blames) {
-            // The shape may be the old one. A warning or a vague gap would then never end.
+            // Without a recorded shape, the output may not have changed at all, so a warning or a
+            // vague "not checked" note would never go away.
             let is_unrecorded = change.shape == Some(ShapeChange::Unrecorded);
             let verdict = match blame
                 .failures
@@ -280,9 +291,12 @@ impl OutputSimulation {
         verdicts
     }
 
-    /// Finds the states whose outputs make the reader fail both before and after the apply. A
-    /// reader that is edited together with the owner fails with the recorded outputs anyway. So
-    /// only this search shows a mistake in that edit before the owner's apply.
+    /// Finds the states whose outputs make the downstream stack fail both before and after the
+    /// upstream apply.
+    ///
+    /// A downstream stack that is edited together with its upstream stack is expected to fail with
+    /// the recorded outputs. This search is therefore the only way to catch a mistake in that edit
+    /// before the upstream apply.
     fn blame_states(
         &self,
         old: &BTreeMap<FailingPart, Failure>,

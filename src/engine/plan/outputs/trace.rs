@@ -1,7 +1,9 @@
-//! The parts of a value that are the outputs of another state.
+//! Defines [`OutputTrace`], which records where another state's outputs are nested inside a value.
+//! This lets us recognize a reference to an output even after it has passed through locals and
+//! modules.
 //!
-//! For `{ net = data.terraform_remote_state.network.outputs }`, the *trace* says that the key `net`
-//! has all outputs of that state. So a later `.net.vpc_id` is a read of the output `vpc_id`.
+//! For `{ net = data.terraform_remote_state.network.outputs
+//! }`, the trace says that the key `net` holds all outputs of that state. A later `.net.vpc_id` is therefore a read of the output `vpc_id`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -13,17 +15,18 @@ use gantrycd_language::eval::{KeyLookup, Value};
 
 use crate::model::Uncertainty;
 
-/// Further alternatives are dropped. They only serve navigation, and can multiply.
+/// The maximum number of alternatives in a trace. They can multiply quickly and are only used for
+/// navigation, so the rest are dropped.
 const MAX_ALTERNATIVES: usize = 256;
 
-/// The object with all outputs of one state.
+/// The `outputs` object of one remote state.
 pub(super) struct RemoteOutputs {
     pub state: Arc<StateAddress>,
-    /// Whether `state` has `*` for unknown parts.
+    /// Whether `state` contains `*` for unknown parts.
     pub is_glob: bool,
-    /// The values that the reader gets for missing outputs. Null if there are none.
+    /// The data source's `defaults`, which substitute for missing outputs. Null if there are none.
     pub defaults: Value,
-    /// The reason why the data source may have no instance, or may read another state.
+    /// Why the data source may have no instances, or may read a different state.
     pub uncertainty: Option<Uncertainty>,
 }
 
@@ -33,24 +36,26 @@ impl RemoteOutputs {
     }
 }
 
-/// One output of a state, or all of them.
+/// One named output of a state, or all of its outputs if the name is `None`.
 pub(super) type OutputPart = (Arc<StateAddress>, Option<ArcStr>);
 pub(super) type OutputParts = BTreeSet<OutputPart>;
 
-/// The position of [`RemoteOutputs`] in a value. Cheap to clone.
+/// Describes where [`RemoteOutputs`] occur within a value. Cheap to clone.
 #[derive(Clone, Default)]
 pub(super) enum OutputTrace {
-    /// The value contains none, or they have escaped.
+    /// The value contains no `outputs` object, or we have stopped following it.
     #[default]
     Empty,
     Outputs(Rc<RemoteOutputs>),
-    /// Only in a rehearsal: a value whose keys, at any depth, may come from these outputs.
+    /// A value whose keys, at any depth, may come from these outputs. Only used during a
+    /// simulation.
     Derived(Rc<OutputParts>),
-    /// An object or a list. The keys of a list are its indexes.
+    /// An object, or a list whose indices serve as the keys.
     Collection(Rc<BTreeMap<Arc<str>, OutputTrace>>),
-    /// A collection with unknown keys. Each element may be this one.
+    /// A collection with unknown keys, in which any element may have this trace.
     Repeated(Rc<OutputTrace>),
-    /// One of these, or any other value. Never nested directly.
+    /// The value matches one of these traces, or none of them. Never directly contains another
+    /// `Uncertain`.
     Uncertain(Rc<[OutputTrace]>),
 }
 
@@ -93,7 +98,7 @@ impl OutputTrace {
         }
     }
 
-    /// The trace of a value that may also be `other`.
+    /// Returns the trace of a value that may be either `self` or `other`.
     pub(crate) fn or(self, other: Self) -> Self {
         if other.is_empty() {
             self
@@ -114,7 +119,8 @@ impl OutputTrace {
         }
     }
 
-    /// The outputs that the value may be, or may have as an attribute or an element.
+    /// Returns the `outputs` objects that the value may be, or may directly contain as an attribute
+    /// or element.
     pub(crate) fn contained_outputs(&self) -> Vec<Rc<RemoteOutputs>> {
         let elements = self.get(None);
         let traces = self.alternatives().iter().chain(elements.alternatives());
@@ -125,7 +131,7 @@ impl OutputTrace {
         outputs.collect()
     }
 
-    /// The outputs that decide whether the value has a key. `None` is any key.
+    /// Returns the outputs that determine whether the value has `key`. `None` stands for any key.
     pub(crate) fn own_parts(&self, key: Option<&str>) -> OutputParts {
         let mut parts = OutputParts::new();
         for trace in self.alternatives() {
@@ -140,13 +146,14 @@ impl OutputTrace {
         parts
     }
 
-    /// The outputs at any depth.
+    /// Returns the outputs that the value contains at any depth.
     pub(crate) fn all_parts(&self) -> OutputParts {
         let mut parts = OutputParts::new();
         let mut seen = BTreeSet::new();
         let mut pending: Vec<_> = self.alternatives().iter().collect();
         while let Some(trace) = pending.pop() {
-            // Each local can contain the one before it twice.
+            // Visit shared traces only once. If each local contains the previous one twice, the
+            // walk would otherwise be exponential.
             if !seen.insert(std::ptr::from_ref(trace)) {
                 continue;
             }
@@ -160,7 +167,7 @@ impl OutputTrace {
         parts
     }
 
-    /// The elements that a splat visits, each with its index if that is certain.
+    /// Returns the elements that a splat visits, each with its index if known.
     pub(crate) fn splat_elements(&self) -> Vec<(Option<Arc<str>>, OutputTrace)> {
         match self {
             Self::Collection(entries) if entries.contains_key("0") => entries
@@ -174,7 +181,7 @@ impl OutputTrace {
         }
     }
 
-    /// The attribute or element with a key. `None` is an unknown key.
+    /// Returns the trace of the attribute or element at `key`. `None` stands for an unknown key.
     pub(crate) fn get(&self, key: Option<&str>) -> OutputTrace {
         match (self, key) {
             (Self::Empty | Self::Outputs(_), _) => Self::Empty,

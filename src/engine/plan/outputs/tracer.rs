@@ -1,5 +1,5 @@
-//! Follows the outputs of other states through the names of a stack: data sources, locals,
-//! variables and module calls.
+//! Follows other states' outputs through a stack's data sources, locals, variables and module
+//! calls, in order to find out which outputs the stack depends on.
 //!
 //! ```hcl
 //! module "web" {
@@ -11,8 +11,10 @@
 //! resource "aws_subnet" "a" { vpc_id = var.network.vpc_id }
 //! ```
 //!
-//! The module names no remote state, but it fails without the output `vpc_id`. The *trace* of
-//! `var.network` says that its value is the outputs of that state.
+//! The module doesn't mention a remote state, yet it fails without the output `vpc_id`. We know
+//! this from the *trace* of `var.network`, which says that its value is that state's `outputs`
+//! object. The sibling modules `blocks` and `expressions` contain the code that walks the
+//! configuration.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -36,60 +38,65 @@ use super::OutputSimulation;
 use super::failures::Failures;
 use super::trace::{OutputTrace, RemoteOutputs};
 
-/// The variable for the current element of a splat. No variable of the user has this name.
+/// The name bound to the current element of a splat. It can't clash with a user's variable.
 pub(super) const SPLAT_ELEMENT: &str = "*";
 
-/// Finds the reads of outputs in one stack.
+/// Finds a stack's references to other states' outputs.
 pub(super) struct OutputTracer<'a> {
     pub stack: &'a StackContext,
     pub tree: &'a ModuleTree,
     pub evaluation: &'a Evaluation<'a>,
-    /// By module node: whether it or a module below it has an [`OutputSource`].
+    /// Whether each module node, or any of its descendants, contains an [`OutputSource`].
     pub contains_source: IndexVec<NodeId, bool>,
-    /// By module instance and reference, such as `local.network`.
+    /// Cached traces, keyed by module instance and a reference such as `local.network`.
     symbols: RefCell<FxHashMap<(InstanceId, String), OutputTrace>>,
     pub reads: RefCell<Vec<OutputRead>>,
     pub possible_reads: RefCell<BTreeSet<(PossibleRead, Location)>>,
-    /// The number of elements that loops have traced in the current block.
+    /// The number of loop elements traced so far in the current top-level block.
     pub iterations: Cell<usize>,
-    /// Grows whenever an expression selects a part of a traced value.
+    /// Incremented whenever an expression selects from a traced value or uses it as a whole.
     pub selections: Cell<usize>,
-    /// Whether it follows a data source whose address is only partly known.
+    /// Whether to follow data sources whose state address is only partly known.
     pub guesses_states: bool,
-    /// With a rehearsal, it visits all blocks and finds `failures` in place of reads.
+    /// If set, the tracer visits every block and collects `failures` instead of reads.
     pub simulation: Option<&'a OutputSimulation>,
     pub failures: RefCell<Failures>,
 }
 
-/// The meaning of a read at some position, from the weakest to the strongest.
+/// How a read is treated at some point in the configuration. Variants are ordered from weakest to
+/// strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ReadMode {
-    /// The result only tells whether the expression is worth tracing. All values count as unknown.
+    /// A quick pass that only determines whether the expression is worth tracing. All values are
+    /// treated as unknown.
     Trial,
-    /// Only the trace of the expression is needed.
+    /// Only the expression's trace is needed, so reads aren't recorded.
     Unrecorded,
     /// Terraform skips the expression, or tolerates its failure.
     Optional,
-    /// A failure fails the plan, unless the scope has a doubt.
+    /// An error in the expression fails the plan, though that isn't certain if the scope has an
+    /// `uncertainty`.
     Required,
 }
 
-/// The position of an expression in a stack.
+/// The context in which an expression is traced: its position in the stack, the variables in scope,
+/// and whether Terraform evaluates it.
 #[derive(Clone)]
 pub(super) struct TraceScope<'a> {
     pub instance: InstanceId,
     pub repetition: Repetition,
     pub file: &'a ConfigFile,
-    /// The top-level block, the innermost block in it, and the value of the argument.
+    /// The enclosing top-level block. `nested_keyword` names the innermost nested block, and
+    /// `argument` is the span of the enclosing argument's value.
     pub block: Option<&'a BlockRef>,
     pub nested_keyword: Option<&'a str>,
     pub argument: Option<Span>,
     pub mode: ReadMode,
-    /// The outermost reason why it is unknown whether Terraform evaluates the expression.
+    /// The outermost reason why we can't tell whether Terraform evaluates the expression.
     pub uncertainty: Option<Uncertainty>,
-    /// The variables of enclosing loops, the innermost last.
+    /// The variables of the enclosing loops, innermost last.
     pub values: Vec<ValueEntry>,
-    /// The traces of these variables, and of `each`.
+    /// The traces of the loop variables and of `each`.
     pub traces: Vec<(&'a str, OutputTrace)>,
 }
 
@@ -116,7 +123,8 @@ impl<'a> TraceScope<'a> {
         }
     }
 
-    /// The scope of a part whose reads are optional, unless Terraform certainly evaluates it.
+    /// Returns a scope whose reads are optional, unless `is_certain` says that Terraform definitely
+    /// evaluates them.
     pub(crate) fn branch(&self, is_certain: bool) -> Self {
         self.at_most(if is_certain {
             ReadMode::Required
@@ -125,8 +133,8 @@ impl<'a> TraceScope<'a> {
         })
     }
 
-    /// The scope of a part that Terraform evaluates only under a condition. An unknown condition
-    /// gives the scope a doubt.
+    /// Returns the scope for code that Terraform evaluates conditionally. If `is_evaluated` is
+    /// unknown, the scope is marked as uncertain.
     pub(crate) fn branch_on(&self, is_evaluated: Option<bool>) -> Self {
         match is_evaluated {
             Some(is_evaluated) => self.branch(is_evaluated),
@@ -155,7 +163,8 @@ impl<'a> TraceScope<'a> {
         self.find_variable(SPLAT_ELEMENT).is_some()
     }
 
-    /// The scope of one instance of a block, whose `for_each` has the trace `collection`.
+    /// Returns the scope for one instance of a block. `collection` is the trace of the block's
+    /// `for_each`.
     pub(crate) fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
         let mut scope = self.clone();
         let element = collection.get(key_text(&repetition).as_deref());
@@ -185,7 +194,8 @@ impl<'a> OutputTracer<'a> {
             possible_reads: RefCell::default(),
             iterations: Cell::new(0),
             selections: Cell::new(0),
-            // Without rows, nothing shows that the stack has ever read a state.
+            // Without resources in its own state, nothing shows that the stack has ever read
+            // another state.
             guesses_states: stack
                 .real_state()
                 .is_some_and(|state| !state.rows.is_empty()),
@@ -198,7 +208,7 @@ impl<'a> OutputTracer<'a> {
         &self.tree.nodes()[self.evaluation.module_node(instance)].module
     }
 
-    /// The module that a `module` block calls. `None` if it was not read, or is outdated.
+    /// Returns the module that a `module` block calls, or `None` if it wasn't read or is outdated.
     pub(crate) fn called_module(&self, call: &str, scope: &TraceScope) -> Option<&'a Module> {
         let node = &self.tree.nodes()[self
             .tree
@@ -210,8 +220,9 @@ impl<'a> OutputTracer<'a> {
         }
     }
 
-    /// Whether an unknown condition may skip the read of a missing output. A rehearsal knows which
-    /// outputs exist, so its condition is unknown for another reason.
+    /// Whether `condition` may guard against a missing output, for example with `can` or `try`.
+    /// This is false during a simulation, which knows which outputs exist, so that an unknown
+    /// condition must have another cause.
     pub(crate) fn may_guard(&self, condition: &Expression) -> bool {
         self.simulation.is_none() && condition.may_test_presence()
     }
@@ -225,13 +236,13 @@ impl<'a> OutputTracer<'a> {
             .evaluate_in_loop(position, scope.file, &scope.values, expression)
     }
 
-    /// The trace of a reference such as `["local", "network"]`.
+    /// Returns the trace of a reference such as `["local", "network"]`.
     pub(crate) fn trace_symbol(&self, instance: InstanceId, names: &[&str]) -> OutputTrace {
         let key = (instance, names.join("."));
         if let Some(known) = self.symbols.borrow().get(&key) {
             return known.clone();
         }
-        // A cycle ends at this entry.
+        // Insert an empty trace first, so that reference cycles terminate.
         self.symbols
             .borrow_mut()
             .insert(key.clone(), OutputTrace::Empty);
@@ -249,7 +260,8 @@ impl<'a> OutputTracer<'a> {
         trace
     }
 
-    /// The trace of an argument that cannot use `each` or `count`.
+    /// Returns the trace of an argument without recording its reads. `each` and `count` aren't
+    /// bound.
     pub(crate) fn trace_argument(
         &self,
         instance: InstanceId,
@@ -324,7 +336,8 @@ impl<'a> OutputTracer<'a> {
         }))
     }
 
-    /// The outputs that one instance of a data source reads. `None` if nothing locates its state.
+    /// Returns the outputs that one data source instance reads, or `None` if its state can't be
+    /// located.
     fn find_outputs(
         &self,
         source: OutputSource,
@@ -365,7 +378,7 @@ impl<'a> OutputTracer<'a> {
         })
     }
 
-    /// The trace of a reference to a block, from the traces of its instances.
+    /// Combines the traces of a block's instances into the trace of a reference to the whole block.
     fn trace_instances(
         &self,
         instance: InstanceId,
@@ -391,7 +404,7 @@ impl<'a> OutputTracer<'a> {
         }
     }
 
-    /// Whether a block has any instance. `None` if that is unknown.
+    /// Whether a block has any instances, or `None` if that is unknown.
     pub(crate) fn has_instances(&self, instance: InstanceId, block: &MergedBlock) -> Option<bool> {
         match self.evaluation.block_instances(instance, block) {
             BlockInstances::Known(known) => Some(!known.all.is_empty()),
@@ -399,8 +412,8 @@ impl<'a> OutputTracer<'a> {
         }
     }
 
-    /// The instances of a block. Without a certain instance it gets an unknown one, so that editors
-    /// can follow its references.
+    /// Returns a block's instances. If none are known, this returns a single unknown instance so
+    /// that editors can still follow the block's references.
     pub(crate) fn repetitions(&self, instance: InstanceId, block: &MergedBlock) -> Vec<Repetition> {
         match self.evaluation.block_instances(instance, block) {
             BlockInstances::Known(known) if !known.all.is_empty() => known.all.clone(),
@@ -417,7 +430,7 @@ pub(super) fn sources(module: &Module) -> impl Iterator<Item = OutputSource> {
 
 fn find_nodes_with_sources(tree: &ModuleTree) -> IndexVec<NodeId, bool> {
     let mut found = index_vec::index_vec![false; tree.nodes().len()];
-    // Called modules follow their caller.
+    // Child modules come after their caller, so iterating in reverse visits them first.
     for (at, node) in tree.nodes().iter_enumerated().rev() {
         found[at] =
             node.children().any(|child| found[child]) || sources(&node.module).next().is_some();
@@ -425,7 +438,8 @@ fn find_nodes_with_sources(tree: &ModuleTree) -> IndexVec<NodeId, bool> {
     found
 }
 
-/// Whether the type of a variable may fill in attributes that its input lacks.
+/// Whether a variable's type may fill in attributes that are missing from its input, through
+/// `optional`.
 fn may_add_attributes(variable: &MergedBlock) -> bool {
     !variable.is_complete()
         || variable
@@ -436,7 +450,7 @@ fn may_add_attributes(variable: &MergedBlock) -> bool {
 fn has_optional(constraint: &Expression) -> bool {
     match &constraint.kind {
         ExpressionKind::Call(call) if *call.name.text == *"optional" => true,
-        // JSON has the type in a string.
+        // In JSON, the type constraint is written as a string.
         ExpressionKind::Template(_) => constraint
             .literal()
             .is_none_or(|(text, _)| text.contains("optional")),

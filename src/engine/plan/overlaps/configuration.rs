@@ -1,13 +1,14 @@
-//! Evaluates the arguments that keys need, as far as they are certain.
+//! Evaluates the arguments that make up overlap keys, the hashes used to match conflicting
+//! resources across stacks.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```
 //!
-//! The *key* of the policy is a hash of its bucket, by which a second policy in another stack is
-//! found. So the reference must be resolved to `acme-logs`. That is slow, and is done only if the
-//! plain evaluation leaves the argument unknown.
+//! The policy's key is a hash of its bucket, which lets us find a second policy for that bucket in
+//! another stack. To compute it, the reference must be resolved to `acme-logs`. Resolving
+//! references to objects is slow, so we only do it if plain evaluation leaves the argument unknown.
 
 mod providers;
 
@@ -27,25 +28,29 @@ use crate::model::{Action, ResolvedRow, StackContext};
 
 use super::{OverlapRow, values};
 
-/// The evaluations of a stack, from the one that assumes least to the one that assumes most.
+/// Evaluates a stack's arguments for overlap keys. It holds several evaluations that make
+/// increasingly strong assumptions, and creates most of them on demand.
 pub(crate) struct StackConfiguration<'a> {
     stack: &'a StackContext,
-    /// The rows before any is added.
+    /// The stack's rows, before any are added for overlaps.
     rows: &'a IndexSlice<RowId, [ResolvedRow]>,
     pub(super) evaluations: &'a Evaluations<'a>,
-    /// Whether a data source may give a key its value.
+    /// Whether a key may take its value from a data source whose result can't be predicted.
     pub(super) has_questions: bool,
-    /// Whether the configuration may have a gantrycd tag.
+    /// Whether the configuration may contain a gantrycd tag.
     pub(super) mentions_gantrycd: bool,
-    /// Both evaluations again, with references to objects. Created when they are first needed.
+    /// The evaluations with and without variable defaults, extended to resolve references to
+    /// objects.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
-    /// An evaluation in which each data source without a predictable id gives a stand-in.
+    /// An evaluation in which each data source without a predictable ID returns a placeholder
+    /// derived from its query.
     questioning: OnceCell<Evaluation<'a>>,
-    /// The same with the addresses of objects, for each `AddressTime`.
+    /// The evaluations that track cluster and server addresses, one pair for each `AddressTime`.
     with_addresses: [OnceCell<[Evaluation<'a>; 2]>; 2],
-    /// The provider configuration that the state has for each address.
+    /// The provider configuration recorded in the state for each address.
     recorded_providers: OnceCell<FxHashMap<&'a Address, &'a str>>,
-    /// The lists of the block that was read last, if they are equal in all its instances.
+    /// Caches the lists of the most recently read block, if they are the same for all of its
+    /// instances.
     common_lists: RefCell<Vec<CommonList>>,
 }
 
@@ -95,8 +100,8 @@ impl<'a> StackConfiguration<'a> {
             .map(move |(id, row)| OverlapRow::new(stack, id, row))
     }
 
-    /// Evaluates an argument of an existing resource without the defaults of variables. Its state
-    /// is stronger evidence than a default.
+    /// Evaluates an argument of an existing resource without using variable defaults, because the
+    /// state is stronger evidence than a default.
     pub(super) fn certain_argument<'v>(
         &self,
         block: &MergedBlock,
@@ -111,8 +116,9 @@ impl<'a> StackConfiguration<'a> {
         read_attribute(evaluation, &resource, address, path)
     }
 
-    /// Evaluates an argument without the defaults of variables, and resolves its references to
-    /// objects. Returns `None` for a stand-in, which no state has.
+    /// Evaluates an argument without using variable defaults, resolving its references to objects.
+    /// Returns `None` if the result contains a placeholder, which can't match anything in the
+    /// state.
     pub(super) fn resolved_argument<'v>(
         &self,
         address: &Address,
@@ -129,8 +135,8 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// The entries that a resource lists. `None` if it does not own the list, or if they are
-    /// unknown.
+    /// Returns the entries that a resource declares in the list described by `rule`. Returns `None`
+    /// if the resource doesn't own the list or may ignore changes to it, or if the list is unknown.
     pub(super) fn list(
         &self,
         block: &MergedBlock,
@@ -188,7 +194,7 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// Runs `evaluate` with as few assumptions as possible. It resolves references to objects only
+    /// Runs `evaluate` with as few assumptions as possible. References to objects are only resolved
     /// if the plain result is incomplete.
     fn prove<T: PartialEq>(
         &self,
@@ -222,14 +228,15 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// The recorded attributes of the objects that stay, by which references are resolved.
+    /// Returns the attributes in the state for the objects that survive the next apply. They are
+    /// used to resolve references.
     pub(crate) fn lasting_objects(&self) -> LastingObjects<'a> {
         let rows = self.stack.records().zip(self.rows);
         let lasting = rows.filter(|(record, row)| {
             let address = &record.row.address;
             let stays = match address.mode {
                 Mode::Managed => matches!(row.change.action, Action::Keep | Action::Update),
-                // A real plan has just read its data sources.
+                // The data sources in a saved plan have just been read.
                 Mode::Data => row.has_certain_lookup() || self.stack.plan.is_some(),
             };
             stays && OverlapType::find(&address.resource_type).is_some()
@@ -239,7 +246,8 @@ impl<'a> StackConfiguration<'a> {
         self.add_unedited_reads(Rc::new(objects.collect()))
     }
 
-    /// Adds the data sources whose arguments are the recorded ones. These can refer to `objects`.
+    /// Adds the data sources whose arguments still match the state. Those arguments may refer to
+    /// `objects`.
     fn add_unedited_reads(&self, mut objects: LastingObjects<'a>) -> LastingObjects<'a> {
         let evaluation = LazyCell::new({
             let objects = objects.clone();
@@ -259,8 +267,9 @@ impl<'a> StackConfiguration<'a> {
         objects
     }
 
-    /// An argument that has the result of a data source, with the question in place of that result.
-    /// `None` for any other argument.
+    /// Evaluates an argument that depends on a data source, substituting a placeholder derived from
+    /// the data source's query for its result. Returns `None` if no such placeholder appears in the
+    /// value.
     pub(super) fn argument_with_questions<'v>(
         &self,
         block: &MergedBlock,
@@ -290,7 +299,7 @@ fn read_argument<'v>(evaluation: &Evaluation, address: &Address, path: &str) -> 
     }
 }
 
-/// An argument, or an attribute that the provider derives from arguments.
+/// Reads an argument, or an attribute that the provider derives from arguments.
 pub(super) fn read_attribute<'v>(
     evaluation: &Evaluation,
     resource: &BlockInstance,

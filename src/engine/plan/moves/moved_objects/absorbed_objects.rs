@@ -1,4 +1,5 @@
-//! Pairs the resources of a deleted stack that has no state with those of another stack.
+//! Pairs the resources of a deleted stack with those of the stack that absorbs it, when no state is
+//! available for the deleted one.
 //!
 //! ```hcl
 //! # The change deletes the stack ci, which had this block.
@@ -8,8 +9,9 @@
 //! resource "aws_iam_role" "runner" { name = "prod-runner" }
 //! ```
 //!
-//! No state shows the old role, so both configurations are evaluated. If `local.env` was `prod`,
-//! the blocks have one object, and `platform` needs an `import` block.
+//! Since there is no state to read the old role from, we evaluate both configurations. If
+//! `local.env` was `prod`, the two blocks describe the same object, and `platform` needs an
+//! `import` block.
 
 use crate::moves::deployment::KnownTexts;
 use gantrycd_identity::mention::OwnName;
@@ -26,19 +28,19 @@ use super::instances::have_same_kinds_of_keys;
 use super::list_new_resources;
 use super::loss::needs_import;
 
-/// A resource of a deleted stack, and a new resource that may have its object.
+/// A resource in a deleted stack, paired with a new resource that may describe the same object.
 pub struct AbsorbedObject {
     pub old_address: Address,
     pub new_address: Address,
-    /// Whether both give their object the same name.
+    /// Whether both resources give the object the same distinctive name.
     pub is_named: bool,
     pub is_same_place: bool,
-    /// Whether the new resource needs an `import` block, and has none.
+    /// Whether the new resource needs an `import` block but doesn't have one.
     pub lacks_import: bool,
 }
 
-/// Pairs the resources in the pasted blocks. It leaves out those whose names, accounts or regions
-/// are known to differ.
+/// Pairs the resources in the `pasted` blocks, skipping those whose names, accounts or regions are
+/// known to differ.
 pub fn absorbed_objects(old: &Stack, new: &Stack, pasted: &[PastedBlock]) -> Vec<AbsorbedObject> {
     let found = with_evaluations(old, |old| {
         with_evaluations(new, |own| pair_resources(old, own, new, pasted))
@@ -85,7 +87,8 @@ fn pair_resources(
                 }));
             }
         }
-        // If a call gives its table another name, the key beside that table is a new one too.
+        // If a module call gives its table a different name, the key next to that table is a new
+        // object too.
         if !has_other_name || objects.iter().any(|object| object.is_named) {
             found.append(&mut objects);
         }
@@ -93,7 +96,8 @@ fn pair_resources(
     found
 }
 
-/// The place and the names of an object. `None` if the stack certainly has no such resource.
+/// Returns the place (account and region) and names of the object at `address`, or `None` if the
+/// stack doesn't declare that resource.
 fn describe(
     evaluations: &Evaluations,
     guesses: &Guesses,
@@ -105,7 +109,8 @@ fn describe(
         return Some((evaluations.find_default_place(provider), Vec::new()));
     };
     if evaluations.presence_with_defaults(address, id) == Some(false) {
-        // The paste may have turned `count` into `for_each`. Otherwise, the key is a new one.
+        // The pasted block may have switched from `count` to `for_each`. If the kinds of keys are
+        // unchanged, the instance really doesn't exist.
         let instances = evaluations.instances(id);
         let (Instance::Known(other) | Instance::Any(other, _)) = instances.first()?;
         if have_same_kinds_of_keys(other, address) {

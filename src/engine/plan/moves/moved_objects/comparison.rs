@@ -1,4 +1,5 @@
-//! Decides whether one new resource can be one object of another stack.
+//! Decides whether a particular new resource could be an object that is leaving another stack, and
+//! rates the evidence.
 //!
 //! ```hcl
 //! # app destroys the queue "jobs" in eu-west-1. The stack worker gets its block:
@@ -6,8 +7,8 @@
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! The address and the name fit, but a queue in another region is another object. Another account,
-//! realm or id also speaks against a move.
+//! The address and name match, but a queue in another region is a different object. A different
+//! account, realm or ID is also evidence against a move.
 
 use std::sync::Arc;
 
@@ -38,9 +39,9 @@ use crate::predict::{
 };
 
 impl MoveSearch<'_, '_, '_> {
-    /// Describes the move of a row to a new resource, with its evidence. `fingerprint` is the hash of an
-    /// id, a name or an address that both have. Returns `None` if the new resource certainly is
-    /// another object.
+    /// Describes the move of `row` to the new resource at `address`, or returns `None` if that is
+    /// certainly a different object. `fingerprint` is the hash of an ID, name or address that both
+    /// share.
     pub(super) fn compare(
         &self,
         row: RowId,
@@ -83,8 +84,9 @@ impl MoveSearch<'_, '_, '_> {
                 }
             }
         };
-        // An ignore comment says that this is another object, as on a second emulator. Elsewhere,
-        // it must not hide that the old stack destroys its own.
+        // An ignore comment declares this to be a different object, for example on a second
+        // emulator. Without an emulator, the comment must not hide that the old stack destroys its
+        // object.
         let is_other_object = self.new.is_ignored(new_block)
             && (self.new.uses_emulator || self.old.rows[row].change.action == Action::Forget);
         if !has_id && placement.contains(&PlacementMatch::Unlikely) || is_other_object {
@@ -96,7 +98,7 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    /// Describes a row and a new resource as one object. [`Self::add_harm`] completes it.
+    /// Builds the `MovedObject` for a pair. [`Self::add_harm`] fills in the remaining fields later.
     pub(super) fn describe_pair(
         &self,
         row: RowId,
@@ -124,7 +126,8 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// Adds the results that do not decide whether a row and a resource are a pair.
+    /// Adds the details that don't affect pairing: what could be lost, the risks of importing, and
+    /// whether the import forces replacement.
     pub(super) fn add_harm(&self, mut object: MovedObject) -> MovedObject {
         let evaluations = self.new_evaluations;
         let address = &object.new_address;
@@ -150,8 +153,9 @@ impl MoveSearch<'_, '_, '_> {
         object
     }
 
-    /// Whether the new block can stand for the object, whatever name it gives: it ignores its name,
-    /// or is only known in the workspace `default`.
+    /// Whether the new block could manage the object regardless of its configured name. This is the
+    /// case if `ignore_changes` may cover the name, or if the stack depends on its workspace name
+    /// and we can only evaluate it for `default`.
     fn is_name_open(&self, recorded: &StateRow, address: &Address) -> bool {
         if self.new.awaits_workspace_of(self.old) {
             return true;
@@ -166,7 +170,7 @@ impl MoveSearch<'_, '_, '_> {
                 .all(|it| self.new.resource(id).may_ignore_path(it.argument))
     }
 
-    /// Whether the servers or the ids of an old and a new row are known, and differ.
+    /// Whether the old and new resource instances are known to have different servers or IDs.
     fn has_different_id(&self, row: RowId, new_row: Option<RowId>) -> bool {
         let Some(new_row) = new_row else {
             return false;
@@ -180,13 +184,15 @@ impl MoveSearch<'_, '_, '_> {
             return true;
         }
         let new = &self.new.rows[new_row];
-        // If an import contradicts its own block, its id may be a typo. The block then decides.
+        // If an import contradicts its own resource block, its ID may be a typo, so let the block
+        // decide.
         let import = self.new.imports.by_address.get(&new.address);
         if import.is_some_and(|it| it.replacement.is_some()) {
             return false;
         }
         if let Some((short_id, record)) = new.extras.short_id.zip(self.old.record(row)) {
-            // An assumed row has no generated id.
+            // Assumed state is derived from the base revision's configuration, so it lacks
+            // generated IDs.
             return self.old.assumed.is_none() && record.row.own_ids().all(|id| id != short_id);
         }
         let claims = self.old.rows[row]
@@ -200,8 +206,8 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    /// Whether the new resource is in another realm, or has another slot or parent. A slot is a
-    /// name or a setting that only one resource can have, such as the policy of a bucket.
+    /// Whether the new resource has a different realm, slot or parent than the old one. A slot is a
+    /// name or setting that only one resource can own, such as a bucket's policy.
     fn has_other_keys(&self, row: RowId, new_row: Option<RowId>) -> bool {
         let realm = self.old.rows[row]
             .recorded_claim()
@@ -240,13 +246,14 @@ impl MoveSearch<'_, '_, '_> {
             PlacementPart::Account => row.object_scope(),
             _ => behavior.recorded_placement(row, part),
         };
-        // A project is its own scope, whichever one its provider has.
+        // A project is its own scope, regardless of the provider's project.
         if ResourceType::find(&address.resource_type).is_scope {
             return PlacementMatch::Same;
         }
         let (old, mismatch) = match recorded.filter(|text| !has_placeholder(text)) {
             Some(text) => (Some(text.into()), PlacementMatch::Different),
-            // The old block is gone, and has probably set the same value.
+            // The new block sets its own account. The old block is gone, but probably set the same
+            // one.
             None if own_placement(self.new_evaluations, address, part).is_some()
                 && part == PlacementPart::Account =>
             {
@@ -261,7 +268,7 @@ impl MoveSearch<'_, '_, '_> {
         };
         match old.zip(find_placement(self.new_evaluations, address, part)) {
             Some((old, new)) if old == new => PlacementMatch::Same,
-            // A label may stand for any id.
+            // A scope label could stand for any ID, so it can't be compared with a real one.
             Some((old, new)) if has_placeholder(&old) == has_placeholder(&new) => mismatch,
             _ => PlacementMatch::Unknown,
         }
@@ -296,7 +303,7 @@ impl MoveSearch<'_, '_, '_> {
     }
 }
 
-/// The slots and parents of a row whose keys have no stand-in.
+/// Returns the slots and parents of a resource instance whose keys contain no placeholder.
 fn known_keys(stack: &Stack, row: RowId) -> impl Iterator<Item = &OverlapUse> {
     overlap_uses_of_row(&stack.overlap_uses, row)
         .iter()
@@ -308,7 +315,8 @@ fn known_keys(stack: &Stack, row: RowId) -> impl Iterator<Item = &OverlapUse> {
         })
 }
 
-/// The result of creating a row whose id or slot is taken. `None` if it is unknown.
+/// Returns what happens when a resource is created although its ID or slot is already taken, or
+/// `None` if that is unknown.
 fn find_conflict(stack: &Stack, row: RowId) -> Option<OnConflict> {
     stack.rows[row].change.on_conflict.or_else(|| {
         let mut uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
@@ -321,7 +329,7 @@ fn find_conflict(stack: &Stack, row: RowId) -> Option<OnConflict> {
     })
 }
 
-/// An argument that the table of replacements shows as changed, against the old state.
+/// Finds an argument that differs from the old state and is known to force replacement.
 fn find_replacing_argument(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -364,7 +372,8 @@ fn find_import_id(
     })
 }
 
-/// The region that the import id of a block must name, because its provider has another one.
+/// Returns the region that must be appended to the import ID, because the block overrides its
+/// provider's region.
 fn find_import_region(evaluations: &Evaluations, address: &Address) -> Option<Arc<str>> {
     let region = own_placement(evaluations, address, PlacementPart::Region)?;
     let provider = evaluations.without_defaults.provider_at(address)?;

@@ -1,4 +1,5 @@
-//! Pairs the instances of an old block with those of a new one, also if `count` became `for_each`.
+//! Pairs the instances of a block that moved to another stack with their new counterparts, even if
+//! `count` was changed to `for_each`.
 //!
 //! ```hcl
 //! # In the old stack, the block had `count = 2`.
@@ -8,8 +9,8 @@
 //! }
 //! ```
 //!
-//! `data[0]` becomes `data["0"]`. With the keys `a` and `b`, either volume would fit either key.
-//! Such a pair is only a guess, so the fix writes no import for it.
+//! Here `data[0]` becomes `data["0"]`. If the keys were `a` and `b`, either volume would match
+//! either key. Such a pair is only a guess, so the fix doesn't write an `import` block for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
@@ -25,9 +26,11 @@ use super::MoveSearch;
 use super::loss::find_loss;
 
 impl MoveSearch<'_, '_, '_> {
-    /// Pairs rows with the instances of their new blocks: by their keys, or else by a guess.
-    /// `targets` has each row with an address of its new block. Returns the rows for which
-    /// `compare` refutes the instance with their keys.
+    /// Pairs old resource instances with the instances of their new blocks, by key if possible and
+    /// otherwise by guessing.
+    ///
+    /// `targets` lists each old instance with an address in its new block. Returns the old
+    /// instances for which `compare` rejects the new instance with the same keys.
     pub(super) fn pair_instances(
         &mut self,
         targets: &[(RowId, Address)],
@@ -82,7 +85,7 @@ impl MoveSearch<'_, '_, '_> {
             .count();
         let is_ambiguous = rows.len() > 1 || free_count > 1;
         for &row in rows {
-            // Within one kind of repetition, another key stands for another object.
+            // If the kinds of keys are unchanged, a different key means a different object.
             let old = self.old.rows[row].planned_address();
             let free = instances.iter().filter(|it| self.free.contains_key(it));
             let mut candidates = free.filter(|new| !have_same_kinds_of_keys(old, new));
@@ -98,7 +101,7 @@ impl MoveSearch<'_, '_, '_> {
                 continue;
             };
             if is_ambiguous {
-                // A guess stops the fix, so only a loss is worth it.
+                // A guessed pair blocks the fix, so only record it if something could be lost.
                 if find_loss(self.new_evaluations, &object.new_address).is_none() {
                     continue;
                 }
@@ -109,13 +112,13 @@ impl MoveSearch<'_, '_, '_> {
     }
 }
 
-/// The keys of the module calls above a resource, and its own.
+/// Returns the instance keys of a resource's enclosing module calls, followed by its own key.
 fn list_keys(address: &Address) -> impl Iterator<Item = &InstanceKey> {
     let calls = address.module.steps().iter().map(|(_, key)| key);
     calls.chain([&address.key]).flatten()
 }
 
-/// Lists the keys of an address as texts, so that `[0]` and `["0"]` are equal.
+/// Converts the instance keys in an address to strings, so that `[0]` and `["0"]` compare equal.
 fn spell_keys(address: &Address) -> Vec<String> {
     let spell = |key: &InstanceKey| match key {
         InstanceKey::Index(index) => index.to_string(),

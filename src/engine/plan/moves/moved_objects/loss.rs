@@ -1,4 +1,4 @@
-//! Decides whether a new object lacks something that the old one has.
+//! Determines what is lost if a moved object is destroyed and recreated instead of imported.
 //!
 //! ```hcl
 //! resource "aws_ssm_parameter" "token" {
@@ -8,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The real token was set by hand, so a move that creates the parameter again loses it. Other types
-//! lose their data, their messages or their credentials.
+//! Here the real token was set by hand, so recreating the parameter loses it. Other resource types
+//! lose their data, messages or credentials.
 
 use gantrycd_identity::mention::has_objects;
 use gantrycd_identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
@@ -18,11 +18,11 @@ use crate::evaluation::Evaluations;
 use crate::moves::moved_object::Loss;
 use crate::predict::on_conflict;
 
-/// The ending of the arguments whose value is in no state.
+/// The suffix of write-only arguments, whose values aren't stored in the state.
 const WRITE_ONLY_ENDING: &str = "_wo";
 
-/// Finds the part of an object that is lost if it is created again. Returns `None` if the block at
-/// the address describes its whole object.
+/// Finds what is lost if the object at `address` is recreated. Returns `None` if its block
+/// describes the object completely.
 pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<Loss> {
     let known = ResourceType::find(&address.resource_type);
     if known.is_irreplaceable() {
@@ -40,15 +40,15 @@ pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<
     (has_objects(&address.resource_type) && !known.loses_nothing()).then_some(Loss::Unknown)
 }
 
-/// Whether a new resource gets an existing object intact only through an import. The creation of a
-/// topic takes it over.
+/// Whether a new resource needs an import to take over an existing object intact. Some don't:
+/// creating a topic simply adopts the existing one.
 pub(super) fn needs_import(evaluations: &Evaluations, address: &Address) -> bool {
     let adopts = on_conflict(evaluations, address).is_some_and(|it| it != OnConflict::Fails);
     !adopts || find_outside_value(evaluations, address).is_some()
 }
 
-/// An argument whose value a person or another program may set, because Terraform does not
-/// compare it.
+/// Finds an ignored or write-only argument, other than tags. Terraform doesn't compare these, so a
+/// person or another program may have set the real value.
 fn find_outside_value(evaluations: &Evaluations, address: &Address) -> Option<Box<str>> {
     let resource = evaluations.with_defaults.resource_at(address)?;
     let tags = TagScheme::for_type(&address.resource_type);

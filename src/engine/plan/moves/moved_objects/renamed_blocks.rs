@@ -1,4 +1,5 @@
-//! Pairs the objects whose block has another label in the new stack, or gives them another name.
+//! Pairs objects that move to another stack when their block was also renamed, or gives the object
+//! a different name there.
 //!
 //! ```hcl
 //! # app: the user deletes this block.
@@ -8,8 +9,8 @@
 //! resource "aws_vpc" "shared" { cidr_block = "10.8.0.0/16" }
 //! ```
 //!
-//! Neither an id nor an address links the two. A rare value does, such as this range, or the equal
-//! text of the block in an older revision.
+//! These blocks share neither an ID nor an address. We can still match them by a rare value such as
+//! the CIDR range, or because the base revision contains a block with the same text.
 
 use std::collections::BTreeMap;
 
@@ -24,11 +25,14 @@ use super::MoveSearch;
 use super::loss::find_loss;
 
 impl MoveSearch<'_, '_, '_> {
-    /// Pairs the resources in the blocks that an older revision shows as cut and pasted. Returns
-    /// the rows whose block gives another object in the new stack. `pasted` has the likest blocks
-    /// first.
+    /// Pairs the resources in blocks that were cut and pasted since the base revision. `pasted`
+    /// must list the most similar blocks first.
+    ///
+    /// Returns the old resource instances whose pasted block describes a different object in the
+    /// new stack.
     pub(super) fn pair_pasted_blocks(&mut self, pasted: &[PastedBlock]) -> Vec<RowId> {
-        // Most rows are paired by now, and a split can have thousands of blocks.
+        // Compute this list once: most resources are already paired, and splitting a stack can move
+        // thousands of blocks.
         let unpaired = self.unpaired_rows();
         let mut refuted = Vec::new();
         for block in pasted {
@@ -57,8 +61,8 @@ impl MoveSearch<'_, '_, '_> {
         refuted
     }
 
-    /// Weakens the pairs in a block that only their address supports. Labels such as `this` are too
-    /// common to outweigh another description.
+    /// Downgrades the pairs in `block` that are supported only by their address. Resource names
+    /// such as `this` are too common to outweigh a different description.
     fn weaken_address_matches_in(&mut self, block: &PastedBlock) {
         for object in self.found.values_mut() {
             if object.evidence == MoveEvidence::Address && block.declares(&object.new_address) {
@@ -83,8 +87,8 @@ impl MoveSearch<'_, '_, '_> {
         if let Some(object) = self.compare(row, address, None) {
             return Some(MovedObject { evidence, ..object });
         }
-        // The same text gives another object, as beside another `local.prefix`. That is no move to
-        // finish, but the user may not expect to lose the data.
+        // The same text produces a different object here, for example because `local.prefix`
+        // differs. That isn't a move we can complete, but the user may not expect to lose the data.
         if similarity != BlockSimilarity::Same || find_loss(self.new_evaluations, address).is_none()
         {
             return None;
@@ -92,7 +96,7 @@ impl MoveSearch<'_, '_, '_> {
         let recorded = &self.old.record(row)?.row;
         let scope = self.compare_placement(recorded, address, PlacementPart::Account);
         if scope >= PlacementMatch::Unlikely {
-            // One change can take a block from one environment, and add it to another.
+            // A single change can remove a block from one environment and add it to another.
             return None;
         }
         Some(MovedObject {
@@ -101,9 +105,8 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    /// Pairs the resources that have a value which few objects share: the name, the prefix of the
-    /// name, or a range of addresses. The state has too few of the other values to tell objects
-    /// apart.
+    /// Pairs resources by a value that few objects share, such as a name, a name prefix or a CIDR
+    /// range. We keep too few other values from the state to tell objects apart.
     pub(super) fn pair_by_values(&mut self) {
         let rows = self.unpaired_rows();
         for (row, address, similarity) in self.pair_by_type(rows, |it| it.is_distinct()) {
@@ -121,7 +124,7 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// Pairs the remaining parts of the moved objects.
+    /// Pairs the remaining destroyed resources that the moved objects need, such as their settings.
     pub(super) fn pair_renamed_settings(&mut self) {
         let parts = (self.old).destroyed_parts(&self.found.keys().copied().collect());
         for (row, address, _) in self.pair_by_type(parts, |_| true) {
@@ -129,7 +132,8 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// Pairs each row with the free resource of its type that fits it better than all others do.
+    /// Pairs each of `rows` with the unpaired new resource of the same type that matches it best,
+    /// unless there is a tie.
     fn pair_by_type(
         &self,
         rows: impl IntoIterator<Item = RowId>,
