@@ -1,9 +1,12 @@
-//! Which stacks use this object, key or state? Joins the facts of all stacks.
+//! Indexes what all stacks manage and read, so that cross-stack checks can ask "who else uses
+//! this?" without scanning every stack.
 //!
-//! For the ARN of a bucket, the index has the resources and data sources of all stacks that use it.
-//! For the address of a state, it has the stacks that write or read that state.
+//! Given a bucket's ARN, the [`ClaimIndex`] returns the resources and data sources that use it.
+//! Given a state address, it returns the stacks that write or read that state. Its input is one
+//! `StackFacts` summary per stack, and its results refer to *rows* (resource instances). A *claim*
+//! is a row that manages an object with a known identity.
 //!
-//! Cloning the index is cheap, so each snapshot has its own.
+//! The index is built from persistent collections, so each snapshot can cheaply keep its own copy.
 
 pub(crate) mod facts;
 pub(crate) mod losses;
@@ -35,23 +38,28 @@ use crate::index::state_owners::StateUsers;
 use crate::index::table::{ClaimEntry, ClaimTable};
 use crate::model::{Conflict, Duplicate, Families, ObjectKey, StackDependency};
 
-/// The facts of all stacks, and the duplicates and dependencies between them.
+/// The facts of all stacks, lookup tables over them, and the duplicates, overlaps and dependencies
+/// derived from them.
 #[derive(Clone, Default, Debug)]
 pub struct ClaimIndex {
     pub(crate) stacks: GenericHashMap<StackId, Arc<StackFacts>, FxBuildHasher, DefaultSharedPtr>,
+    /// The resource instances that manage or read each object, keyed by a hash of its identity.
     pub(super) entries: ClaimTable,
-    /// Like `entries`, for the keys of slots, lists and parents.
+    /// The resource instances that use each overlap key, which identifies a slot (such as a unique
+    /// name), a list (such as a table's routes) or a parent (such as a DNS zone).
     pub(super) key_entries: ClaimTable,
-    /// Like `entries`, for the ids that rows mention or lose.
+    /// The IDs and names that appear in attributes, and those that cease to exist with the next
+    /// apply.
     pub(super) id_entries: ClaimTable,
     pub(super) pointing_mentions: TypedMentions,
-    /// Like `entries`, for the names that rows own.
+    /// The resource instances whose object has a given name.
     pub(super) name_entries: ClaimTable,
-    /// Like `entries`, for the objects that blocks ask for without a row.
+    /// The objects requested by new or edited data sources and by `ephemeral` blocks.
     pub(super) read_entries: ClaimTable,
-    /// The stacks with a row that loses ids.
+    /// The stacks whose next apply makes some ID or name cease to exist.
     pub(super) losing_stacks: OrdSet<StackId>,
-    /// Like `entries`, for the ids that searches have found, and for their possible owners.
+    /// The IDs that data source lookups have returned, and the resource instances that may own
+    /// them.
     pub(super) search_entries: ClaimTable,
     pub(super) searched_stacks: SearchedStacks,
     pub(super) stacks_with_short_ids: OrdSet<StackId>,
@@ -61,15 +69,17 @@ pub struct ClaimIndex {
     pub(super) families: Families,
     /// The objects that an apply destroys, replaces or renames.
     pub removed_objects: OrdSet<ObjectKey>,
-    /// The duplicates and the removed objects that each stack uses.
+    /// For each stack, the duplicated or removed objects it uses. Editing the stack can affect the
+    /// findings about these objects.
     pub(super) watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
-    /// By the stack of the reader, sorted by address.
+    /// The dependencies of each downstream stack.
     pub(super) dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
-    /// Whether it can also have stacks of other repositories. See [`Self::compares`].
+    /// Whether this index may also contain stacks from other repositories. See [`Self::compares`].
     pub(super) is_between_repositories: bool,
 }
 
-/// The facts of one stack before and after an update. `None` if the stack is new or gone.
+/// One stack's facts before and after an update. `old` is `None` for a new stack, and `new` is
+/// `None` for a removed one.
 pub(super) struct FactsChange {
     pub(super) stack: StackId,
     pub(super) old: Option<Arc<StackFacts>>,
@@ -77,7 +87,7 @@ pub(super) struct FactsChange {
 }
 
 impl FactsChange {
-    /// Adds the stack to a set if its new facts belong there, and otherwise removes it.
+    /// Adds the stack to `set` if its new facts satisfy `belongs`, and removes it otherwise.
     pub(super) fn update_set(&self, set: &mut OrdSet<StackId>, belongs: fn(&StackFacts) -> bool) {
         if self.new.as_deref().is_some_and(belongs) {
             set.insert(self.stack);
@@ -101,7 +111,7 @@ impl ClaimIndex {
         self.stacks.get(&stack).cloned()
     }
 
-    /// A copy to which the stacks of other repositories can be added.
+    /// Returns a copy of the index to which stacks from other repositories can be added.
     pub fn for_other_repositories(&self) -> Self {
         Self {
             is_between_repositories: true,
@@ -109,8 +119,9 @@ impl ClaimIndex {
         }
     }
 
-    /// Whether this index reports the harm between two stacks. The index with other repositories
-    /// leaves the harm within the workspace to the index without them.
+    /// Whether this index is responsible for conflicts between two stacks. The cross-repository
+    /// index only compares a local stack with one from another repository, since the regular index
+    /// already covers the workspace.
     pub fn compares(&self, a: StackId, b: StackId) -> bool {
         !self.is_between_repositories || a.is_elsewhere() != b.is_elsewhere()
     }
@@ -119,18 +130,20 @@ impl ClaimIndex {
         self.stacks.contains_key(&stack)
     }
 
-    /// All dependencies, sorted by reader.
+    /// Returns all dependencies, grouped by downstream stack.
     pub fn dependencies(&self) -> impl Iterator<Item = &StackDependency> {
         self.dependencies.values().flat_map(|it| &**it)
     }
 
-    /// The dependencies of one stack, sorted by reader.
+    /// Returns one stack's dependencies, sorted by data source address, with those declared in
+    /// Terragrunt last.
     pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.dependencies.get(&stack).map_or(&[], |it| it)
     }
 }
 
-/// Caches the mentions of a common name that fit a resource type. Snapshots share them until a mention changes.
+/// Caches which mentions of a common name could refer to a given resource type. Snapshots share the
+/// cache until a mention changes.
 pub(crate) type TypedMentions = Arc<DashMap<(IdHash, TypeWords), Arc<[ClaimEntry]>, FxBuildHasher>>;
 
 pub(crate) type OptionalFacts = Option<Arc<StackFacts>>;

@@ -1,4 +1,4 @@
-//! Do two stacks manage the same object, or the same part of it?
+//! Detects stacks that manage the same object, or the same part of one.
 //!
 //! ```hcl
 //! # a
@@ -8,7 +8,10 @@
 //! resource "aws_sqs_queue" "work" { name = "jobs" }
 //! ```
 //!
-//! Each apply overwrites the settings of the other stack, and either one can destroy the queue.
+//! Each apply overwrites the other stack's settings, and either stack can destroy the queue.
+//!
+//! Resources with the same identity, as above, are *duplicates*. Different resources that still
+//! interfere with each other, such as a DNS zone and a record in it, are *overlaps*.
 
 pub(crate) mod duplicates;
 pub(crate) mod families;

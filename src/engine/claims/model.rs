@@ -1,7 +1,8 @@
-//! What does a search between stacks return?
+//! The types that describe the results of comparing stacks.
 //!
-//! If `a` destroys a bucket that `b` reads, the result is one `Conflict`. Its cause is the resource
-//! of `a`, its `AffectedConsumer` is the data source of `b`, and its `Harm` is that the reader breaks.
+//! The central one is `Conflict`. If stack `a` destroys a bucket that stack `b` reads, the resource
+//! in `a` is the cause, the data source in `b` is the `AffectedConsumer`, and the effect is
+//! `Harm::Breaks`.
 
 mod confidence;
 mod conflict;

@@ -1,4 +1,4 @@
-//! Which stacks can only be applied safely after another stack?
+//! Finds the stacks that can only be applied safely after another stack.
 //!
 //! ```hcl
 //! # network: this output is new, so the state lacks it.
@@ -8,11 +8,12 @@
 //! locals { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! Stacks also wait for each other at an object, a slot (a unique name or a setting), a list (such
-//! as the routes of a table) or a parent (such as a DNS zone).
+//! Stacks may also have to wait for each other over an object, a *slot* (a unique name or setting),
+//! a *list* (a table's routes) or a *parent* (a DNS zone) and its *contents*.
 //!
-//! The causes of these conflicts must wait for the victims, so `app` is the cause here. That order
-//! harms no other stack.
+//! Each constraint is returned as a `Conflict` whose *cause* is the waiting stack or *row*
+//! (resource instance), here `app`. Its *consumers* are the ones to apply first. Nothing breaks as
+//! long as that order is followed.
 
 use std::collections::BTreeSet;
 
@@ -32,15 +33,15 @@ use crate::model::{
 };
 
 impl Conflict {
-    /// The stack of the first cause, with the stack of each victim.
+    /// Pairs the first cause's stack with each consumer's stack.
     pub fn stack_pairs(&self) -> impl Iterator<Item = (StackId, StackId)> {
         self.consumers
             .iter()
             .map(|consumer| (self.causes[0].stack, consumer.party.stack))
     }
 
-    /// Builds the conflict in which `cause` must wait for the victims. Returns `None` without
-    /// victims.
+    /// Builds a conflict saying that `cause` must be applied after `consumers`, or returns `None`
+    /// if there are none.
     pub fn waiting(
         reason: WaitReason,
         cause: RowOrStack,
@@ -59,8 +60,8 @@ impl Conflict {
     }
 }
 
-/// The resources that must wait until other stacks have left a parent, a list, a slot or a
-/// name, or have created a slot or a parent.
+/// Finds the resources that must wait for another stack to vacate a parent, list, slot or name, or
+/// to create a slot or parent.
 pub fn waiting_resources(claims: &ClaimIndex) -> Vec<Conflict> {
     let mut keys = BTreeSet::new();
     for facts in claims.all_facts() {
@@ -82,7 +83,7 @@ pub fn waiting_resources(claims: &ClaimIndex) -> Vec<Conflict> {
     by_key.chain(by_object).collect()
 }
 
-/// Finds the rows that must wait for another stack in one slot, list or parent.
+/// Finds the users of one slot, list or parent that must wait for another stack.
 fn waiting_for_key(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
     if !has_several_stacks(claims, key) {
         return Vec::new();
@@ -95,7 +96,7 @@ fn waiting_for_key(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
         let role = cause.awaited_role(&users)?;
         let others = match cause.used.role() {
             OverlapRole::Reader => &new_slots,
-            // A stack that creates the parent too has a duplicate, with its own finding.
+            // If this stack creates the parent too, that's a duplicate and is reported separately.
             OverlapRole::Content if new_parents.iter().any(|it| it.stack.id == cause.stack.id) => {
                 return None;
             }
@@ -113,12 +114,12 @@ fn waiting_for_key(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
     conflicts.collect()
 }
 
-/// Finds the row that must wait because it creates an object that another stack has yet to
-/// remove.
+/// Finds the resource that must wait because it creates `object` while another stack has yet to
+/// remove it.
 fn waiting_for_object(claims: &ClaimIndex, object: &ObjectKey) -> Vec<Conflict> {
     let mut managers = claims.managers_of(object);
     managers.retain(|manager| manager.role.has_provider_id);
-    // A duplicate has its own finding.
+    // A handover has exactly two managers. More would be a duplicate, which is reported separately.
     let [first, second] = managers[..] else {
         return Vec::new();
     };
@@ -139,8 +140,9 @@ fn waiting_for_object(claims: &ClaimIndex, object: &ObjectKey) -> Vec<Conflict> 
     conflicts.collect()
 }
 
-/// The stacks that need an output which the state of `owner` lacks until its next apply.
-/// `is_never_applied` proves that for a stack without a state.
+/// Finds the stacks that require an output that won't be in `owner`'s state until its next apply.
+/// If `is_never_applied` is set, all of its outputs are treated as new, even without state to prove
+/// it.
 pub fn waiting_for_outputs(
     claims: &ClaimIndex,
     owner: StackId,
@@ -174,16 +176,16 @@ pub fn waiting_for_outputs(
     conflicts
 }
 
-/// The data sources of a stack that ask for an object which only another stack's apply creates.
+/// Finds the data sources in `reader` that look up an object that another stack has yet to create.
 pub fn waiting_for_objects(claims: &ClaimIndex, reader: StackId) -> impl Iterator<Item = Conflict> {
     let reader = claims.facts(reader);
-    // A block that may have no instance proves no order.
+    // A block that may have no instances doesn't prove that the stack has to wait.
     let reads = reader
         .new_reads
         .iter()
         .filter(|read| read.uncertainty.is_none());
     reads.filter_map(move |read| {
-        // A data source can also ask with the whole id.
+        // If no ID could be derived from the name, the name may itself be the full ID.
         let id = read.id.as_ref().unwrap_or(&read.name);
         let creator = find_creator(claims, reader.id, id, &read.address.resource_type);
         let creator = creator.or_else(|| find_renaming_owner(claims, reader, read))?;
@@ -192,7 +194,9 @@ pub fn waiting_for_objects(claims: &ClaimIndex, reader: StackId) -> impl Iterato
     })
 }
 
-/// The row that creates an object which no state has yet, unless it is in the stack of `user`.
+/// Finds the resource instance that will create the object `id`. Returns `None` if some state
+/// already contains the ID, if several resources plan to manage it, or if the creator writes the
+/// same state as `user`.
 pub fn find_creator(
     claims: &ClaimIndex,
     user: StackId,
@@ -213,12 +217,12 @@ pub fn find_creator(
     (is_created && !stack.state.is_same(&claims.facts(user).state)).then_some(*creator)
 }
 
-/// Finds the row that removes the object that a data source has read. Its stack must also
-/// create an object with the name that the data source now asks for. This needs no predictable
-/// id.
+/// For an edited data source, finds the resource that removes the object it used to read, provided
+/// that the same stack creates an object with the newly requested name. This works even if the new
+/// object's ID can't be predicted.
 fn find_renaming_owner(claims: &ClaimIndex, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
     let old = reader.uses_of_row(read.previous?).first()?;
-    // The object exists already, so the read needs no apply.
+    // The data source still asks for the existing object, so it doesn't have to wait.
     if read.id.as_ref() == Some(&old.id) {
         return None;
     }
@@ -240,8 +244,8 @@ fn find_renaming_owner(claims: &ClaimIndex, reader: &StackFacts, read: &NewRead)
     Some(owner.row())
 }
 
-/// The row that removes the object of an edited data source, if no stack has the one that it
-/// asks for now.
+/// For an edited data source, finds the resource that removes the object it used to read, provided
+/// that no stack declares the newly requested name. This suggests that the two edits don't match.
 pub fn find_unfollowed_owner(
     claims: &ClaimIndex,
     reader: StackId,
@@ -258,8 +262,8 @@ pub fn find_unfollowed_owner(
     (!is_served && owner.stack.id != reader.id).then(|| owner.row())
 }
 
-/// Whether the owner removes the object of a dependency, and the reader certainly stops to ask
-/// for it. No plan fails then, in either order.
+/// Whether both sides drop a dependency: the owner removes the object, and the reader is certain to
+/// stop looking it up. Neither plan fails in that case, whichever is applied first.
 pub fn is_given_up(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
     let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
         return false;
@@ -273,7 +277,8 @@ pub fn is_given_up(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
             || reads.any(|read| read.previous == Some(reader.row)))
 }
 
-/// The users with a role, if their object exists only after one of them is applied.
+/// Returns the users with `role` if all of them are about to be created, meaning that the slot or
+/// parent doesn't exist yet. Otherwise returns nothing.
 fn find_creators<'u, 'a>(users: &'u [KeyUser<'a>], role: OverlapRole) -> Vec<&'u KeyUser<'a>> {
     let mut creators: Vec<_> = users
         .iter()
@@ -286,16 +291,16 @@ fn find_creators<'u, 'a>(users: &'u [KeyUser<'a>], role: OverlapRole) -> Vec<&'u
 }
 
 impl StackFacts {
-    /// Whether a use certainly starts with the next apply. Without a state, an old resource looks
-    /// new.
+    /// Whether the next apply is known to create `used`. This requires state, because every
+    /// resource looks new without it.
     fn creates(&self, used: &OverlapUse) -> bool {
         used.action == Action::Create && self.state.is_known()
     }
 }
 
 impl KeyUser<'_> {
-    /// Whether the next apply takes the object out of its parent, list or slot. An object that the
-    /// stack only forgets stays there.
+    /// Whether the next apply takes the object out of its parent, list or slot. An object that is
+    /// merely removed from the state stays where it is.
     fn is_leaving(&self) -> bool {
         let moves = || {
             overlap_uses_of_row(&self.stack.overlap_uses, self.used.row)
@@ -304,7 +309,7 @@ impl KeyUser<'_> {
         };
         match self.used.action {
             Action::Destroy => true,
-            // A doubt here means that the call of an unread module is gone.
+            // An uncertainty here means that the call to an unread module was removed.
             Action::Forget => {
                 self.used.role() == OverlapRole::Content
                     && (self.used.uncertainty.is_some() || moves())
@@ -313,10 +318,12 @@ impl KeyUser<'_> {
         }
     }
 
-    /// The role of the uses that must change before the stack of this use is applied.
+    /// Returns the role of the uses in other stacks that must change before this one is applied.
+    /// For example, deleting a parent has to wait for its contents.
     fn awaited_role(&self, users: &[Self]) -> Option<OverlapRole> {
         match self.used.role() {
-            // The contents can follow only after the new name exists.
+            // A renamed parent goes first, since its contents can't switch until the new name
+            // exists.
             OverlapRole::Parent if self.used.is_renamed() => None,
             OverlapRole::Parent => self.used.is_removal().then_some(OverlapRole::Content),
             OverlapRole::List if self.used.action == Action::Destroy => {

@@ -1,9 +1,13 @@
-//! Which facts do other repositories see? Translates between [`StackFacts`] and the rows of
-//! the organization index.
+//! Translates between [`StackFacts`] and the organization index, so that stacks in different
+//! repositories can be compared.
 //!
-//! The organization index is the database in which repositories publish what their states have. A
-//! stack with a bucket publishes that it manages this ARN, and asks which stacks of other
-//! repositories manage or read it.
+//! The organization index is a database to which repositories publish what their states contain. A
+//! stack with a bucket publishes that it manages the bucket's ARN, and queries which stacks in
+//! other repositories manage or read it. Each thing that can be published or queried is an
+//! [`IndexSubject`].
+//!
+//! Subjects include the keys of *overlaps*, where different resources meet in a *slot* (a unique
+//! name or setting), a *list* (a table's routes) or a *parent* (a DNS zone).
 
 mod ids;
 mod other_stack;
@@ -27,24 +31,25 @@ use crate::model::ObjectKey;
 pub use ids::{IdRole, RecordedAs, RecordedId, ScopedId};
 pub use other_stack::{OtherStack, OtherStacks, OtherUse};
 
-/// The thing behind a key of the index.
+/// Something that stacks can share, and for which the organization index has a key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum IndexSubject {
     Object(ObjectKey),
-    /// Each role has its own key. So one content does not fetch the thousands of others in its
-    /// parent.
+    /// A slot, list or parent. Each role has its own key, so that a query for one DNS record's zone
+    /// doesn't also fetch thousands of other records.
     Overlap(OverlapKey, OverlapRole),
     Id(ScopedId, IdRole),
-    /// The values of a [`StateAddress::Remote`]. Local paths are equal in many repositories.
+    /// A remote state, identified by the values in [`StateAddress::Remote`]. Local states aren't
+    /// published, because many repositories use the same paths.
     State(Box<[Box<str>]>),
     Output(Box<[Box<str>]>, ArcStr),
 }
 
-/// A use that the state of a stack has now.
+/// A stack's current use of a subject, to be published to the organization index.
 pub struct RecordedUse {
     pub subject: IndexSubject,
     pub usage: IndexUsage,
-    /// `None` for a state that the stack writes, and for outputs.
+    /// The resource instance involved. `None` for the state that the stack writes, and for outputs.
     pub row: Option<RowId>,
 }
 
@@ -70,7 +75,7 @@ impl IndexSubject {
         }
     }
 
-    /// The type and the identity, if its rows have these columns.
+    /// Returns the ID, realm and type to publish. Only objects and states have these columns.
     pub fn published_object(&self) -> Option<PublishedObject> {
         match self {
             Self::Object(object) => Some(PublishedObject {
@@ -105,7 +110,8 @@ fn object_key(object: &ObjectKey) -> IndexKey {
         .unwrap_or_else(|| IndexKey::for_object(&object.resource_type, realm, &object.id))
 }
 
-/// The roles of the other resources that can matter to a use.
+/// Returns the roles to query for, which are those of the other resources that can be relevant to
+/// `used`.
 fn counterparts(used: &OverlapUse) -> &'static [OverlapRole] {
     let may_be_read = || !ProviderRules::for_type(&used.rule().resource_type).has_identities();
     match used.role() {
@@ -120,7 +126,8 @@ fn counterparts(used: &OverlapUse) -> &'static [OverlapRole] {
 }
 
 impl StackFacts {
-    /// Everything that the stack may share with another one, now or after its next apply.
+    /// Lists the subjects to query: everything that the stack may share with another one, now or
+    /// after its next apply.
     pub fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
         let objects = self.objects.unpack_all();
         let objects = objects.filter(|it| it.timing.is_recorded() || !has_placeholder(&it.id));
@@ -139,10 +146,11 @@ impl StackFacts {
             .chain(outputs.map(|used| used.subject))
     }
 
-    /// The uses to publish, beside [`Self::recorded_ids`]. They say nothing about the next apply.
+    /// Lists the uses to publish, in addition to [`Self::recorded_ids`]. They describe the stack as
+    /// it is, and not the actions of its next apply.
     pub fn recorded_uses(&self) -> impl Iterator<Item = RecordedUse> {
         let objects = self.objects.select(|key| key.timing.is_recorded());
-        // A list that the next apply removes has no known entries.
+        // The entries of a list that the next apply removes are unknown, so it can't be published.
         let overlaps = self
             .shared_overlap_uses()
             .filter(|used| !used.is_new() && (used.stays() || used.role() != OverlapRole::List));
@@ -171,8 +179,9 @@ impl StackFacts {
             .chain(self.read_outputs())
     }
 
-    /// The uses of slots, lists and parents that are compared between repositories. A key with a
-    /// label is left out, because another repository can have the same label for another scope.
+    /// Returns the uses of slots, lists and parents that can be compared across repositories. Keys
+    /// that contain a scope label are excluded, because another repository may use the same label
+    /// for a different account.
     fn shared_overlap_uses(&self) -> impl Iterator<Item = &OverlapUse> {
         self.overlap_uses
             .iter()
@@ -197,8 +206,8 @@ impl StackFacts {
         }
     }
 
-    /// Lists the outputs to publish. Those that are only declared count too, because a state lacks
-    /// an output whose value is null.
+    /// Lists the outputs to publish. This includes those that are declared but not in the state,
+    /// because Terraform doesn't store null outputs.
     fn declared_outputs(&self) -> impl Iterator<Item = RecordedUse> {
         self.outputs.actions.keys().filter_map(|name| {
             Some(RecordedUse {
@@ -211,7 +220,8 @@ impl StackFacts {
 
     fn read_outputs(&self) -> impl Iterator<Item = RecordedUse> {
         let mut seen = BTreeSet::new();
-        // In reverse, a required use comes before the optional use of the same output.
+        // Iterate in reverse, so that a required use takes precedence over an optional use of the
+        // same output.
         let uses = self.output_uses.iter().rev();
         let uses = uses.filter(move |used| seen.insert((&used.state, &used.name)));
         uses.filter_map(|used| {

@@ -1,4 +1,5 @@
-//! Which data sources read an object or an output of another stack, and do they still find it?
+//! Finds the data sources that read another stack's objects or outputs, and checks whether they
+//! still work after that stack's next apply.
 //!
 //! ```hcl
 //! # a: the name was "jobs".
@@ -8,7 +9,7 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! After the apply of `a`, each plan of `b` fails.
+//! Once stack `a` is applied, every plan for `b` fails because the queue `jobs` no longer exists.
 
 pub(crate) mod aliases;
 pub(crate) mod dependencies;

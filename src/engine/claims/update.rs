@@ -1,6 +1,9 @@
-//! Which results does an edit outdate? Updates the index after some stacks are planned again.
+//! Incrementally updates the cross-stack `ClaimIndex` after some stacks have been planned again, so
+//! that an edit doesn't require comparing every stack from scratch.
 //!
-//! Only the objects whose uses differ are examined again.
+//! [`update_index`] diffs each stack's old and new facts, and only reexamines the objects used by
+//! *rows* (resource instances) that changed. It returns a `SharedKey` for each object, overlap or
+//! state whose findings the caller has to recompute.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,10 +29,10 @@ use crate::reads::searches::{search_keys, update_searches};
 use crate::uses::mentions::{loss_keys_of, update_mentions};
 use crate::uses::names::update_names;
 
-/// Fewer objects are not worth another thread.
+/// The minimum number of objects per parallel task. Smaller batches aren't worth another thread.
 const OBJECTS_PER_TASK: usize = 64;
 
-/// All objects and states that can have a finding.
+/// Lists every key that can have a finding, possibly with repetitions.
 pub fn shared_keys(claims: &ClaimIndex) -> impl Iterator<Item = SharedKey> {
     let objects = claims.duplicates.keys().chain(&claims.removed_objects);
     let states = claims.states.addresses().cloned().map(SharedKey::State);
@@ -43,8 +46,8 @@ pub fn shared_keys(claims: &ClaimIndex) -> impl Iterator<Item = SharedKey> {
         .chain(list_losses(claims).map(|(owner, _)| loss_key(claims, owner)))
 }
 
-/// Sets the facts of some stacks. `None` removes a stack. Returns the objects and states whose
-/// findings may have changed or moved.
+/// Replaces the facts of the given stacks, removing those paired with `None`. Returns the keys
+/// whose findings may have changed or moved.
 pub fn update_index(
     claims: &mut ClaimIndex,
     stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
@@ -58,7 +61,8 @@ pub fn update_index(
     for (stack, new) in stacks {
         claims.searched_stacks.forget_rows(stack, new.is_none());
         let old = claims.stacks.get(&stack).cloned();
-        // The blocks of the stack may have moved, also if its facts are equal.
+        // Even if the facts are unchanged, the stack's blocks may have moved, and its findings with
+        // them.
         let watched = claims.watched_objects.get(&stack).into_iter().flatten();
         shared.extend(watched.cloned().map(SharedKey::Object));
         shared.extend(loss_keys_of(claims, stack));
@@ -84,8 +88,8 @@ pub fn update_index(
     shared
 }
 
-/// Stores the changed facts, and recomputes all results that depend on them. Adds the keys of
-/// these results to `shared`.
+/// Stores the changed facts and recomputes everything derived from them, adding the affected keys
+/// to `shared`.
 fn apply_changes(
     claims: &mut ClaimIndex,
     changes: &[FactsChange],
@@ -127,7 +131,7 @@ fn apply_changes(
     update_dependencies(claims, &readers);
     update_names(claims, changes);
     update_mentions(claims, changes);
-    // If all stacks change, listing all losses is faster than a search for each stack.
+    // If every stack changed, listing all losses at once is faster than searching stack by stack.
     if changes.len() == claims.stacks.len() {
         shared.extend(list_losses(claims).map(|(owner, _)| loss_key(claims, owner)));
     } else {
@@ -139,8 +143,8 @@ fn apply_changes(
     }
 }
 
-/// Lists the objects of some uses that must be examined again. It leaves out the objects that
-/// have only one use and stay, which are nearly all.
+/// Lists the objects in `uses` that must be reexamined. Objects that have a single use and aren't
+/// being removed, which is nearly all of them, are skipped.
 fn relevant_objects(claims: &ClaimIndex, uses: DifferingUses) -> BTreeSet<ObjectKey> {
     let shared = claims.entries.filter_shared(&uses.entries).into_par_iter();
     let shared = shared
@@ -196,12 +200,12 @@ fn update_object(
     }
 }
 
-/// Whether an object can have a finding: it is a duplicate, or an apply removes it.
+/// Whether an object can have a finding, because it is a duplicate or an apply removes it.
 fn is_watched(claims: &ClaimIndex, key: &ObjectKey) -> bool {
     claims.duplicates.contains_key(key) || claims.removed_objects.contains(key)
 }
 
-/// The stacks in which an edit can change or move a finding about the object.
+/// Returns the stacks in which an edit can change or move a finding about the object.
 fn watching_stacks(claims: &ClaimIndex, key: &ObjectKey) -> Vec<StackId> {
     if !is_watched(claims, key) {
         return Vec::new();
@@ -220,23 +224,23 @@ fn watching_stacks(claims: &ClaimIndex, key: &ObjectKey) -> Vec<StackId> {
     stacks
 }
 
-/// The new results for one object.
+/// The recomputed results for one object.
 struct ObjectUpdate {
     duplicate: Option<Arc<Duplicate>>,
     is_removed: bool,
     readers: Vec<StackId>,
 }
 
-/// The object uses of the rows that an update changes. One value has the old uses or the new ones.
+/// The object uses of the rows that an update changes, taken from either the old or the new facts.
 struct DifferingUses {
     entries: SortedEntries,
-    /// The objects that these uses remove.
+    /// The objects that these uses destroy, replace or rename.
     removed: Vec<ObjectKey>,
 }
 
 impl DifferingUses {
-    /// Collects the uses that one version of each stack has, and the other lacks. `select` returns
-    /// the facts to collect uses from, then the facts to compare them with.
+    /// Collects the uses in one version of each stack whose row is different in the other version.
+    /// `select` returns the facts to collect from, followed by the facts to compare against.
     fn new(
         changes: &[FactsChange],
         select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),

@@ -1,4 +1,4 @@
-//! Which resources have the id or the name of another stack's object in an argument?
+//! Finds the resources whose arguments contain the ID or name of another stack's object.
 //!
 //! ```hcl
 //! # a
@@ -10,12 +10,14 @@
 //! }
 //! ```
 //!
-//! If `a` destroys the role, the function stops working, although the plan of `b` shows no change.
+//! If stack `a` destroys the role, the function stops working, even though the plan for `b` shows
+//! no changes.
 //!
-//! Any name links two stacks, but only a rule gives an identity. No table can list all kinds of
-//! uses. So a text can link if its attribute points to the type, or if the user has chosen its key.
-//! A reference to an output or a parameter links without any text. A guess, such as equal inputs in
-//! two stacks, gives a link that is only possible.
+//! Such a match is a *link*. Identities require an explicit rule, but no table could list every way
+//! to use an object, so links are more lenient. A string can form a link if its attribute refers to
+//! the object's type, or if the user chose its key. A reference to an output or parameter forms one
+//! without any matching string. A match that relies on a guess, such as two stacks having equal
+//! inputs, is only rated as possible.
 
 pub(crate) mod common_names;
 pub(crate) mod configured;

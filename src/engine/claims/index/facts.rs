@@ -1,10 +1,11 @@
-//! The uses and changes of one stack, as other stacks see them.
+//! Summarizes a planned stack as [`StackFacts`]: everything needed to compare it with other stacks.
 //!
-//! For example: the stack manages the bucket `acme-logs`, its next apply destroys that bucket, and
-//! it reads the output `vpc_id` of another state. A row is one resource instance of the stack.
+//! The facts might say that the stack manages the bucket `acme-logs`, that its next apply destroys
+//! the bucket, and that it reads the output `vpc_id` from another state. A *row* is one resource
+//! instance. *Recorded* means in the state, and *planned* means after the next apply.
 //!
-//! Facts have no spans, so most edits leave them equal and do not change the index. Checks ask the
-//! stack for locations, words and fixes.
+//! Facts contain no source spans, so most edits leave them unchanged and the cross-stack index
+//! needs no update. Checks go back to the stack itself for locations, wording and fixes.
 
 use std::sync::Arc;
 
@@ -25,22 +26,25 @@ use crate::index::search_results::SearchFacts;
 use crate::index::short_ids::ShortIds;
 use crate::model::{HarmUncertainty, ObjectKey, Timing};
 
-/// The uses and changes of one stack. They have no spans, so most edits leave them equal.
+/// What one stack manages, reads and changes. Source spans are left out, so that most edits produce
+/// equal facts.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StackFacts {
     pub id: StackId,
-    /// The state that the stack writes.
+    /// Identifies the state that the stack writes.
     pub state: StateIdentity,
-    /// Whether its state exists and is empty, as after `destroy`.
+    /// Whether the stack's state exists but is empty, as it is after `destroy`.
     pub has_empty_state: bool,
     pub(crate) objects: PackedUses,
-    /// Sorted by row.
+    /// The slots, lists and parents through which the stack's resources can conflict with different
+    /// resources in other stacks, sorted by row.
     pub overlap_uses: Arc<[OverlapUse]>,
-    /// The objects that the stack keeps under an ignore comment.
+    /// The objects that the stack keeps managing, but whose resources have an ignore comment.
     pub(crate) ignored_objects: PackedUses,
-    /// The objects that the stack would manage, if it turns out to be deployed.
+    /// The objects that the stack would manage if it were deployed. Only filled for stacks that may
+    /// never be.
     pub(crate) tentative_objects: PackedUses,
-    /// See [`Stack::ignored_overlap_uses`].
+    /// The overlap uses of resources with an ignore comment. See [`Stack::ignored_overlap_uses`].
     pub(crate) ignored_overlap_uses: Arc<[OverlapUse]>,
     pub(crate) unscoped_names: Box<[UnscopedName]>,
     pub(crate) scoped_names: ScopedNames,
@@ -51,14 +55,14 @@ pub struct StackFacts {
     pub(crate) servers: RowServers,
     pub new_reads: Box<[NewRead]>,
     pub(crate) state_reads: Box<[StateRead]>,
-    /// The units that a Terragrunt unit declares as dependencies.
+    /// For a Terragrunt unit, the other units that it declares as dependencies.
     pub(crate) declared_dependencies: Box<[StateAddress]>,
     pub outputs: StackOutputs,
     pub(crate) output_uses: Box<[OutputUse]>,
     pub(crate) possible_reads: Box<[PossibleRead]>,
 }
 
-/// One row manages or reads one object.
+/// Records that a resource instance manages or reads an object.
 #[derive(PartialEq, Eq, Debug)]
 pub(crate) struct ObjectUse {
     pub(crate) row: RowId,
@@ -75,18 +79,20 @@ pub(crate) enum UseRole {
     Reader(ObjectReader),
 }
 
-/// A resource that manages the object, or that the next apply creates or imports.
+/// A resource that manages an object, or that will create or import it in the next apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Manager {
-    /// The action on this object. For the successor of a replaced object, it is a creation.
+    /// What the next apply does to this particular object. If a replacement changes the identity,
+    /// the action on the new object is `Create`.
     pub(crate) action: Action,
     pub(crate) on_conflict: Option<OnConflict>,
     pub(crate) presence: StatePresence,
-    /// Whether the id is the provider's, and not from a tag or an inventory.
+    /// Whether the ID came from the provider's own attributes, rather than from an identity tag or
+    /// an inventory.
     pub(crate) has_provider_id: bool,
     /// Whether the stack still needs the object after its next apply.
     pub(crate) needs_object: bool,
-    /// Whether the next apply gives the row another known identity.
+    /// Whether the next apply switches the resource to a different, known identity.
     pub(crate) changes_identity: bool,
 }
 
@@ -94,20 +100,21 @@ pub struct Manager {
 pub(crate) enum StatePresence {
     Current,
     Deposed,
-    /// The row is in no state yet.
+    /// The resource instance isn't in the state yet.
     New,
 }
 
-/// A data source that reads the object.
+/// A data source that reads an object.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ObjectReader {
-    /// Whether it records the tags of the object, so that its identity follows them.
+    /// Whether the data source stores the object's tags, in which case its identity changes along
+    /// with them.
     pub(crate) records_tags: bool,
-    /// The name or id by which it asks for the object after its next apply.
+    /// The name or ID that the data source uses to look up the object after its next apply.
     pub(crate) name: Option<Arc<LookupName>>,
 }
 
-/// A data source reads the state of another stack.
+/// Records that a data source reads another stack's state.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct StateRead {
     pub(crate) row: RowId,
@@ -153,7 +160,7 @@ impl StackFacts {
         }
     }
 
-    /// Every list of objects that has entries in the index.
+    /// Returns the lists of objects that are entered in the index: regular, ignored and tentative.
     pub(crate) fn indexed_objects(&self) -> [&PackedUses; 3] {
         [
             &self.objects,
@@ -166,13 +173,14 @@ impl StackFacts {
         self.objects.of_row(row)
     }
 
-    /// Whether two versions of a stack write the same state and use the same servers. Otherwise, all
-    /// their uses count as changed.
+    /// Whether two versions of a stack write the same state and use the same API servers. If not,
+    /// all of the stack's uses must be treated as changed.
     pub(crate) fn has_same_state_and_servers(&self, other: &Self) -> bool {
         self.state == other.state && self.servers == other.servers
     }
 
-    /// The reason why the stack may survive the removal of an object or an output that it reads.
+    /// Returns why the stack may be unaffected when an object or output that it reads is removed.
+    /// An empty state takes precedence over the given `uncertainty`.
     pub fn reader_uncertainty(&self, uncertainty: Option<&Uncertainty>) -> Option<HarmUncertainty> {
         if self.has_empty_state {
             return Some(HarmUncertainty::EmptyState);
@@ -180,16 +188,18 @@ impl StackFacts {
         uncertainty.cloned().map(HarmUncertainty::Use)
     }
 
-    /// Whether a row certainly uses another server than a row of another stack.
+    /// Whether `row` and another stack's `other_row` are known to use different API servers, so
+    /// that equal IDs refer to different objects.
     pub(crate) fn is_apart(&self, row: RowId, other: &Self, other_row: RowId) -> bool {
         self.servers
             .get(row)
             .is_apart_from(other.servers.get(other_row))
     }
 
-    /// The states that the stack reads.
+    /// Lists the states that the stack reads, possibly with repetitions.
     pub fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
-        // A data source without a certain instance has no row, but its outputs can be referenced.
+        // A data source whose instances are unknown has no row, but its outputs can still be
+        // referenced.
         let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
         let with_rows = self.state_reads.iter().map(|read| &read.state);
         let with_outputs = by_state.map(|uses| &*uses[0].state);
@@ -201,7 +211,8 @@ impl StackFacts {
 }
 
 impl ObjectUse {
-    /// Whether the next apply can take the object away from a reader.
+    /// Whether the next apply destroys, replaces or renames the object, so that a data source may
+    /// no longer find it.
     pub(crate) fn removes_object(&self) -> bool {
         matches!(self.role, UseRole::Manager(manager) if manager.action.removes_object())
     }
@@ -215,8 +226,11 @@ impl ObjectUse {
     }
 }
 
-/// Whether the state exists and is empty, as after `destroy`. A stack that was never applied has no
-/// state. Published rows leave out many resources, and a plan with changes fills the state again.
+/// Whether the state exists but is empty, as it is after `destroy`. A stack that was never applied
+/// has no state at all.
+///
+/// Only a local copy of the state can show this, because published records omit many resources. A
+/// saved plan with changes rules it out, since applying the plan fills the state again.
 fn has_empty_state(stack: &Stack) -> bool {
     let is_empty = |state: &StackState| {
         state.file.rows.is_empty() && state.file.outputs.as_deref().is_none_or(<[_]>::is_empty)
@@ -257,7 +271,7 @@ fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
     }
 }
 
-/// The use of an object that a row manages after the next apply.
+/// Builds the use for a resource instance that manages `identity` after the next apply.
 fn new_lasting_use(stack: &Stack, row: RowId, identity: &Identity) -> ObjectUse {
     let timing = Timing::new(stack.record(row).is_some(), true);
     ObjectUse {
@@ -270,7 +284,8 @@ fn new_lasting_use(stack: &Stack, row: RowId, identity: &Identity) -> ObjectUse 
     }
 }
 
-/// Joins a recorded and a planned identity if they are equal.
+/// Pairs the recorded and planned identities with the time at which each applies, merging them into
+/// one entry if they are equal.
 fn with_timing<'a>(
     recorded: Option<&'a Identity>,
     planned: Option<&'a Identity>,
@@ -302,7 +317,7 @@ impl Manager {
         };
         Self {
             action,
-            // Equal ids in tags cause no conflict in the cloud.
+            // IDs that are only equal because of a tag don't collide in the cloud.
             on_conflict: if has_provider_id && !has_id_already {
                 resolved.change.on_conflict
             } else {
@@ -348,7 +363,8 @@ fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {
             return None;
         }
         let row = read.row?;
-        // Only a state can show that the data source is new.
+        // Without real state, we can't tell that a data source is new, so assume that it was
+        // applied.
         let has_state = stack.state.is_some() && stack.assumed.is_none();
         let is_recorded = !has_state || stack.record(row).is_some();
         let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;

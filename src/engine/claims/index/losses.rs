@@ -1,4 +1,9 @@
-//! Looks up the resources whose next apply ends an ID or a name.
+//! Looks up *losses*: resource instances (rows) whose ID or name ceases to exist with the next
+//! apply.
+//!
+//! Deleting a security group, for example, loses its `sg-…` ID, which breaks other stacks that have
+//! the ID in an argument. Findings are computed per `SharedKey`, so this module also maps each loss
+//! to its key and back.
 
 use gantrycd_identity::IdHash;
 use gantrycd_plan::uses::LostIds;
@@ -6,7 +11,7 @@ use gantrycd_plan::uses::LostIds;
 use crate::index::ClaimIndex;
 use crate::model::{ObjectKey, RowRef, SharedKey};
 
-/// All rows that lose ids.
+/// Lists every resource instance that loses an ID or name, along with what it loses.
 pub fn list_losses(claims: &ClaimIndex) -> impl Iterator<Item = (RowRef, &LostIds)> {
     let stacks = claims
         .losing_stacks
@@ -15,14 +20,16 @@ pub fn list_losses(claims: &ClaimIndex) -> impl Iterator<Item = (RowRef, &LostId
     stacks.flat_map(|facts| facts.ids.lost.iter().map(|it| (facts.row(it.row), it)))
 }
 
-/// The key under which the harm of a row's lost ids is found. A removed object with an identity
-/// has one key for its readers and its users.
+/// Returns the key under which a resource instance's loss is checked. If a removed object has an
+/// identity, that is the key, so data sources that read the object and resources that mention its
+/// ID are checked together.
 pub fn loss_key(claims: &ClaimIndex, owner: RowRef) -> SharedKey {
     let key = removed_object(claims, owner);
     key.map_or(SharedKey::LostIds(owner), SharedKey::Object)
 }
 
-/// The rows whose loss is found under a key.
+/// Returns the resource instances whose loss is checked under `key`. This is the inverse of
+/// [`loss_key`].
 pub fn losing_rows(claims: &ClaimIndex, key: &SharedKey) -> Vec<RowRef> {
     match key {
         SharedKey::Object(key) if claims.removed_objects.contains(key) => {
@@ -32,7 +39,7 @@ pub fn losing_rows(claims: &ClaimIndex, key: &SharedKey) -> Vec<RowRef> {
                 .filter(|manager| manager.role.action.removes_object());
             removing.map(|manager| manager.row()).collect()
         }
-        // After an edit, the row may be gone or have another key.
+        // The key may predate an edit that removed the stack or changed the row's key.
         SharedKey::LostIds(row)
             if claims.has_stack(row.stack) && loss_key(claims, *row) == *key =>
         {
@@ -42,7 +49,7 @@ pub fn losing_rows(claims: &ClaimIndex, key: &SharedKey) -> Vec<RowRef> {
     }
 }
 
-/// The keys of the rows that lose an id.
+/// Returns the [`loss_key`] of each resource instance that loses `id`.
 pub fn loss_keys_of_id(claims: &ClaimIndex, id: IdHash) -> impl Iterator<Item = SharedKey> {
     rows_losing(claims, id).map(|owner| loss_key(claims, owner))
 }

@@ -1,7 +1,8 @@
-//! Lists the ids and the rows of all stacks, for the comparison with an older revision.
+//! Lists the IDs that stacks manage and the objects they read, for comparison with the base
+//! revision.
 //!
-//! For example, `check --since` can ask here whether any stack still manages or reads the bucket of
-//! a deleted block. A row is one resource instance.
+//! For example, `check --since` uses these queries to find out whether any stack still manages or
+//! reads a bucket whose block was deleted. A *row* is one resource instance.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
@@ -11,12 +12,13 @@ use crate::index::ClaimIndex;
 use crate::index::facts::StackFacts;
 use crate::model::{ObjectKey, RowRef};
 
-/// The id of an object that a stack manages, now or after its next apply.
+/// The ID of an object that a stack manages, either now or after its next apply.
 pub struct ManagedId<'a> {
     pub stack: StackId,
     pub address: &'a Address,
     pub id: &'a str,
-    /// The setting that would give the unknown part of the id.
+    /// If the account or project part of the ID is unknown, the entry in the `scopes` setting that
+    /// would supply it.
     pub missing_scope: Option<&'a ScopeKey>,
 }
 
@@ -46,7 +48,7 @@ impl ClaimIndex {
         self.all_facts().flat_map(StackFacts::managed_ids)
     }
 
-    /// The rows that manage or read an object.
+    /// Returns the resource instances that manage or read an object.
     pub fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
         let uses = self.object_uses(key);
         let managers = uses.managers.iter().map(|manager| manager.row());
@@ -54,7 +56,7 @@ impl ClaimIndex {
         managers.chain(readers).collect()
     }
 
-    /// The data sources that ask for an object which they have not read before.
+    /// Lists the blocks in all stacks that look up an object they haven't read before.
     pub fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
         self.all_facts()
             .flat_map(|facts| facts.new_reads.iter().map(|read| (facts.id, read)))

@@ -1,7 +1,10 @@
-//! Collects the uses of one object from the facts of all stacks.
+//! Finds everything that manages or reads a given object, across all stacks. Duplicate detection
+//! and the search for broken data sources both start here.
 //!
-//! For a bucket, the managers are the instances of `resource "aws_s3_bucket"` that have its
-//! identity, and the readers are those of `data "aws_s3_bucket"`.
+//! For a bucket, the *managers* (or *claimants*) are the instances of `resource "aws_s3_bucket"`
+//! with its identity, and the *readers* are the matching instances of `data "aws_s3_bucket"`. Each
+//! instance is a *row*. The index only stores hashes, so every match is confirmed against the
+//! stack's facts.
 
 use gantrycd_identity::{Address, Server};
 
@@ -11,15 +14,15 @@ use crate::index::packed_uses::PackedUses;
 use crate::index::table::{ClaimEntry, object_hash};
 use crate::model::{Duplicate, Harm, ObjectKey, RowRef, Timing, Usage, harm};
 
-/// The rows that use one object, each list sorted by stack and row.
+/// The resource instances that use one object. Both lists are sorted by stack and row.
 #[derive(Default)]
 pub(crate) struct ObjectUses<'a> {
-    /// Includes the rows that the next apply creates or imports.
+    /// The managing resources, including those that the next apply creates or imports.
     pub(crate) managers: Vec<ObjectUser<'a, &'a Manager>>,
     pub(crate) readers: Vec<ObjectUser<'a, &'a ObjectReader>>,
 }
 
-/// One use of an object, with its stack.
+/// One use of an object, together with the facts of the stack it belongs to.
 #[derive(Clone, Copy)]
 pub struct ObjectUser<'a, Role> {
     pub(crate) stack: &'a StackFacts,
@@ -39,7 +42,8 @@ impl<Role> ObjectUser<'_, Role> {
 }
 
 impl<'a> Claimant<'a> {
-    /// The server that has its object. An id from a tag names one object on all servers.
+    /// Returns the API server that hosts the object. An ID declared in a tag refers to the same
+    /// object on every server, so the result is `Unknown` unless the ID came from the provider.
     pub(crate) fn server(&self) -> &'a Server {
         if self.role.has_provider_id {
             self.stack.servers.get(self.object.row)
@@ -48,26 +52,28 @@ impl<'a> Claimant<'a> {
         }
     }
 
-    /// The harm of its next apply for another manager of the object.
+    /// Returns how this resource's next apply affects other resources that manage the same object.
     pub(crate) fn harm_for_managers(&self) -> Option<Harm> {
         let on_conflict = self.role.on_conflict;
         harm(self.role.action, Usage::Manages { on_conflict })
     }
 }
 
-/// All rows that claim or read an id, in any realm and of any type. Sorted by stack and row.
+/// All resource instances that manage or read an ID, regardless of realm and type. Each list is
+/// sorted by stack and row.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct IdentityMatches {
-    /// Rows that claim it now.
+    /// Resources that already manage the ID in their state.
     pub recorded: Vec<RowRef>,
-    /// Rows that claim it only after the next apply.
+    /// Resources that only start managing the ID with the next apply, including those in stacks
+    /// that may never be deployed.
     pub planned: Vec<RowRef>,
-    /// Data sources that read it.
+    /// Data sources that read the ID.
     pub readers: Vec<RowRef>,
 }
 
 impl ClaimIndex {
-    /// The uses of an id in some rows.
+    /// Returns the uses of `id` among the rows in `entries`.
     fn uses_of_id(
         &self,
         id: &str,
@@ -87,19 +93,22 @@ impl ClaimIndex {
         self.collect_uses(key, self.entries_of(key))
     }
 
-    /// The managers of [`Self::object_uses`]. The time does not depend on the number of readers.
+    /// Returns only the managers from [`Self::object_uses`], without spending time on the object's
+    /// readers.
     pub fn managers_of(&self, key: &ObjectKey) -> Vec<Claimant<'_>> {
         let entries = self.entries_of(key);
         let managers = &entries[..entries.partition_point(|entry| !entry.is_reader)];
         self.collect_uses(key, managers).managers
     }
 
-    /// The resources that would manage an object, in stacks that may never be deployed.
+    /// Returns the resources that would manage an object, but are in stacks that may never be
+    /// deployed.
     pub(crate) fn tentative_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {
         self.managers_in(key, |stack| &stack.tentative_objects)
     }
 
-    /// Finds an object's managers in one of the lists that [`Self::object_uses`] leaves out.
+    /// Finds an object's managers in a list that [`Self::object_uses`] doesn't cover: the ignored
+    /// or the tentative objects.
     pub(crate) fn managers_in(
         &self,
         key: &ObjectKey,
@@ -149,7 +158,7 @@ impl ClaimIndex {
         uses
     }
 
-    /// Finds the rows that claim or read an id.
+    /// Finds the resource instances that manage or read an ID.
     pub fn identity_matches(&self, id: &str) -> IdentityMatches {
         let mut matches = IdentityMatches::default();
         let mut previous = None;
@@ -170,7 +179,8 @@ impl ClaimIndex {
                 stack: stack.id,
                 row: object.row,
             };
-            // A row that only changes its realm has two uses. The recorded one is the first.
+            // A row that only changes its realm has two uses with this ID. Keep the first, which is
+            // the recorded one.
             if previous.replace(row) == Some(row) {
                 continue;
             }
@@ -184,12 +194,14 @@ impl ClaimIndex {
         matches
     }
 
-    /// The address of a row. `None` if the row uses no object.
+    /// Returns a resource instance's address, or `None` if it neither manages nor reads an object
+    /// with an identity.
     pub fn address(&self, row: RowRef) -> Option<&Address> {
         Some(&self.facts(row.stack).uses_of_row(row.row).first()?.address)
     }
 
-    /// The duplicates of the objects that a row manages, each with the time at which it does.
+    /// Returns the duplicates among the objects that a resource instance manages, each with the
+    /// period during which the instance manages it.
     pub fn duplicates_of_row(&self, row: RowRef) -> impl Iterator<Item = (&Duplicate, Timing)> {
         let facts = self.facts(row.stack);
         let objects = &facts.objects;
@@ -209,7 +221,7 @@ impl ClaimIndex {
         certain.chain(tentative)
     }
 
-    /// The objects that a row uses, recorded and planned.
+    /// Returns the objects that a resource instance uses, both now and after the next apply.
     pub fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
         let objects = &self.facts(row.stack).objects;
         (objects.keys_of(row.row).iter()).map(|key| objects.unpack(key).key())

@@ -1,4 +1,10 @@
-//! Records which outputs of other stacks a stack reads.
+//! Records which outputs a stack reads from other stacks, so that we can tell who breaks when an
+//! output is removed or changed.
+//!
+//! An [`OutputUse`] names both the state and the output, as in
+//! `data.terraform_remote_state.network.outputs.vpc_id`. A `PossibleRead` covers the cases where
+//! either is unknown, or where the outputs *escape*: the whole `outputs` object is passed on as a
+//! single value.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,15 +16,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::index::facts::StackFacts;
 
-/// A stack reads an output of another stack's state.
+/// Records that a stack reads an output from another stack's state.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(crate) struct OutputUse {
     pub state: Arc<StateAddress>,
     pub name: ArcStr,
-    /// Whether the stack's plan certainly fails without the output.
+    /// Whether the stack's plan is certain to fail without the output.
     pub is_required: bool,
     pub is_mocked_without_outputs: bool,
-    /// See [`OutputRead::uncertainty`](gantrycd_plan::OutputRead::uncertainty).
+    /// Why we can't tell whether the plan fails without the output. See
+    /// [`OutputRead::uncertainty`](gantrycd_plan::OutputRead::uncertainty).
     pub uncertainty: Option<Uncertainty>,
 }
 
@@ -28,7 +35,7 @@ impl OutputUse {
     }
 }
 
-/// The uses of a stack, sorted, each once.
+/// Lists the outputs that a stack reads from other states, sorted and deduplicated.
 pub(crate) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
     let foreign = stack
         .output_reads
@@ -47,7 +54,7 @@ pub(crate) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
         .collect()
 }
 
-/// The possible reads of a stack, sorted, each once.
+/// Lists the reads for which a stack's exact state or output is unknown, sorted and deduplicated.
 pub(crate) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
     if stack.origin.is_external() {
         return find_recorded_reads(stack).into_iter().collect();
@@ -57,7 +64,7 @@ pub(crate) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
 }
 
 impl StackFacts {
-    /// The states whose outputs the stack uses as one value.
+    /// Returns the states whose entire `outputs` object the stack uses as a single value.
     pub(crate) fn escaping_states(&self) -> impl Iterator<Item = &StateAddress> {
         let escaping = self
             .possible_reads
@@ -66,7 +73,9 @@ impl StackFacts {
         escaping.map(|read| &*read.state)
     }
 
-    /// Whether the stack may use a changed output, and no reference decides by its name alone.
+    /// Whether the stack has to be evaluated against `owner`'s next outputs to tell if a change to
+    /// the output `name` breaks it. This is unnecessary if the stack can't be using the output, or
+    /// if the output's absence already produces a finding.
     pub fn needs_simulation(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
         let mut uses = self
             .uses_of_state(state)
@@ -82,7 +91,7 @@ impl StackFacts {
         !is_decided && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
     }
 
-    /// Whether each read names its state and its output.
+    /// Whether the state and the output name are known for every output that the stack reads.
     pub fn names_all_reads(&self) -> bool {
         self.possible_reads.is_empty()
     }
@@ -94,7 +103,8 @@ impl StackFacts {
             || self.escaping_states().any(|it| it == state)
     }
 
-    /// Whether the stack refers to an output that the state does not have yet, or will never have.
+    /// Whether the stack refers to an output that `owner` has yet to create, or doesn't declare at
+    /// all.
     pub fn uses_unrecorded_output(&self, owner: &Self, state: &StateAddress) -> bool {
         let is_unrecorded = |used: &OutputUse| {
             matches!(

@@ -1,8 +1,8 @@
-//! The objects that one stack uses. The index joins their hashes, and unpacks only the rows that
-//! meet another one.
+//! Stores the objects that a stack manages or reads in a compact, serialized form.
 //!
-//! For example, the ARN and the address of a bucket can stay bytes while no other resource or data
-//! source has that bucket. A row is one resource instance.
+//! Most objects are used by a single *row* (resource instance), so nothing ever needs their ID or
+//! address. The cross-stack index matches rows by hash, and a row is only deserialized ("unpacked")
+//! on demand, typically because another row has the same hash.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -18,38 +18,38 @@ use crate::index::facts::{ObjectUse, UseRole};
 use crate::index::table::object_hash;
 use crate::model::Timing;
 
-/// The object uses of one stack as bytes, sorted by row. A row has two uses if the next apply
+/// A stack's object uses in serialized form, sorted by row. A row has two uses if the next apply
 /// changes its identity.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct PackedUses {
     keys: Box<[UseKey]>,
-    /// Each realm once.
+    /// The distinct realms of all uses.
     realms: Box<[Option<Realm>]>,
-    /// The same without the realms that only readers have.
+    /// The distinct realms of managed objects, excluding those that only data sources use.
     managed_realms: Box<[Option<Realm>]>,
-    /// The id, the address and the role of each use.
+    /// The serialized ID, address and role of each use.
     #[serde(with = "as_bytes")]
     bytes: Box<[u8]>,
-    /// All uses of a row, at the position of the first one.
+    /// Caches the unpacked uses of each row, indexed by the position of the row's first key.
     #[serde(skip)]
     unpacked: LazyList<Box<[ObjectUse]>>,
 }
 
-/// The part of a use that is never packed.
+/// The fields of an object use that are available without unpacking it.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UseKey {
-    /// See [`object_hash`].
+    /// The hash of the ID, realm and type. See [`object_hash`].
     #[serde(with = "postcard::fixint::le")]
     pub(crate) hash: u64,
     pub(crate) row: RowId,
     pub(crate) timing: Timing,
     pub(crate) is_reader: bool,
     pub(crate) removes_object: bool,
-    /// Whether a search or an import can name the object without its full id.
+    /// Whether a data source lookup or an import can refer to the object without its full ID.
     pub(crate) is_found_by_id: bool,
-    /// A position in [`PackedUses::realms`].
+    /// An index into [`PackedUses::realms`].
     realm: u32,
-    /// Its bytes.
+    /// The use's serialized form is `bytes[start..end]`.
     start: u32,
     end: u32,
 }
@@ -86,7 +86,8 @@ impl PackedUses {
             managed_realms: managed.into_iter().map(|at| realms[at].clone()).collect(),
             keys: keys.into(),
             realms: realms.into(),
-            // Shrinking the vector may leave it in its larger allocation.
+            // Copy the bytes, because shrinking the vector in place may not release its spare
+            // capacity.
             bytes: bytes[..].into(),
             unpacked: LazyList::default(),
         }
@@ -112,7 +113,7 @@ impl PackedUses {
         &self.managed_realms
     }
 
-    /// Does not keep the result.
+    /// Deserializes one use without caching it.
     pub(crate) fn unpack(&self, key: &UseKey) -> ObjectUse {
         let (id, address, role) = decode(self.bytes_of(key));
         ObjectUse {
@@ -125,12 +126,12 @@ impl PackedUses {
         }
     }
 
-    /// Does not keep the results.
+    /// Deserializes all uses without caching them.
     pub(crate) fn unpack_all(&self) -> impl Iterator<Item = ObjectUse> {
         self.keys.iter().map(|key| self.unpack(key))
     }
 
-    /// They stay unpacked.
+    /// Returns the uses of one row, unpacking and caching them on first access.
     pub(crate) fn of_row(&self, row: RowId) -> &[ObjectUse] {
         let positions = self.positions_of(row);
         if positions.is_empty() {
@@ -141,7 +142,7 @@ impl PackedUses {
         self.unpacked.get(positions.start, unpack).as_ref()
     }
 
-    /// The uses with some keys. They stay unpacked.
+    /// Returns the uses whose key satisfies `is_wanted`, unpacking and caching their rows.
     pub(crate) fn select(
         &self,
         is_wanted: impl Fn(&UseKey) -> bool,
@@ -152,7 +153,7 @@ impl PackedUses {
         })
     }
 
-    /// Whether a row has equal uses in another version of the stack.
+    /// Whether a row's uses are the same in `other`, another version of the same stack.
     pub(crate) fn has_same_uses(&self, other: &Self, row: RowId) -> bool {
         self.contents(row).eq(other.contents(row))
     }
@@ -192,7 +193,7 @@ impl fmt::Debug for PackedUses {
     }
 }
 
-/// Serializes a slice of bytes at once. Serde would otherwise visit each byte.
+/// Serializes a byte slice in one call. By default, Serde visits each byte separately.
 mod as_bytes {
     use serde::{Deserialize as _, Deserializer, Serializer};
 

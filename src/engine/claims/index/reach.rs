@@ -1,6 +1,9 @@
-//! Decides whether one stack can refer to an object of another at all.
+//! Decides whether an ID in one stack (the *user*) can refer to an object managed by another (the
+//! *owner*), which keeps equal IDs from causing false positives.
 //!
-//! Equal IDs mean nothing if the stacks share a state, or use different realms or servers.
+//! A match is irrelevant if both stacks write the same state, or if they use different realms or
+//! API servers. Short regional IDs are also only unique within one account and region. A *row* is
+//! one resource instance.
 
 use gantrycd_identity::{IdHash, Realm};
 use gantrycd_inputs::project::{RowId, StackId};
@@ -9,14 +12,16 @@ use crate::index::ClaimIndex;
 use crate::index::facts::StackFacts;
 use crate::model::{RowOrStack, RowRef};
 
-/// Whether two stacks have different states and a common realm.
+/// Whether two stacks write different states and have a realm in common.
 pub fn may_share_objects(claims: &ClaimIndex, owner: StackId, user: StackId) -> bool {
     let owner = claims.facts(owner);
     let user = claims.facts(user);
     owner.id != user.id && !user.state.is_same(&owner.state) && owner.may_be_in_realm_of(None, user)
 }
 
-/// Whether a party has another state than an owner, and may use the same server.
+/// Whether `user` could access the object that `owner` manages in `row`: it belongs to another
+/// stack with a different state, and may use the same API server. Also requires that this index
+/// compares the two stacks.
 pub(crate) fn can_reach(
     claims: &ClaimIndex,
     user: RowOrStack,
@@ -30,7 +35,7 @@ pub(crate) fn can_reach(
         && !user.row.is_some_and(|own| facts.is_apart(own, owner, row))
 }
 
-/// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
+/// Whether `id`, found in `user`, can refer to the object that `owner` manages in another stack.
 pub fn can_use(claims: &ClaimIndex, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
     can_use_id(claims, user, claims.facts(owner.stack), owner.row, id)
 }
@@ -46,7 +51,7 @@ pub(crate) fn can_use_id(
         && owner.may_be_in_realm_of(Some(row), claims.facts(user.stack))
 }
 
-/// Like [`can_use`], whatever the realms are.
+/// Like [`can_use`], but ignores realms.
 pub(crate) fn may_mean_object(
     claims: &ClaimIndex,
     user: RowOrStack,
@@ -67,8 +72,9 @@ impl StackFacts {
         }
     }
 
-    /// An id in an attribute has no realm of its own, so it can be in each realm of its stack. The
-    /// same holds for an object without an identity.
+    /// Whether the object in `row` may be in a realm that `user` works in. An ID in an attribute
+    /// carries no realm, so any of `user`'s realms will do. Likewise, if `row` is `None` or has no
+    /// identity, any of this stack's realms will do.
     pub(crate) fn may_be_in_realm_of(&self, row: Option<RowId>, user: &Self) -> bool {
         match row.and_then(|row| self.objects.keys_of(row).first()) {
             Some(key) => user.has_realm(self.objects.realm(key)),
@@ -80,7 +86,7 @@ impl StackFacts {
         self.realms().any(|realm| realm == wanted)
     }
 
-    /// The realms of its managed objects. A stack without objects has no realm.
+    /// Returns the realms of the stack's managed objects, or a single `None` if there aren't any.
     fn realms(&self) -> impl Iterator<Item = Option<&Realm>> {
         let realms = self
             .objects

@@ -1,4 +1,9 @@
-//! Records the names that are unique within an account, whether or not that account is known.
+//! Records the names that must be unique within a *scope* (an account, project or subscription),
+//! such as the name of an IAM role.
+//!
+//! If a new resource's account is unknown, we can't build its ID and so can't prove a duplicate.
+//! Its name is kept as an [`UnscopedName`] instead, which `managers::unknown_scopes` compares with
+//! the names in other stacks to report possible collisions. [`ScopedNames`] speeds up that search.
 
 use std::hash::{BuildHasher, Hash};
 
@@ -11,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::index::facts::{ObjectUse, StackFacts};
 
-/// A name of a new resource that lacks only its scope.
+/// A new resource's unique name, which is fully known apart from its scope.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct UnscopedName {
     pub(crate) name: UniqueName,
@@ -53,8 +58,9 @@ fn is_ignored_at_call(stack: &Stack, block: ResourceId) -> bool {
         .any(|(_, call)| call.base().is_opted_out())
 }
 
-/// The hashes of the names that a stack has in a known scope. They are much faster to search than
-/// its rows, which matters after each pause in typing.
+/// Hashes of the names that a stack uses in a known scope. Scanning these is much faster than
+/// scanning the stack's resources, which matters because the search runs after every pause in
+/// typing.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ScopedNames(pub(crate) Box<[u32]>);
 
@@ -73,7 +79,8 @@ pub(crate) fn short_hash(name: impl Hash) -> u32 {
 }
 
 impl StackFacts {
-    /// Whether an identity or a key of the stack contains the id of a scope.
+    /// Whether the account, project or subscription `id` appears in any of the stack's identities
+    /// or overlap keys.
     pub fn may_use_scope(&self, id: &str) -> bool {
         let id = id.to_ascii_lowercase();
         let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());

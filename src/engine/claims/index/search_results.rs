@@ -1,4 +1,9 @@
-//! Records what data sources have found by tags or filters, and in which stacks.
+//! Stores the results of *searches*: data sources such as `aws_subnets` that look up objects by
+//! tags or filters.
+//!
+//! A search's state lists the IDs it found, which lead to the *rows* (resource instances) that own
+//! those objects in other stacks. Removing such an object or changing its tags can break the
+//! search. This module holds the data, and `reads::searches` does the matching.
 
 use std::sync::Arc;
 
@@ -13,7 +18,7 @@ use crate::index::ClaimIndex;
 use crate::index::table::ClaimEntry;
 use crate::model::RowRef;
 
-/// The results of a stack's searches.
+/// The recorded results of a stack's data source lookups.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct SearchFacts {
     /// Sorted by row.
@@ -41,12 +46,12 @@ impl SearchFacts {
     }
 }
 
-/// The objects that a data source found in its last apply.
+/// The objects that a data source found during its last apply.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct SearchResult {
     pub(crate) row: RowId,
     pub(crate) address: Address,
-    /// Never empty. One object can have several ids.
+    /// The IDs that were found. Never empty, and may contain several IDs for one object.
     pub(crate) ids: Box<[IdHash]>,
     /// Whether the next apply deletes the data source.
     pub(crate) is_gone: bool,
@@ -58,15 +63,18 @@ impl SearchResult {
     }
 }
 
-/// The stacks in which a search has found an object. They are few, and only their tags are
-/// evaluated.
+/// Tracks the stacks that own an object found by a data source lookup. There are few of them, and
+/// only these need their tags evaluated.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct SearchedStacks {
-    /// A stack stays here after its last search is gone.
+    /// Every stack in which a lookup has found an object. A stack remains in the set even after the
+    /// last such lookup is gone.
     pub(crate) all: OrdSet<StackId>,
-    /// The stacks whose changed rows are unknown, because they are new or were edited.
+    /// The stacks whose `changed_rows` have yet to be computed, because they were just added or
+    /// edited.
     pub(crate) unexamined: OrdSet<StackId>,
-    /// The rows whose object is removed or loses a property. Each list is sorted and not empty.
+    /// For each stack, the rows whose object is removed or loses a searchable property such as a
+    /// tag. Each list is sorted and non-empty.
     pub(crate) changed_rows: OrdMap<StackId, Arc<[RowId]>>,
 }
 
@@ -77,7 +85,8 @@ impl SearchedStacks {
         }
     }
 
-    /// Drops the changed rows of a stack that was edited or deleted.
+    /// Discards the changed rows of an edited or deleted stack. An edited stack is queued to be
+    /// examined again.
     pub(crate) fn forget_rows(&mut self, stack: StackId, is_deleted: bool) {
         if self.all.remove(&stack).is_some() {
             self.changed_rows.remove(&stack);
@@ -94,8 +103,8 @@ impl SearchedStacks {
     }
 }
 
-/// Lists the rows that own an id, or with `are_readers` the data sources that have found it.
-/// Owners sort before readers, so the time for them does not depend on the number of readers.
+/// Lists the resource instances that own `id` or, if `are_readers` is set, the data sources that
+/// found it. Owners sort first, so listing them doesn't require scanning the readers.
 pub(crate) fn rows_with_id(
     claims: &ClaimIndex,
     id: IdHash,

@@ -1,4 +1,5 @@
-//! Finds the objects that imports and data sources name by a short id, such as `subnet-…`.
+//! Resolves the short IDs in `import` blocks and data sources, such as `subnet-…`, to full
+//! identities.
 //!
 //! ```hcl
 //! # app: the state of network has this subnet too.
@@ -8,8 +9,9 @@
 //! }
 //! ```
 //!
-//! A short id lacks the account, so it is no identity. The resource gets the identity of the one
-//! that owns this id, and is then compared like any other. Here the result is a duplicate.
+//! A short ID doesn't include the account, so it can't serve as an identity. Instead, the *row*
+//! (resource instance) borrows the identity of the resource that owns the ID in another stack, and
+//! is then compared as usual. In this example, the result is a duplicate.
 
 use std::sync::Arc;
 
@@ -25,11 +27,11 @@ use crate::index::search_results::rows_with_id;
 use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{ObjectKey, RowRef, Timing};
 
-/// The short ids of one stack, each list sorted by row.
+/// The short IDs that one stack imports or looks up. Both lists are sorted by row.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ShortIds {
     named: Box<[(RowId, IdHash)]>,
-    /// The object of each of these rows, as the facts of the stack have it now.
+    /// The objects that the short IDs resolved to when the stack's facts were built.
     resolved: Vec<(RowId, ObjectKey)>,
 }
 
@@ -51,7 +53,7 @@ pub(crate) fn update_short_ids(claims: &mut ClaimIndex, changes: &[FactsChange])
     }
 }
 
-/// Builds new facts for each stack in which a short id now names another object.
+/// Resolves all short IDs again, and returns rebuilt facts for each stack whose results changed.
 pub fn resolve_short_ids<'a>(
     claims: &ClaimIndex,
     plan_stack: impl Fn(StackId) -> &'a Stack,

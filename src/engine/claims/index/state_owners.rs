@@ -1,7 +1,9 @@
-//! Finds the stacks that write or read a state.
+//! Tracks which stacks write and read each state, which connects the readers of outputs to the
+//! stack that provides them.
 //!
-//! A stack owns the state that its `backend` block names, for example by `bucket` and `key`. A
-//! stack with the same values in the `config` of a `terraform_remote_state` reads that state.
+//! A stack *owns* the state that its `backend` block points to, for example through `bucket` and
+//! `key`. A stack *reads* that state if the `config` of one of its `terraform_remote_state` data
+//! sources has the same values.
 
 use gantrycd_base::versions::Versions;
 use gantrycd_inputs::project::{StackId, StateAddress};
@@ -9,27 +11,29 @@ use imbl::HashMap;
 
 use crate::index::FactsChange;
 
-/// Sorted stacks, by the address of a state.
+/// Maps a state address to a sorted list of stacks.
 type StacksByState = HashMap<StateAddress, Vec<StackId>>;
 
-/// The owners and the readers of each state. Cheap to clone.
+/// The stacks that write and read each state. Cheap to clone.
 #[derive(Clone, Default, Debug)]
 pub struct StateUsers {
     owners: StacksByState,
     readers: StacksByState,
-    /// Owners and readers by pattern. A pattern matches all Terraform workspaces of a stack.
+    /// Like `owners`, but keyed by a pattern that matches the state addresses of all of a stack's
+    /// Terraform workspaces. `pattern_readers` does the same for `readers`.
     pattern_owners: StacksByState,
     pattern_readers: StacksByState,
 }
 
 impl StateUsers {
-    /// The stacks that write this state. There are several if they share it.
+    /// Returns the stacks that write a state. There is more than one if they share it.
     pub fn owners(&self, address: &StateAddress) -> &[StackId] {
         self.owners.get(address).map_or(&[], Vec::as_slice)
     }
 
-    /// The only stack whose backend has this state in another Terraform workspace. That workspace
-    /// is no stack before its state is fetched.
+    /// Finds the stack that writes `address` in another Terraform workspace, which doesn't become a
+    /// stack of its own until its state is fetched. Returns `None` if the address has a direct
+    /// owner, or unless exactly one stack matches.
     pub fn workspace_owner(&self, address: &StateAddress) -> Option<StackId> {
         if self.owners.contains_key(address) {
             return None;
@@ -47,26 +51,27 @@ impl StateUsers {
         self.readers.get(address).map_or(&[], Vec::as_slice)
     }
 
-    /// The states that have an owner.
+    /// Lists the states that some stack writes.
     pub(crate) fn addresses(&self) -> impl Iterator<Item = &StateAddress> {
         self.owners.keys()
     }
 
-    /// The states that have a reader and no owner.
+    /// Lists the states that are read, but that no known stack writes.
     pub fn addresses_without_owner(&self) -> impl Iterator<Item = &StateAddress> {
         self.readers
             .keys()
             .filter(|address| !self.owners.contains_key(*address))
     }
 
-    /// The states that have several owners.
+    /// Lists the states that several stacks write.
     pub fn shared_addresses(&self) -> impl Iterator<Item = &StateAddress> {
         self.owners
             .iter()
             .filter_map(|(address, owners)| (owners.len() > 1).then_some(address))
     }
 
-    /// Updates one stack. Returns the readers of the states that gained or lost it as their owner.
+    /// Applies a change to one stack's facts, and returns the readers of any state that the stack
+    /// started or stopped writing.
     pub(crate) fn update(&mut self, change: &FactsChange) -> Vec<StackId> {
         let stack = change.stack;
         for address in change.old.iter().flat_map(|facts| facts.read_states()) {
@@ -101,7 +106,8 @@ impl StateUsers {
     }
 }
 
-/// Moves a stack from its old address to its new one. Returns the readers of both if they differ.
+/// Moves `stack` from its old state address to its new one, and returns the readers of both. Does
+/// nothing if the address is unchanged.
 fn move_owner(
     owners: &mut StacksByState,
     readers: &StacksByState,

@@ -1,7 +1,8 @@
-//! Finds the rows that use an id, such as all resource instances with the ARN of one bucket.
+//! A multimap from hashes to *rows* (resource instances). The cross-stack index uses it to find,
+//! for example, every resource and data source with a given bucket ARN.
 //!
-//! The table is small, cheap to clone and cheap to update. It consists of sorted shards, and an
-//! update copies only the shards that change.
+//! Each snapshot has its own copy, so the table must be compact and cheap to clone and update. It
+//! is split into sorted, reference-counted shards, and an update only copies the shards it changes.
 
 use std::hash::BuildHasher;
 use std::sync::{Arc, LazyLock};
@@ -12,16 +13,18 @@ use imbl::Vector;
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
-/// The number of leading bits of a hash that choose the shard.
+/// The number of leading hash bits that select the shard.
 const SHARD_BITS: u32 = 12;
-/// Fewer shards are not worth another thread.
+/// The minimum number of shards per parallel task. Smaller batches aren't worth another thread.
 const SHARDS_PER_TASK: usize = 256;
 
-/// One row's use of an object or a key. Different objects or keys can have the same hash.
+/// Records that a resource instance uses the object, ID or key with a given hash. Hashes can
+/// collide.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ClaimEntry {
     pub hash: u64,
-    /// Sorts managers before readers, so that a search for managers skips the readers.
+    /// Comes before `stack` so that managers sort before readers, and can be found without scanning
+    /// them.
     pub is_reader: bool,
     pub stack: StackId,
     pub row: RowId,
@@ -38,13 +41,14 @@ impl ClaimEntry {
     }
 }
 
-/// The upper 32 bits hash the id. The lower 32 bits hash the realm and the type, because emulators
-/// repeat ids across realms.
+/// Hashes an object's identity. The upper 32 bits cover the ID, so that the table can be searched
+/// by ID alone. The lower 32 bits cover the realm and type, because emulators reuse the same IDs
+/// across realms.
 pub(crate) fn object_hash(id: &str, realm: Option<&Realm>, resource_type: &str) -> u64 {
     FxBuildHasher.hash_one(id) << 32 | FxBuildHasher.hash_one((realm, resource_type)) >> 32
 }
 
-/// Entries in the order of a table, each once.
+/// Entries that are deduplicated and sorted in table order.
 pub struct SortedEntries(Vec<ClaimEntry>);
 
 impl SortedEntries {
@@ -68,7 +72,8 @@ pub struct ClaimTable(pub Vector<Arc<[ClaimEntry]>>);
 
 impl Default for ClaimTable {
     fn default() -> Self {
-        // Thousands of empty shards take longer than the analysis of a small workspace.
+        // Share one empty table, since building thousands of shards takes longer than analyzing a
+        // small workspace.
         static EMPTY: LazyLock<ClaimTable> =
             LazyLock::new(|| ClaimTable(vec![Arc::default(); 1 << SHARD_BITS].into()));
         EMPTY.clone()
@@ -84,7 +89,7 @@ impl ClaimTable {
         self.in_range(hash, hash)
     }
 
-    /// Whether a stack has an entry.
+    /// Whether `stack` has an entry with this hash and role.
     pub(crate) fn has(&self, hash: u64, is_reader: bool, stack: StackId) -> bool {
         !self.of_stack(hash, is_reader, stack).is_empty()
     }
@@ -96,21 +101,22 @@ impl ClaimTable {
         &rest[..rest.partition_point(|it| (it.is_reader, it.stack) == wanted)]
     }
 
-    /// The entries that may have this id, in any realm and of any type.
+    /// Returns the entries that may have this ID, regardless of realm and type.
     pub(crate) fn with_id(&self, id: &str) -> &[ClaimEntry] {
         let hash = object_hash(id, None, "");
         let lower_half = u64::from(u32::MAX);
         self.in_range(hash & !lower_half, hash | lower_half)
     }
 
-    /// The entries with a hash from `first` to `last`. Both hashes must be in one shard.
+    /// Returns the entries with a hash in `first..=last`. Both bounds must fall in the same shard.
     fn in_range(&self, first: u64, last: u64) -> &[ClaimEntry] {
         let shard = &self.0[shard_index(first)];
         let rest = &shard[shard.partition_point(|entry| entry.hash < first)..];
         &rest[..rest.partition_point(|entry| entry.hash <= last)]
     }
 
-    /// Selects the entries whose hash occurs several times in the table. These are few.
+    /// Returns those of `entries` whose hash occurs more than once in the table, which is usually
+    /// only a few.
     pub fn filter_shared(&self, entries: &SortedEntries) -> Vec<ClaimEntry> {
         let mut shared = Vec::new();
         for (shard, wanted) in entries.by_shard() {

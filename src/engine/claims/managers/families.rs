@@ -1,4 +1,6 @@
-//! Groups duplicates into families: an object and its settings, such as a bucket and its policy.
+//! Groups duplicates (objects managed by several resources) into *families*, so that one mistake
+//! produces one finding. A family is a parent object plus the resources that configure it, its
+//! *settings*.
 //!
 //! ```hcl
 //! # Both account and legacy have applied these two blocks.
@@ -6,8 +8,8 @@
 //! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```
 //!
-//! These are two duplicates, but one mistake. So the finding of the bucket lists the policy, which
-//! gets no finding of its own.
+//! Both the bucket and its policy are duplicates. The bucket's finding lists the policy, which
+//! isn't reported separately.
 
 use std::collections::BTreeSet;
 
@@ -16,8 +18,8 @@ use gantrycd_identity::ParentObject;
 use crate::index::ClaimIndex;
 use crate::model::{Duplicate, DuplicateFamily, ObjectKey, RowRef};
 
-/// Updates the families of changed duplicates. Returns all their members, because the finding
-/// of each depends on the others.
+/// Updates the families of the `changed` duplicates. Returns every member of those families,
+/// because each member's finding depends on the others.
 pub(crate) fn update_families(
     claims: &mut ClaimIndex,
     changed: &BTreeSet<ObjectKey>,
@@ -50,7 +52,8 @@ pub(crate) fn update_families(
         .collect()
 }
 
-/// The settings that the finding of a duplicate lists.
+/// Returns the duplicated settings that are listed in `parent`'s finding instead of being reported
+/// separately.
 pub fn listed_settings<'a>(claims: &'a ClaimIndex, parent: &Duplicate) -> Vec<&'a Duplicate> {
     let family = find_family(claims, parent).filter(|family| family.parents.contains(&parent.key));
     let settings = family.into_iter().flat_map(|it| &it.settings);
@@ -58,7 +61,7 @@ pub fn listed_settings<'a>(claims: &'a ClaimIndex, parent: &Duplicate) -> Vec<&'
     settings.filter(|setting| lists(parent, setting)).collect()
 }
 
-/// Whether the finding of another duplicate lists this one as a setting.
+/// Whether a duplicate is a setting that its parent's finding already lists.
 pub fn is_listed_setting(claims: &ClaimIndex, setting: &Duplicate) -> bool {
     let family =
         find_family(claims, setting).filter(|family| family.settings.contains(&setting.key));
@@ -73,8 +76,8 @@ fn find_family<'a>(claims: &'a ClaimIndex, group: &Duplicate) -> Option<&'a Dupl
     )?)
 }
 
-/// Whether the finding of an object can replace that of its setting: the same stacks manage both,
-/// and the next apply treats them alike. A setting that the apply destroys needs its own error and
+/// Whether `parent`'s finding also covers `setting`, which requires the same stacks to manage both
+/// during the same period. A setting that the apply destroys or renames needs its own error and
 /// fix.
 fn lists(parent: &Duplicate, setting: &Duplicate) -> bool {
     let stacks = |rows: &[RowRef]| rows.iter().map(|it| it.stack).collect::<BTreeSet<_>>();

@@ -1,4 +1,5 @@
-//! Finds the resources with an ignore comment that lose their object to another resource.
+//! Warns when a resource with an ignore comment is about to lose its object because another
+//! resource destroys or renames it.
 //!
 //! ```hcl
 //! # legacy: this block is deleted.
@@ -9,8 +10,8 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! ```
 //!
-//! The comment ends the duplicate, because an ignored resource claims no object. But the bucket is
-//! still in both states, so the apply of `legacy` destroys it for `account` too.
+//! The comment suppresses the duplicate, because an ignored resource has no identity to compare.
+//! The bucket is still in both states, however, so applying `legacy` destroys it for `account` too.
 
 use gantrycd_plan::Action;
 
@@ -28,8 +29,9 @@ pub(crate) fn ignored_managers<'a>(
     claims.managers_in(key, |stack| &stack.ignored_objects)
 }
 
-/// Builds one conflict for each row that destroys or renames an object of ignored resources.
-/// `are_separate` says whether a cause and a victim may only have the same id.
+/// Builds a conflict for each resource instance that destroys or renames an object that ignored
+/// resources still manage. `are_separate` receives the cause and the ignored resource, and returns
+/// true if they may be different objects that merely share an ID.
 pub fn ignored_losses(
     claims: &ClaimIndex,
     key: &ObjectKey,
@@ -38,7 +40,7 @@ pub fn ignored_losses(
     let keepers: Vec<_> = ignored_managers(claims, key)
         .filter(|keeper| keeper.role.action != Action::Create)
         .collect();
-    // A duplicate reports the same loss as an error.
+    // If the object is also a duplicate, that finding already reports the loss as an error.
     if keepers.is_empty()
         || claims
             .duplicates
@@ -75,7 +77,7 @@ pub fn ignored_losses(
 
 fn is_other_resource(claims: &ClaimIndex, cause: &Claimant, keeper: &Claimant) -> bool {
     if cause.stack.id == keeper.stack.id {
-        // A deposed object has the address of its successor.
+        // A deposed object has the same address as its replacement, and isn't a separate resource.
         return cause.object.address != keeper.object.address
             && !cause.server().is_apart_from(keeper.server());
     }

@@ -1,8 +1,9 @@
-//! Selects the overlaps that get a finding, and relates them to rows and duplicates.
+//! Queries the overlaps that `managers::overlaps` found, and decides which of them are reported.
 //!
-//! In an overlap, a row (a resource instance) harms one of another stack through a slot, a list or
-//! a parent. For example, the notifications of a bucket are a slot, because it has only one set of
-//! them.
+//! An *overlap* is a conflict between *rows* (resource instances) in different stacks that don't
+//! share an identity. They meet under a *key*, which identifies a *slot* (a bucket's only
+//! notification configuration), a *list* (a table's routes) or a *parent* and its *contents* (a DNS
+//! zone and its records).
 //!
 //! ```hcl
 //! # Both account and legacy have applied these two blocks. The notifications have no identity.
@@ -10,7 +11,8 @@
 //! resource "aws_s3_bucket_notification" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```
 //!
-//! This overlap gets no finding of its own, because the finding of the duplicate bucket lists it.
+//! This overlap isn't reported separately, because the finding for the duplicate bucket already
+//! lists it.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +28,7 @@ use crate::managers::overlaps::{
 };
 use crate::model::{Conflict, Harm, RowRef};
 
-/// The overlaps that have a finding of their own.
+/// Returns the overlaps under `key` that need a finding of their own.
 pub fn reported_overlaps(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item = Conflict> {
     let unlisted = distinct_overlaps(claims, key).filter(|it| !is_listed(claims, it));
     unlisted.cloned().filter_map(|mut overlap| {
@@ -43,7 +45,7 @@ pub fn reported_overlaps(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<
     })
 }
 
-/// All overlaps, in no useful order.
+/// Returns all distinct overlaps, in no meaningful order.
 pub fn all_overlaps(claims: &ClaimIndex) -> impl Iterator<Item = &Conflict> {
     claims
         .overlaps
@@ -51,7 +53,8 @@ pub fn all_overlaps(claims: &ClaimIndex) -> impl Iterator<Item = &Conflict> {
         .flat_map(|key| distinct_overlaps(claims, *key))
 }
 
-/// The rows that a row harms, and those that harm it. A row can occur twice.
+/// Returns the resource instances that `row` affects through an overlap, or is affected by. May
+/// contain repetitions.
 pub fn overlapping_rows(claims: &ClaimIndex, row: RowRef) -> Vec<RowRef> {
     let mut rows = Vec::new();
     for overlap in overlaps_with_keys_of(claims, row) {
@@ -64,7 +67,8 @@ pub fn overlapping_rows(claims: &ClaimIndex, row: RowRef) -> Vec<RowRef> {
     rows
 }
 
-/// The rows of the same stack that are inside of the object of a row, such as its settings.
+/// Returns the resource instances in `parent`'s own stack that are contained in its object, such as
+/// its settings.
 pub fn own_contents(claims: &ClaimIndex, parent: RowRef) -> BTreeSet<RowRef> {
     let keys = uses_with_role(claims, parent, OverlapRole::Parent);
     let users = keys.flat_map(|used| key_users_in(claims, used.key, parent.stack));
@@ -75,8 +79,8 @@ pub fn own_contents(claims: &ClaimIndex, parent: RowRef) -> BTreeSet<RowRef> {
         .collect()
 }
 
-/// Whether a new object without data takes the name that a row has in the whole cloud. The host
-/// name then stays, whatever the id is.
+/// Whether `owner`'s globally unique name is taken by a new object in the same stack, for a type
+/// that holds no data. The host name then keeps working even if the ID changes.
 pub(crate) fn passes_name_on(claims: &ClaimIndex, owner: RowRef) -> bool {
     uses_with_role(claims, owner, OverlapRole::Slot).any(|slot| {
         let mut users = key_users_in(claims, slot.key, owner.stack);
@@ -86,7 +90,8 @@ pub(crate) fn passes_name_on(claims: &ClaimIndex, owner: RowRef) -> bool {
     })
 }
 
-/// The rules of the parents that each stack removes.
+/// Lists the stacks that destroy or replace a parent, each paired with the overlap rule for that
+/// parent.
 pub fn removed_parents(claims: &ClaimIndex) -> Vec<(StackId, RuleId)> {
     let mut removed = FxHashSet::default();
     for facts in claims.all_facts() {
@@ -99,14 +104,14 @@ pub fn removed_parents(claims: &ClaimIndex) -> Vec<(StackId, RuleId)> {
     removed.into_iter().collect()
 }
 
-/// The slots that a row harms.
+/// Returns the slot overlaps that `row` causes.
 pub fn slot_overlaps(claims: &ClaimIndex, row: RowRef) -> impl Iterator<Item = &Conflict> {
     let overlaps = overlaps_caused_by(claims, row);
     overlaps.filter(|overlap| overlap.relation() == Some(OverlapRelation::Slot))
 }
 
-/// Whether the finding of a duplicate lists this overlap as one of its settings: all its stacks
-/// also manage the parent. A setting that the apply destroys needs its own error.
+/// Whether a slot overlap is listed as a setting in the finding for a duplicate, because all stacks
+/// involved also manage the parent object. A setting that the apply destroys needs its own error.
 pub fn is_listed(claims: &ClaimIndex, overlap: &Conflict) -> bool {
     let Some(cause) = overlap.causing_row() else {
         return false;
@@ -130,9 +135,9 @@ pub fn is_listed(claims: &ClaimIndex, overlap: &Conflict) -> bool {
         && uses_with_role(claims, cause, OverlapRole::Content).any(has_shared_parent)
 }
 
-/// Lists the overlaps of a key, without those that the same rows also have through an earlier
-/// rule or a smaller key. For example, two equal CNAME records share both their name and their
-/// id.
+/// Lists the overlaps under `key`, skipping any that the same resources also have under an earlier
+/// rule or a smaller key. For example, two identical CNAME records collide on both their name and
+/// their ID, but should be reported once.
 fn distinct_overlaps(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item = &Conflict> {
     let rank = |overlap: &Conflict| overlap.overlap_use().map(|used| (used.rule, used.key));
     overlaps_of_key(claims, key).iter().filter(move |overlap| {
@@ -149,7 +154,7 @@ fn distinct_overlaps(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item
     })
 }
 
-/// The overlaps of all keys that a row uses, also those between other rows.
+/// Returns the overlaps under every key that `row` uses, including those that don't involve `row`.
 pub fn overlaps_with_keys_of(claims: &ClaimIndex, row: RowRef) -> impl Iterator<Item = &Conflict> {
     overlap_uses(claims, row)
         .iter()
@@ -161,7 +166,7 @@ pub(crate) fn overlaps_caused_by(
     row: RowRef,
 ) -> impl Iterator<Item = &Conflict> {
     overlap_uses(claims, row).iter().flat_map(move |used| {
-        // The overlaps of a key are sorted by their cause.
+        // A key's overlaps are sorted by cause.
         let all = overlaps_of_key(claims, used.key);
         let rest = &all[all.partition_point(|it| it.causing_row() < Some(row))..];
         rest.iter()
@@ -183,15 +188,16 @@ fn overlap_uses(claims: &ClaimIndex, row: RowRef) -> &[OverlapUse] {
     overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row)
 }
 
-/// The rows that have a role in a slot, a list or a parent, also under an ignore comment.
+/// Returns the resource instances that use a slot, list or parent, including those with an ignore
+/// comment.
 pub fn rows_with_key(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item = RowRef> {
     key_users(claims, key)
         .chain(ignored_key_users(claims, key))
         .map(|user| user.row())
 }
 
-/// The rows that removing one use of a key can affect. Two records of a zone, or two entries
-/// of a list, don't depend on each other.
+/// Returns the resource instances that may be affected when `removed` goes away. Siblings are
+/// excluded, since two records in a zone or two entries in a list don't depend on each other.
 pub fn rows_affected_by(claims: &ClaimIndex, removed: &OverlapUse) -> impl Iterator<Item = RowRef> {
     let role = removed.role();
     let has_siblings = matches!(role, OverlapRole::Content | OverlapRole::Child);

@@ -1,4 +1,5 @@
-//! Finds the resources of different stacks that harm each other without having one identity.
+//! Finds *overlaps*: resources in different stacks that interfere with each other even though they
+//! don't share an identity.
 //!
 //! ```hcl
 //! # billing
@@ -8,25 +9,25 @@
 //! resource "aws_s3_bucket_notification" "thumbnails" { bucket = "acme-uploads" }
 //! ```
 //!
-//! A bucket has one set of notifications, so each apply overwrites that of the other stack.
-//! If both states record one identity for these resources, they are a duplicate. Otherwise only
-//! `bucket` shows the harm. Such an overlap has one of three forms:
+//! A bucket has a single notification configuration, so each apply overwrites the other stack's. If
+//! both states recorded the same identity for these resources, they would be a duplicate. Without
+//! one, only the `bucket` argument reveals the conflict. Overlaps come in three forms:
 //!
-//! - A **slot** holds one thing, such as these notifications or a unique name. A data source can be
-//!   its **reader**.
-//! - A **list** owns all **children** of an object. The `route` blocks of an `aws_route_table`
-//!   delete the `aws_route` of another stack.
-//! - A **parent** has **contents**. Deleting a DNS zone deletes the records of another stack, or
+//! - A **slot** holds one thing, such as these notifications or a unique name. A data source that
+//!   looks it up is a **reader**.
+//! - A **list** is authoritative for all **children** of an object. The `route` blocks in an
+//!   `aws_route_table` delete another stack's `aws_route`.
+//! - A **parent** has **contents**. Deleting a DNS zone either deletes another stack's records or
 //!   fails because of them.
 //!
-//! The plan of a stack gives a row (a resource instance) one use for each of these roles that it
-//! has. The use has a **key**: a hash of the attributes that name the slot, list or parent, here
-//! `bucket`. The search has three steps:
+//! Planning produces an `OverlapUse` for each of these roles that a row (a resource instance)
+//! plays. Its **key** is a hash of the attributes that identify the slot, list or parent, in this
+//! case `bucket`. Detection then takes three steps:
 //!
-//! 1. `update_overlaps` selects the keys that an update touches and that several stacks use.
+//! 1. `update_overlaps` selects the changed keys that several stacks use.
 //! 2. `find_overlaps` collects all uses of one key, and tries each of them as the cause.
-//! 3. `slot_overlap`, `list_overlap`, `parent_overlap` and `read_overlap` choose the harm and the
-//!    victims of that cause.
+//! 3. `slot_overlap`, `list_overlap`, `parent_overlap` and `read_overlap` determine what that cause
+//!    does, and to which resources.
 
 use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeSet;
@@ -46,32 +47,34 @@ use crate::model::{
     Timing, Usage, harm,
 };
 
-/// Up to this number of users of a key, comparing their states in pairs is fastest.
+/// For keys with at most this many users, comparing their states pairwise is faster than
+/// precomputing which states are distinct.
 const MAX_PAIRED_USERS: usize = 16;
 
-/// One resource or data source in a slot, a list or a parent, with the facts of its stack.
+/// A resource or data source that uses a slot, list or parent, together with its stack's facts.
 #[derive(Clone, Copy)]
 pub(crate) struct KeyUser<'a> {
     pub(crate) stack: &'a StackFacts,
     pub(crate) used: &'a OverlapUse,
-    /// The objects of its row.
+    /// The objects that the resource instance manages or reads. Empty if it has no identity.
     objects: &'a [UseKey],
-    /// Whether this stack certainly shares its state with no other user of the key.
+    /// Whether the stack is known not to share its state with any other user of the key. Only
+    /// computed for keys with many users.
     has_own_state: bool,
-    /// Whether its block has an ignore comment.
+    /// Whether the resource has an ignore comment.
     is_ignored: bool,
 }
 
-/// All uses of one key, such as a DNS zone and its records in all stacks. They are sorted by stack
-/// and row, and the search names them by their positions in `all`.
+/// All uses of one key across all stacks, such as a DNS zone and its records. `all` is sorted by
+/// stack and row, and the other fields refer to uses by their index in it.
 struct KeyUsers<'a> {
     all: Vec<KeyUser<'a>>,
-    /// The uses by resources that a stack may still have after its next apply.
+    /// The uses by resources that may still exist after their stack's next apply.
     staying: Vec<usize>,
-    /// The uses by data sources that a stack may still have then.
+    /// The uses by data sources that may still exist after their stack's next apply.
     readers: Vec<usize>,
-    /// Each use as a victim: first without its doubt, then with it. All conflicts of the key share
-    /// these two lists.
+    /// `all` converted to affected consumers, without each use's uncertainty (index 0) and with it
+    /// (index 1). The conflicts for this key share these two lists.
     consumers: [OnceCell<Arc<[AffectedConsumer]>>; 2],
 }
 
@@ -101,7 +104,7 @@ impl<'a> KeyUsers<'a> {
         }
     }
 
-    /// Selects the `candidates` that a cause can meet, and that `is_harmed` accepts.
+    /// Returns the `candidates` that satisfy `is_harmed` and can conflict with `cause`.
     fn find_harmed(
         &self,
         cause: &KeyUser<'a>,
@@ -113,8 +116,8 @@ impl<'a> KeyUsers<'a> {
         harmed
     }
 
-    /// Turns the harmed uses into one victim for each row. A victim is new only if all its harmed
-    /// uses are.
+    /// Converts the `harmed` uses into one affected consumer per row. A consumer is only marked as
+    /// new if all of its affected uses are new.
     fn select_consumers(&self, harm: Harm, mut harmed: Vec<usize>) -> AffectedConsumers {
         harmed.dedup_by(|next, kept| {
             let is_same_row = self.all[*next].row() == self.all[*kept].row();
@@ -123,7 +126,8 @@ impl<'a> KeyUsers<'a> {
             }
             is_same_row
         });
-        // If both states have a slot, a victim that drops it destroys the object of the cause.
+        // When two stacks overwrite a slot, it doesn't help that the consumer may drop its
+        // resource: doing so would destroy the object for the cause as well.
         let has_uncertainties = harm != Harm::Overwrites;
         let to_affected_consumer = |user: &KeyUser| {
             let uncertainty = if has_uncertainties {
@@ -146,8 +150,8 @@ impl<'a> KeyUsers<'a> {
     }
 }
 
-/// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
-/// the keys whose overlaps changed.
+/// Updates the key table and recomputes the affected overlaps, returning the keys whose overlaps
+/// changed. `claims` must already contain the new facts.
 pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changes: &[FactsChange]) -> Vec<OverlapKey> {
     let old = changes
         .iter()
@@ -159,7 +163,7 @@ pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changes: &[FactsChange]) 
     let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
     claims.key_entries.replace(&old_entries, &new_entries);
 
-    // A changed key needs a search if several stacks use it, or if it had an overlap before.
+    // A changed key must be examined if several stacks use it, or if it had an overlap before.
     let old_keys = old.map(|entry| entry.hash.into());
     let shared = [old_entries, new_entries].map(|it| claims.key_entries.filter_shared(&it));
     let shared = shared
@@ -187,7 +191,7 @@ pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changes: &[FactsChange]) 
     keys
 }
 
-/// The keys of a stack that have an overlap, also one between other stacks.
+/// Returns the keys used by a stack that have an overlap, even if it is between other stacks.
 pub(crate) fn overlapping_keys(
     claims: &ClaimIndex,
     facts: &StackFacts,
@@ -209,12 +213,13 @@ pub(crate) fn overlaps_of_key(claims: &ClaimIndex, key: OverlapKey) -> &[Conflic
     claims.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
 }
 
-/// Sorted by stack and row.
+/// Returns the users of a key, sorted by stack and row. Resources with an ignore comment are
+/// excluded.
 pub(crate) fn key_users(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
     users_of_entries(claims, key, claims.key_entries.with_hash(key.into()))
 }
 
-/// The [users of a key](key_users) in one stack.
+/// Returns the [users of a key](key_users) within one stack.
 pub(crate) fn key_users_in(
     claims: &ClaimIndex,
     key: OverlapKey,
@@ -229,7 +234,7 @@ pub(crate) fn key_users_in(
     )
 }
 
-/// The further users of a key, which have an ignore comment.
+/// Returns the users of a key that have an ignore comment.
 pub(crate) fn ignored_key_users(
     claims: &ClaimIndex,
     key: OverlapKey,
@@ -251,7 +256,8 @@ pub(crate) fn ignored_key_users(
         })
 }
 
-/// All users of a key, if an apply removes it and some of them have an ignore comment.
+/// Extends `users` with the ignored resources whose object already exists. Returns `None` if there
+/// are none, or if no user removes the slot, list or parent.
 fn users_with_ignored<'a>(
     claims: &'a ClaimIndex,
     key: OverlapKey,
@@ -284,12 +290,12 @@ fn users_of_entries<'a>(
     })
 }
 
-/// Finds all overlaps of one key, sorted by cause. Each use is tried as the cause, by the rule
-/// for its role.
+/// Finds all overlaps under one key, sorted by cause. Each use is tried as the cause, with the
+/// logic for its role.
 fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
     let users: Vec<_> = key_users(claims, key).collect();
     let with_ignored = users_with_ignored(claims, key, &users);
-    // If all rows have one identity, another check reports them.
+    // If all rows share one identity, the checks for duplicates and broken readers cover them.
     if with_ignored.is_none()
         && users
             .iter()
@@ -297,7 +303,7 @@ fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
     {
         return Vec::new();
     }
-    // Thousands of subnets can share a slot, because they have one VPC.
+    // Uses with equal entries may share a slot, as thousands of subnets in the same VPC do.
     if with_ignored.is_none()
         && users
             .iter()
@@ -306,7 +312,8 @@ fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
         return Vec::new();
     }
     let users = KeyUsers::new(users);
-    // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
+    // Hundreds of stacks can hold the same unique name without conflict. Leaving them out of each
+    // other's candidates avoids a quadratic comparison.
     let unsettled = users
         .staying
         .iter()
@@ -328,7 +335,8 @@ fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
     conflicts.collect()
 }
 
-/// The entries of the rows whose overlaps may differ between two versions of a stack.
+/// Returns the table entries in `facts` for the rows whose overlaps may be different in `other`,
+/// another version of the same stack.
 fn differing_entries<'a>(
     facts: &'a OptionalFacts,
     other: &'a OptionalFacts,
@@ -337,7 +345,7 @@ fn differing_entries<'a>(
         let other = other
             .as_ref()
             .filter(|it| it.has_same_state_and_servers(facts));
-        // The identity of a row decides too, so equal uses can have other results.
+        // Identities affect the result too, so comparing the overlap uses isn't enough.
         let is_same = move |row| {
             other.is_some_and(|other| {
                 let has_same =
@@ -383,14 +391,15 @@ impl<'a> KeyUser<'a> {
         }
     }
 
-    /// Finds the harm that this resource does to the `candidates` in its slot. A new resource fails
-    /// or takes the slot over, an applied one overwrites the others, and a deleted one empties the
-    /// slot for all.
+    /// Determines how this resource affects the `candidates` in the same slot. Creating it either
+    /// fails or takes the slot over, keeping it overwrites the others, and deleting it empties the
+    /// slot for everyone.
     fn slot_overlap(&self, users: &KeyUsers<'a>, candidates: &[usize]) -> Option<Conflict> {
         let action = self.used.action;
         let effect = self.used.effect;
         let is_loss = action == Action::Destroy;
-        // A stack that fills the slot again has no certain order for the two steps.
+        // If the same stack fills the slot again, the order of deletion and creation is unknown, so
+        // the slot may not end up empty.
         if is_loss && (self.used.is_renamed() || self.starts_again(&users.all))
             || !is_loss && effect == OverlapEffect::Shares
         {
@@ -400,7 +409,7 @@ impl<'a> KeyUser<'a> {
             OverlapEffect::Fails => OnConflict::Fails,
             _ => OnConflict::Adopts,
         });
-        // A replacement fills the slot again, so the others are only overwritten.
+        // A replacement fills the slot again, so for the other stacks it amounts to an overwrite.
         let action = if action == Action::Replace {
             Action::Update
         } else {
@@ -410,15 +419,16 @@ impl<'a> KeyUser<'a> {
         let others = users.find_harmed(self, candidates, |other| match action {
             Action::Create | Action::Import => true,
             _ if other.used.action == Action::Import => is_loss,
-            // Two objects cannot have one unique name, so one of the states is outdated.
+            // Two existing objects can't have the same unique name, so one of the states must be
+            // outdated.
             _ if effect == OverlapEffect::Fails && self.has_id() && other.has_id() => false,
             _ => !other.used.is_new(),
         });
         self.overlap(users, harm, others)
     }
 
-    /// Finds the resources with an ignore comment whose object this use destroys. The comment hides
-    /// every other overlap.
+    /// Finds the resources with an ignore comment whose object is destroyed by this use. The
+    /// comment suppresses every other kind of overlap.
     fn ignored_loss(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         let conflict = match self.used.role() {
             _ if !self.used.is_removal() => None,
@@ -430,8 +440,8 @@ impl<'a> KeyUser<'a> {
         conflict.filter(|conflict| conflict.harm == Some(Harm::Destroys))
     }
 
-    /// Finds the data sources that read the slot which this resource empties. They are not harmed
-    /// if a new resource fills the slot again.
+    /// Finds the data sources that read the slot this resource empties. They are unaffected if a
+    /// new resource fills the slot again.
     fn read_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         let is_emptied =
             self.used.action == Action::Destroy && self.used.role() == OverlapRole::Slot;
@@ -476,8 +486,9 @@ impl<'a> KeyUser<'a> {
         })
     }
 
-    /// Finds the resources with an entry that this list lacks, and that its apply therefore
-    /// deletes. An example is an `aws_route` that is not among the `route` blocks of its table.
+    /// Finds the resources whose entries are missing from this list, and are therefore deleted when
+    /// the list is applied. An example is an `aws_route` that isn't among its table's `route`
+    /// blocks.
     fn list_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         if self.used.action == Action::Destroy && self.starts_again(&users.all) {
             return None;
@@ -491,39 +502,43 @@ impl<'a> KeyUser<'a> {
         self.overlap(users, Harm::Destroys, others)
     }
 
-    /// Finds the contents of other stacks in this parent, if the apply destroys or replaces it.
-    /// They are destroyed with it, make the apply fail, or stay and stop working.
+    /// If the apply destroys or replaces this parent, finds what other stacks have inside it. Those
+    /// contents are either destroyed with it, make the apply fail, or remain but stop working.
     fn parent_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         if !matches!(self.used.action, Action::Destroy | Action::Replace) {
             return None;
         }
-        // The finding of a duplicate says that these stacks lose the parent itself.
+        // Skip stacks that manage the parent too. The duplicate finding already says that they lose
+        // it.
         let managers = users
             .all
             .iter()
             .filter(|user| user.used.role() == OverlapRole::Parent);
         let managers = managers.filter(|user| user.used.stays() && user.has_identity_of(self));
         let managers: BTreeSet<_> = managers.map(|user| user.stack.id).collect();
-        // A new content can go into a successor of the parent.
+        // If some resource still provides a parent with this key, new contents can go into that
+        // one.
         let has_successor = users
             .staying
             .iter()
             .any(|at| users.all[*at].used.role() == OverlapRole::Parent);
         let mut contents = users.find_harmed(self, &users.staying, |other| {
             other.used.role() == OverlapRole::Content
-                // An imported object exists already.
+                // Imported contents already exist, so only those that are yet to be created can
+                // avoid the loss.
                 && (other.used.action != Action::Create
                     || !has_successor && other.used.uncertainty.is_none())
                 && (other.used.effect != OverlapEffect::Breaks || !has_successor)
                 && !managers.contains(&other.stack.id)
         });
-        // A stack with an empty state may never be applied again, so it only gets a note.
+        // A stack with an empty state may never be applied again. It only warrants a note, and is
+        // left out if other stacks are affected.
         let is_in_use = |at: &usize| !users.all[*at].stack.has_empty_state;
         if contents.iter().any(is_in_use) {
             contents.retain(is_in_use);
         }
-        // The effects of the contents decide the harm. One content is enough for the cloud to
-        // refuse.
+        // The outcome depends on the contents. A single one that blocks deletion makes the apply
+        // fail.
         let has_content = |effect| {
             contents
                 .iter()
@@ -551,7 +566,7 @@ impl<'a> KeyUser<'a> {
         Some(conflict)
     }
 
-    /// Builds the conflict with this use as its cause. Returns `None` if no use is harmed.
+    /// Builds a conflict with this use as its cause, or returns `None` if `harmed` is empty.
     fn overlap(&self, users: &KeyUsers, harm: Harm, harmed: Vec<usize>) -> Option<Conflict> {
         let is_recorded =
             !self.used.is_new() && harmed.iter().any(|at| !users.all[*at].used.is_new());
@@ -564,8 +579,9 @@ impl<'a> KeyUser<'a> {
         })
     }
 
-    /// Whether a use belongs to another stack on the same server, and to no duplicate of this
-    /// resource.
+    /// Whether this use can form an overlap with `other`. They must be in different states and
+    /// possibly on the same API server, and must share neither an identity nor an entry that lets
+    /// them share the slot.
     pub(crate) fn can_meet(&self, other: &Self) -> bool {
         let has_other_state = if self.has_own_state && other.has_own_state {
             !std::ptr::eq(self.stack, other.stack)
@@ -574,7 +590,8 @@ impl<'a> KeyUser<'a> {
                 && !self.may_repeat(other)
                 && !other.may_repeat(self)
         };
-        // If both are new or both are recorded, their usual keys meet.
+        // A secondary key only exists to match a new resource with a recorded one. Two new or two
+        // recorded resources already match through their primary keys.
         let is_repeated = self.used.is_further_key()
             && other.used.is_further_key()
             && self.used.is_new() == other.used.is_new();
@@ -587,7 +604,8 @@ impl<'a> KeyUser<'a> {
             && !self.used.has_entry_of(other.used)
     }
 
-    /// Whether another resource of this stack starts the same use.
+    /// Whether this use's own stack creates or imports a resource with the same role among `users`,
+    /// for example to fill the slot again.
     pub(crate) fn starts_again(&self, users: &[Self]) -> bool {
         users.iter().any(|user| {
             user.stack.id == self.stack.id
@@ -596,10 +614,11 @@ impl<'a> KeyUser<'a> {
         })
     }
 
-    /// Whether this is a new resource of a stack that may be the other stack under another name.
+    /// Whether this is a new resource that may really be `other`, because the two stacks may turn
+    /// out to write the same state.
     fn may_repeat(&self, other: &Self) -> bool {
         let claim = OtherClaim {
-            // Facts have no address for a use, so this assumes the case without a finding.
+            // Overlap uses don't store an address, so make the assumption that avoids a finding.
             has_same_address: true,
             is_recorded: !other.used.is_new(),
             is_declared: false,
@@ -607,14 +626,14 @@ impl<'a> KeyUser<'a> {
         self.used.is_new() && self.stack.state.may_repeat(&other.stack.state, claim)
     }
 
-    /// Whether it is a recorded object that keeps a unique name. Two of these never harm each
-    /// other.
+    /// Whether this is an existing object that keeps its unique name. Two such uses never conflict
+    /// with each other.
     fn keeps_unique_name(&self) -> bool {
         let used = self.used;
         used.effect == OverlapEffect::Fails && used.stays() && !used.is_new() && self.has_id()
     }
 
-    /// Whether `other` has exactly one identity, and this row has it too.
+    /// Whether `other` has exactly one identity, and this resource shares it.
     fn has_only_identity_of(&self, other: &Self) -> bool {
         other.objects.len() == 1 && self.has_identity_of(other)
     }
@@ -623,14 +642,15 @@ impl<'a> KeyUser<'a> {
         !self.objects.is_empty()
     }
 
-    /// Whether both rows claim one object, or ask for it by name, so that another check reports them.
+    /// Whether both resource instances manage the same object or look it up by name, in which case
+    /// another check reports them.
     pub(crate) fn has_identity_of(&self, other: &Self) -> bool {
         let is_named = |object: &&ObjectUse| match &object.role {
             UseRole::Manager(_) => true,
             UseRole::Reader(reader) => reader.name.is_some(),
         };
         let has_hash = |own: &UseKey| other.objects.iter().any(|it| it.hash == own.hash);
-        // Only rows with one hash are unpacked.
+        // Compare hashes first, to avoid unpacking rows that can't match.
         if !self.objects.iter().any(has_hash) {
             return false;
         }

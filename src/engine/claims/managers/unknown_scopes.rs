@@ -1,4 +1,5 @@
-//! Finds the new resources that would collide with another stack if both stacks had one scope.
+//! Finds new resources that would collide with another stack's if both stacks deployed to the same
+//! *scope*: the account, project, subscription or endpoint of a provider configuration.
 //!
 //! ```hcl
 //! # billing: the block is new, and nothing shows the account of its provider.
@@ -8,8 +9,8 @@
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //! ```
 //!
-//! A scope is the account, project, subscription or endpoint of a provider configuration. The apply
-//! of `billing` fails only if it uses the account of `shop`, so the collision is only possible.
+//! Applying `billing` only fails if it uses the same account as `shop`. Since we can't tell, the
+//! result is a [`PossibleCollision`] rather than a duplicate.
 
 use std::collections::BTreeMap;
 
@@ -24,44 +25,46 @@ use crate::index::ClaimIndex;
 use crate::index::facts::{StackFacts, UseRole};
 use crate::index::scoped_names::short_hash;
 
-/// Of the stacks with one name, only this many are examined. A name can be in thousands of stacks.
+/// The maximum number of colliding stacks to consider per name, since one name can occur in
+/// thousands of stacks.
 const MAX_CANDIDATES: usize = 4;
 
 /// The scope of the other stack in a possible collision.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OtherScope<'a> {
-    /// Has the setting that it lacks.
+    /// The scope is unknown too. Holds the entry in the `scopes` setting that would supply it.
     Unknown(&'a ScopeKey),
-    /// An id, or the stand-in for a label.
+    /// The scope's ID, or the placeholder for its label.
     Known(&'a str),
 }
 
-/// The resources of one provider configuration that may collide with another stack.
+/// The resources of one provider configuration that may collide with resources in one other stack.
 pub struct PossibleCollision<'a> {
     pub stack: StackId,
     pub key: &'a ScopeKey,
     pub other: StackId,
     pub other_scope: OtherScope<'a>,
-    /// Sorted, and never empty.
+    /// The addresses of the resources in `stack`, sorted and never empty.
     pub addresses: Vec<&'a Address>,
 }
 
-/// A stack that has a name in some scope.
+/// A stack that uses a unique name, and the scope in which it does.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct NameUser<'a> {
-    /// Sorts first, because a known scope makes the better fix.
+    /// Comes first so that known scopes sort before unknown ones, because they allow a better fix.
     is_unknown: bool,
     stack: StackId,
     scope: OtherScope<'a>,
 }
 
-/// The sorted users of each name.
+/// The stacks that use each name, sorted.
 type NameUsers<'a> = FxHashMap<&'a UniqueName, Vec<NameUser<'a>>>;
 
-/// The ids among the names, by their type and their last part.
+/// The names that are IDs, indexed by resource type and by the ID's last segment, which is the same
+/// in every scope.
 type IdsByEnd<'a> = FxHashMap<(&'a str, &'a str), Vec<&'a UniqueName>>;
 
-/// The names that lack only their scope, each with all stacks that have it.
+/// An index from each name with an unknown scope to all stacks that use that name.
 pub struct UnscopedNames<'a> {
     claims: &'a ClaimIndex,
     users: NameUsers<'a>,
@@ -75,8 +78,8 @@ impl<'a> UnscopedNames<'a> {
         }
     }
 
-    /// Like [`Self::find_collision`], but keeps going until every wanted resource that may collide
-    /// is part of one collision.
+    /// Repeats [`Self::find_collision`] until every wanted resource that may collide is part of a
+    /// collision.
     pub fn list_collisions(
         &self,
         stack: StackId,
@@ -96,8 +99,9 @@ impl<'a> UnscopedNames<'a> {
         collisions
     }
 
-    /// The largest possible collision of the wanted resources of a stack. `may_share` decides
-    /// whether one of its provider configurations may have the scope of another stack.
+    /// Finds the possible collision that involves the most resources in `stack`, among those that
+    /// `is_wanted` accepts. `may_share` decides whether one of the stack's provider configurations
+    /// may use the same scope as another stack.
     pub fn find_collision(
         &self,
         stack: StackId,
@@ -185,7 +189,8 @@ fn find_name_users(claims: &ClaimIndex) -> NameUsers<'_> {
     users
 }
 
-/// The wanted ids that a stack has after its next apply, each with its scope.
+/// Finds the `wanted` IDs that a stack manages after its next apply, each with the scope taken from
+/// the full ID.
 fn scoped_ids<'a>(
     facts: &'a StackFacts,
     wanted: &IdsByEnd<'a>,
@@ -208,8 +213,8 @@ fn scoped_ids<'a>(
     })
 }
 
-/// The wanted slots, such as unique names, that a stack fills after its next apply, each with its
-/// scope.
+/// Finds the `wanted` slots, such as unique names, that a stack occupies after its next apply, each
+/// with its scope.
 fn scoped_slots<'a>(
     facts: &'a StackFacts,
     wanted: &NameUsers<'a>,
@@ -259,7 +264,8 @@ fn largest_collision<'a>(
     collisions.max_by_key(|collision| collision.addresses.len())
 }
 
-/// Whether a new resource of one stack may be the same resource as that of the other.
+/// Whether two stacks may write the same state, so that a new resource in one may simply be the
+/// other's resource.
 fn may_be_one_stack(one: &StackFacts, other: &StackFacts) -> bool {
     let claim = OtherClaim {
         has_same_address: true,

@@ -1,22 +1,27 @@
-//! How strong the evidence is that one stack uses an object of another.
+//! Rates the evidence that one stack uses another stack's object.
+//!
+//! A full ARN in an argument is proof, `role = "worker"` very likely means the IAM role with that
+//! name, and the same string in an unrelated attribute may be a coincidence. The rating affects how
+//! a finding is worded and how severe it is.
 
 use serde::{Deserialize, Serialize};
 
-/// The evidence that a stack needs an object.
+/// How strong the evidence is that a stack uses an object, ordered from strongest to weakest.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
 pub enum Confidence {
-    /// It has the id of the object, or a rule shows the use.
+    /// The consumer contains the object's ID, or an explicit rule establishes the use.
     #[default]
     Proven,
-    /// It has the name of the object, in an attribute that points to its type.
+    /// The consumer contains the object's name, in an attribute that refers to objects of that
+    /// type.
     Named,
     Possible(Ambiguity),
 }
 
 impl Confidence {
-    /// The stable name in JSON output.
+    /// Returns the stable name used in JSON output.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Proven => "proven",
@@ -29,7 +34,8 @@ impl Confidence {
         matches!(self, Self::Possible(_))
     }
 
-    /// Whether the text is equal, but its attribute or its parent does not fit the object.
+    /// Whether the strings merely happen to match, while the attribute or the parent doesn't fit
+    /// the object.
     pub(crate) fn is_only_equal(self) -> bool {
         matches!(
             self,
@@ -45,7 +51,8 @@ impl Confidence {
         }
     }
 
-    /// The end of a sentence about a use, such as `in vpc_id`.
+    /// Describes where the use occurs, as the end of a sentence such as "in vpc_id" or "by name in
+    /// role".
     pub fn describe_place(self, attribute: &str) -> String {
         match self {
             Self::Named if attribute.trim_matches('`') == "name" => "by name".to_owned(),
@@ -55,15 +62,16 @@ impl Confidence {
     }
 }
 
-/// The reason why an equal name may mean another object.
+/// Why a matching name may refer to a different object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ambiguity {
     UnknownScope,
-    /// The name is unique only within a parent, which the user does not name.
+    /// The name is only unique within a parent object, and the consumer doesn't name that parent.
     OtherParent,
     SeveralObjects,
-    /// Both have the same expression of unknown values.
+    /// The match rests on an assumption about unknown values, as when both stacks build the name
+    /// from the same unset variable.
     UnknownValues,
-    /// The attribute does not point to the type of the object.
+    /// The string matches, but the attribute isn't known to refer to objects of this type.
     OnlyText,
 }

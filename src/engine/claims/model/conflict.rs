@@ -1,11 +1,12 @@
-//! The result of every search for harm between stacks.
+//! Defines [`Conflict`], the common result of every search for one stack's impact on another.
 //!
-//! If `network` destroys a VPC that a data source of `app` reads, the VPC is the subject of the
-//! conflict, its resource is the cause, and the data source is a victim. Causes and victims are the
-//! parties. Each party is a row (one resource instance) or a whole stack.
+//! If stack `network` destroys a VPC that a data source in `app` reads, the VPC is the conflict's
+//! *subject*, its resource is the *cause*, and the data source is an affected *consumer*. Causes
+//! and consumers are the *parties*, and each is either a *row* (one resource instance) or a whole
+//! stack.
 //!
-//! Baselines, `allow` comments and all views take the victims from the conflict. They must not read
-//! the related locations of a finding, because that list ends at 20.
+//! Baselines, `allow` comments and views must take the consumers from the conflict rather than from
+//! a finding's related locations, which are truncated to 20.
 
 use std::sync::Arc;
 
@@ -24,142 +25,159 @@ use crate::model::missing_output::MissingOutput;
 use crate::model::timing::Timing;
 use crate::model::wait_reason::WaitReason;
 
-/// The next apply of some stacks harms others. A cause or a victim can be in another repository.
+/// Describes how the next apply of some stacks affects others. Both causes and consumers can be in
+/// another repository.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Conflict {
     pub subject: ConflictSubject,
-    /// The rows or stacks whose apply does the harm. Never empty.
+    /// The resource instances or stacks whose apply causes the conflict. Never empty.
     pub causes: Arc<[RowOrStack]>,
-    /// `None` if no apply does harm: the applies end a duplicate, an output never existed, or no
-    /// victim [is harmed](AffectedConsumer::is_harmed).
+    /// The effect on the consumers. `None` if no apply does any damage, for example because the
+    /// applies resolve a duplicate, an output never existed, only the apply order matters, or no
+    /// consumer [is harmed](AffectedConsumer::is_harmed).
     pub harm: Option<Harm>,
-    /// All victims, never empty. Stacks that harm each other are both causes and victims.
+    /// The affected resource instances or stacks. Never empty. Stacks that affect each other appear
+    /// both here and in `causes`.
     pub consumers: AffectedConsumers,
     pub timing: Timing,
 }
 
-/// The thing that the stacks of a conflict have in common.
+/// What a conflict is about.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum ConflictSubject {
-    /// An object that the causes and the victims manage.
+    /// An object that both the causes and the consumers manage.
     Duplicate(ObjectKey),
-    /// An object that the cause removes, and that the victims manage under an ignore comment.
+    /// An object that the cause removes, and that the consumers manage under an ignore comment.
     IgnoredObject(ObjectKey),
-    /// A slot, a list or a parent, as the cause uses it.
+    /// A slot (such as a unique name), list (such as a table's routes) or parent (such as a DNS
+    /// zone). Holds the cause's use of it.
     Overlap(OverlapUse),
-    /// An object that some victims read. Further victims can mention it.
+    /// An object that some consumers read through data sources. Others may mention it in an
+    /// argument.
     ReadObject(ObjectKey),
-    /// The object of the cause, whose id the victims mention. [`AffectedConsumer::part`] is the attribute.
+    /// The cause's object, whose ID or name appears in an attribute of each consumer.
+    /// [`AffectedConsumer::part`] is that attribute.
     UsedObject,
-    /// The objects of the causes, which the victims have found by a search. [`AffectedConsumer::part`] is the
-    /// criterion that the first object no longer meets, or else `filter`.
+    /// The causes' objects, which the consumers found through a data source lookup.
+    /// [`AffectedConsumer::part`] is the criterion that the first object no longer meets, or else
+    /// `filter`.
     SearchedObjects,
-    /// An object of the cause that starts to meet the searches of the victims, beside their result.
+    /// An object that starts to match the consumers' data source lookups, in addition to the one
+    /// they already find.
     SecondMatch,
-    /// An object or an output of an older revision, whose loss no plan shows.
+    /// An object or output that exists in the base revision, and whose removal doesn't show up in
+    /// any plan.
     FormerObject,
-    /// An output with whose next value the victims destroy or replace their objects.
+    /// An output whose next value makes the consumers destroy or replace their objects.
     OutputValue(ArcStr),
-    /// The next value of the cause, with which the victims fail or destroy their objects.
+    /// A parameter, written by the cause, whose next value makes the consumers fail or destroy
+    /// their objects.
     PassedValue,
-    /// An output that the victims read.
+    /// An output that the consumers read, but that is missing or changes shape.
     Output(MissingOutput),
-    /// The outputs of the cause, with which an expression of each victim fails before and after its
-    /// apply.
+    /// The cause's outputs, when an expression in each consumer fails with both their current and
+    /// their next values.
     UnfitOutputs,
-    /// A state that the causes and the victims write.
+    /// A state that both the causes and the consumers write.
     State,
-    /// Objects that go from one stack to another, without the blocks that keep them.
+    /// Objects that move from one stack to another without the blocks needed to preserve them.
     Move {
         from: StackId,
         to: StackId,
-        /// The one of the two that must be applied after the other.
+        /// Whichever of the two stacks must be applied after the other, if any.
         waiting: Option<StackId>,
     },
-    /// An object that a stack imports, and then replaces or overwrites. That stack is the cause and
-    /// the victim.
+    /// An object that a stack imports and then replaces or overwrites. The importing stack is both
+    /// cause and consumer.
     ReplacedImport,
-    /// The objects of a deleted stack that another stack creates. That stack is the cause and the
-    /// victim.
+    /// A deleted stack's objects, which another stack creates instead of importing them. The
+    /// creating stack is both cause and consumer.
     MissingImport,
-    /// The causes must be applied after the victims.
+    /// An ordering constraint: the causes must be applied after the stacks listed as consumers.
     Order(WaitReason),
 }
 
-/// A row or a stack that suffers the harm of a conflict.
+/// A resource instance or stack that is affected by a conflict.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct AffectedConsumer {
     pub party: RowOrStack,
-    /// The harmed argument of the row, or the harmed resource of the stack.
+    /// The affected argument if `party` is a resource instance, or the affected block if it is a
+    /// whole stack.
     pub part: Option<ArcStr>,
-    /// Whether it starts to use the subject only with its own next apply.
+    /// Whether the consumer only starts using the subject with its own next apply.
     pub is_new: bool,
-    /// The evidence that it means the subject.
+    /// How strong the evidence is that the consumer refers to the subject.
     pub confidence: Confidence,
-    /// Whether it is a data source or a backend without a row, which fails without the subject.
+    /// Whether the consumer is a data source or backend that has no row and fails without the
+    /// subject.
     pub is_read: bool,
-    /// Whether it gets the subject from a data source, and has the grade of that.
+    /// Whether the consumer obtains the subject through a data source, and derives its confidence
+    /// from that data source's.
     pub is_from_read: bool,
-    /// The reason why its harm is not proven.
+    /// Why the consumer may turn out to be unaffected.
     pub uncertainty: Option<HarmUncertainty>,
-    /// The text that uses the subject. The index has no spans, so the snapshot adds it.
+    /// The source code that uses the subject. The index stores no spans, so the snapshot fills this
+    /// in.
     pub location: Option<Location>,
 }
 
-/// The reason why a victim may suffer no harm.
+/// Why a consumer may turn out to be unaffected by a conflict.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum HarmUncertainty {
-    /// The victim may no longer use the subject after its own next apply.
+    /// The consumer may stop using the subject with its own next apply.
     Use(Uncertainty),
-    /// The cause may create a successor that the victim finds.
+    /// The cause may create a new object that the consumer finds instead.
     Successor(Uncertainty),
-    /// The victim has an ignore comment, which may mean that its object is another one.
+    /// The consumer has an ignore comment, which may mean that it manages a different object.
     Ignored,
-    /// The state of the victim is empty, so it is harmed only if it is applied again.
+    /// The consumer's state is empty, so it is only affected if it is applied again.
     EmptyState,
-    /// The victim mentions the subject, and needs it little or not at all.
+    /// The consumer refers to the subject, but may not depend on it.
     Weak(WeakUse),
 }
 
-/// The reason why a mention is only worth a note.
+/// Why a use of an object or output only warrants a note rather than a warning.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum WeakUse {
-    /// The id is only the resource of a permission.
+    /// The ID only appears as the resource in a policy statement, which stays valid without the
+    /// object.
     Permission,
-    /// The users of this type need the object only when they are created.
+    /// Objects of this type are only needed while their consumers are being created or started.
     Survives,
-    /// `ignore_changes` covers the argument.
+    /// `ignore_changes` covers the argument, so the value in the state may be outdated.
     IgnoredChanges,
-    /// Only a stored state is left of the stack.
+    /// The consumer's directory is gone, and only its cached state remains.
     NoDirectory,
-    /// The argument is unknown, and the change under review gives it another source.
+    /// The argument's value is unknown, and the change under review sets it from a different
+    /// source.
     Edited,
-    /// The object is one entry of a list, and nothing shows that the reader selects it.
+    /// The object is one entry in a list, and nothing shows that the consumer selects it.
     InList,
-    /// An output has the new id, so the next apply of the user gets it.
+    /// The consumer picks up the new ID on its next apply, for example from an output.
     NeedsApply,
-    /// The apply that destroys the object also creates one with its name.
+    /// The apply that destroys the object also creates one with the same name.
     Recreated,
-    /// The other manager of the object may have forgotten it, or may never have had it.
+    /// The consumer's object may still exist, because the deleted resource may never have been
+    /// applied, or may only have been removed from the state.
     MayRemain,
-    /// The stack declares an object with the same name, but a scope is unknown.
+    /// The consumer declares an object with the same name, but one of the two scopes is unknown.
     PossibleDuplicate,
-    /// Neither the change nor its base has the block of the recorded data source.
+    /// The data source is in the state, but neither the change nor its base revision declares it.
     OnlyInState,
-    /// The data source now asks for a name that no stack declares.
+    /// The data source now looks up a different name, which no stack declares.
     OtherName,
-    /// The plan of the reader passes without the output.
+    /// The consumer's plan succeeds without the output, but may use a different value.
     Fallback,
-    /// Only the key of the state shows whose output it reads.
+    /// The consumer reads a state with the same key, but the rest of the state address is unknown.
     UnknownState,
-    /// The module or the instances of the owner are unknown, so it may have no such object.
+    /// The owner's module or instances are unknown, so it may not manage any such object.
     UnknownObject,
-    /// The name may mean another object.
+    /// The name may refer to a different object.
     Possible(Ambiguity),
 }
 
 impl AffectedConsumer {
-    /// Whether its harm is worth a warning.
+    /// Whether the effect on this consumer is serious enough for a warning.
     pub fn is_harmed(&self) -> bool {
         !matches!(
             self.uncertainty,
@@ -182,8 +200,11 @@ impl AffectedConsumer {
 }
 
 impl Conflict {
-    /// A conflict between an owner and its readers. A reader with an empty state is left out if
-    /// further readers exist. If there are none, it suffers no harm. `None` without readers.
+    /// Builds a conflict between an owner and its readers, or returns `None` if there are no
+    /// readers.
+    ///
+    /// Readers with an empty state are dropped unless they are the only ones. `harm` is cleared if
+    /// no remaining reader is affected enough for a warning.
     pub(crate) fn with_readers(
         subject: ConflictSubject,
         owner: RowOrStack,
@@ -204,13 +225,15 @@ impl Conflict {
         })
     }
 
-    /// A conflict between an owner and the users of its ids. `None` without users.
+    /// Builds a conflict between an owner and the consumers that mention its IDs, or returns `None`
+    /// if there are none.
     pub fn with_users(owner: RowRef, users: Vec<AffectedConsumer>) -> Option<Self> {
         let subject = ConflictSubject::UsedObject;
         Self::with_readers(subject, owner.into(), Some(Harm::Breaks), users)
     }
 
-    /// A conflict between the owners of some objects and the searches that have found only these.
+    /// Builds a conflict between the owners of some objects and the data source lookups that found
+    /// only those objects.
     pub fn with_searches(owners: &[RowRef], searches: Vec<AffectedConsumer>) -> Option<Self> {
         let subject = ConflictSubject::SearchedObjects;
         let harm = Some(Harm::Breaks);
@@ -220,7 +243,8 @@ impl Conflict {
         })
     }
 
-    /// A conflict between a stack or a row and the parties that its apply breaks.
+    /// Builds a conflict in which applying `cause` breaks `consumers`, or returns `None` if there
+    /// are none.
     pub fn breaking(
         subject: ConflictSubject,
         cause: impl Into<RowOrStack>,
@@ -229,7 +253,7 @@ impl Conflict {
         Self::with_readers(subject, cause.into(), Some(Harm::Breaks), consumers)
     }
 
-    /// Adds the users of an object to its readers.
+    /// Adds the consumers that mention an object's ID to a conflict that lists its readers.
     pub fn add_users(&mut self, users: Vec<AffectedConsumer>) {
         let subject = self.subject.clone();
         let consumers = self.consumers.iter().cloned().chain(users).collect();
@@ -240,14 +264,14 @@ impl Conflict {
         }
     }
 
-    /// Whether no victim is certainly harmed.
+    /// Whether every consumer may turn out to be unaffected.
     pub fn is_uncertain(&self) -> bool {
         self.consumers
             .iter()
             .all(|consumer| consumer.uncertainty.is_some())
     }
 
-    /// The first cause, if it is a row.
+    /// Returns the first cause, unless it is a whole stack.
     pub fn causing_row(&self) -> Option<RowRef> {
         self.causes[0].row()
     }
@@ -258,12 +282,12 @@ impl Conflict {
             .filter_map(|consumer| consumer.party.row())
     }
 
-    /// Whether a row is a victim. The conflict must be an overlap, whose victims are sorted.
+    /// Whether `row` is among the consumers. Only valid for overlaps, whose consumers are sorted.
     pub(crate) fn has_consumer(&self, row: RowRef) -> bool {
         self.consumers.contains(row.into())
     }
 
-    /// The stacks of the victims, sorted, each once.
+    /// Returns the affected stacks, sorted and deduplicated.
     pub fn consumer_stacks(&self) -> Vec<StackId> {
         let mut stacks: Vec<_> = self
             .consumers
@@ -275,21 +299,21 @@ impl Conflict {
         stacks
     }
 
-    /// The causes, then the victims.
+    /// Returns the causes, followed by the consumers.
     pub fn parties(&self) -> impl Iterator<Item = RowOrStack> {
         let consumers = self.consumers.iter().map(|consumer| consumer.party);
         self.causes.iter().copied().chain(consumers)
     }
 
-    /// Whether the stacks only overwrite each other, the next applies end the conflict, or a
-    /// duplicate does no harm. In these cases, no single stack is to blame.
+    /// Whether no single stack is to blame: the stacks merely overwrite each other, the next
+    /// applies resolve the conflict, or it is a harmless duplicate.
     pub fn is_mutual(&self) -> bool {
         self.harm == Some(Harm::Overwrites)
             || self.is_resolved()
             || self.harm.is_none() && self.duplicate_key().is_some()
     }
 
-    /// Whether the next applies end the conflict, and no stack loses anything.
+    /// Whether the next applies resolve the conflict without any stack losing anything.
     pub fn is_resolved(&self) -> bool {
         self.harm.is_none() && self.timing == Timing::UntilApply
     }
@@ -333,8 +357,8 @@ impl Conflict {
         }
     }
 
-    /// Whether all parties manage one object. Until their states record its id, the conflict is
-    /// found as an overlap in one slot.
+    /// Whether all parties manage the same object. This includes slot overlaps, which is how such a
+    /// conflict is detected until the states record the object's ID.
     pub fn is_about_managed_object(&self) -> bool {
         matches!(
             self.subject,

@@ -1,7 +1,9 @@
-//! The victims of one conflict: the resources or stacks that an apply harms.
+//! Stores the resources or stacks affected by a conflict, in a list that several conflicts can
+//! share.
 //!
-//! If a thousand stacks set the notifications of one bucket, each of them harms all others. Their
-//! conflicts share one list, and each selects a part of it.
+//! If a thousand stacks configure the same bucket's notifications, each one affects all the others,
+//! and separate lists would take quadratic space. Instead, the conflicts share one list, and each
+//! selects ranges from it.
 
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
@@ -14,19 +16,20 @@ use smallvec::SmallVec;
 use crate::model::conflict::AffectedConsumer;
 use crate::model::keys::RowOrStack;
 
-/// A smaller selection gets its own list, so that no work is spent on the victims outside of it.
+/// Selections smaller than this are copied into their own list, so that no time is spent on the
+/// unselected consumers.
 const MIN_SHARED: usize = 32;
 
-/// A list of victims that is cheap to clone.
+/// A list of affected consumers that is cheap to clone.
 #[derive(Clone, Debug)]
 pub struct AffectedConsumers {
     list: Arc<[AffectedConsumer]>,
-    /// The selected positions of `list`, in order.
+    /// The selected ranges of `list`, in ascending order.
     ranges: SmallVec<[Range<usize>; 2]>,
 }
 
 impl AffectedConsumers {
-    /// The victims at some ascending positions of a list.
+    /// Selects the consumers at `positions`, which must be in ascending order.
     pub(crate) fn select(list: &Arc<[AffectedConsumer]>, positions: &[usize]) -> Self {
         if positions.len() < MIN_SHARED {
             return positions.iter().map(|at| list[*at].clone()).collect();
@@ -46,7 +49,7 @@ impl AffectedConsumers {
         self.slices().flatten()
     }
 
-    /// Returns the victims for editing, and first copies them if they are shared.
+    /// Returns the consumers for editing, copying them first if they are shared.
     pub fn to_mut(&mut self) -> &mut [AffectedConsumer] {
         if self.len() < self.list.len() {
             *self = self.iter().cloned().collect();
@@ -54,12 +57,14 @@ impl AffectedConsumers {
         Arc::make_mut(&mut self.list)
     }
 
-    /// Changes the victims of several conflicts. A shared list is changed once, and stays shared.
+    /// Applies `update` to the consumers of several conflicts. A shared list is only updated once,
+    /// and remains shared.
     pub fn update_all<'a>(
         all: impl Iterator<Item = &'a mut Self>,
         update: impl Fn(&mut AffectedConsumer),
     ) {
-        // Each entry keeps the old list alive, so that no other list gets its address.
+        // The map is keyed by address. Each entry keeps the old list alive, so that its address
+        // can't be reused.
         let mut updated = FxHashMap::default();
         for consumers in all {
             let (_, list) = updated.entry(consumers.list.as_ptr()).or_insert_with(|| {
@@ -79,19 +84,22 @@ impl AffectedConsumers {
         self.len() == 0
     }
 
+    /// Returns the first consumer.
+    ///
     /// # Panics
-    /// If the list is empty. That of a conflict never is.
+    ///
+    /// If the list is empty, which a conflict's list never is.
     pub fn first(&self) -> &AffectedConsumer {
         &self.list[self.ranges[0].start]
     }
 
-    /// Only for sorted victims.
+    /// Whether `party` is in the list. The consumers must be sorted.
     pub(crate) fn contains(&self, party: RowOrStack) -> bool {
         self.slices()
             .any(|slice| slice.binary_search_by_key(&party, |it| it.party).is_ok())
     }
 
-    /// The parties that `other` lacks. The victims must be sorted.
+    /// Returns the parties that aren't in `other`, whose consumers must be sorted.
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = RowOrStack> {
         let is_shared = Arc::ptr_eq(&self.list, &other.list);
         let is_common =

@@ -1,4 +1,9 @@
-//! An object that several resources manage. `managers::duplicates` finds these.
+//! Describes a *duplicate*: a cloud object that several resources manage, such as one bucket
+//! declared in two stacks. `managers::duplicates` finds them.
+//!
+//! Each *row* (resource instance) that manages the object is a *claim* on it. Claims are tracked
+//! both as recorded in the states and as planned, because the next apply can create a duplicate,
+//! resolve it, or destroy the object while another stack still needs it.
 
 use gantrycd_identity::{ParentObject, Server};
 use imbl::{OrdMap, OrdSet};
@@ -8,40 +13,44 @@ use crate::model::harm::Harm;
 use crate::model::keys::{ObjectKey, RowRef};
 use crate::model::timing::Timing;
 
-/// An object that is claimed at more than one address, recorded or planned.
+/// An object that is managed at more than one resource address, either now or after the next apply.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Duplicate {
     pub key: ObjectKey,
-    /// The claims in the states.
+    /// The claims that are in the states now.
     pub recorded: Claimants,
-    /// The claims after the next apply of all stacks.
+    /// The claims that exist after every stack's next apply.
     pub planned: Claimants,
-    /// The claims on the object that exists now: the recorded ones, and those of `import` blocks.
+    /// The claims on the object as it exists now: those in the states, plus those from `import`
+    /// blocks.
     pub(crate) existing: Claimants,
-    /// The claims that are parties of the conflicts. Set only if the claims are on several servers.
+    /// The claims that take part in `conflicts`. Only set if the claims are spread over several API
+    /// servers.
     pub(crate) named: Option<Claimants>,
-    /// The servers, if each claim has its own. Then the objects only have the same id.
+    /// The API servers, if no two claims conflict on the same one. The objects then merely share an
+    /// ID.
     pub separate_servers: Vec<Server>,
-    /// One for each harm and server, the worst first. Never empty.
+    /// One conflict per kind of effect and server, worst first. Never empty.
     pub conflicts: Vec<Conflict>,
-    /// Whether it includes claims from stacks that may never be deployed, and so proves nothing.
+    /// Whether the duplicate includes claims from stacks that may never be deployed, and is
+    /// therefore unproven.
     pub is_tentative: bool,
     /// For a proven duplicate, the larger group that also includes tentative claims. It is stored
     /// separately so that a scratch folder can't change the findings of deployed stacks.
     pub(crate) extended: Option<Box<Self>>,
 }
 
-/// The claims on one object at one time.
+/// The resource instances that manage an object at one point in time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Claimants {
-    /// One row for each address, sorted by stack and address.
+    /// One row per resource address, grouped by stack.
     pub rows: Vec<RowRef>,
     /// Whether the rows belong to several stacks.
     pub across_stacks: bool,
 }
 
 impl Duplicate {
-    /// The group that includes tentative claims, if the object has any.
+    /// Returns the version of this duplicate that includes tentative claims, if there are any.
     pub fn with_tentative_claims(&self) -> Option<&Self> {
         if self.is_tentative {
             Some(self)
@@ -50,39 +59,41 @@ impl Duplicate {
         }
     }
 
-    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate, if
-    /// each claim has its own server, or if the duplicate is tentative.
+    /// Returns the worst effect of any stack's next apply. `None` if the applies are certain to
+    /// resolve the duplicate, if each claim is on its own server, or if the duplicate is tentative.
     pub fn harm(&self) -> Option<Harm> {
         self.conflicts[0].harm
     }
 
-    /// Whether some of the claims are certainly about different objects.
+    /// Whether the claims span several API servers, so that some of them refer to different
+    /// objects.
     pub fn has_several_servers(&self) -> bool {
         self.named.is_some()
     }
 
-    /// Whether an apply destroys or renames the object, although another row needs it.
+    /// Whether an apply destroys or renames the object while another resource still needs it.
     pub fn is_loss(&self) -> bool {
         self.harm().is_some_and(Harm::is_loss)
     }
 
-    /// Whether the next applies end the duplicate, and no stack loses the object.
+    /// Whether the next applies resolve the duplicate without any stack losing the object.
     pub fn is_resolved(&self) -> bool {
         self.conflicts[0].is_resolved()
     }
 
-    /// The conflicts in which a row does more than to overwrite settings.
+    /// Returns the conflicts that a particular resource is to blame for, because it does more than
+    /// overwrite settings.
     pub fn one_sided_conflicts(&self) -> impl Iterator<Item = &Conflict> {
         self.conflicts.iter().filter(|it| !it.is_mutual())
     }
 
-    /// The one-sided conflict that a row causes.
+    /// Returns the one-sided conflict that `row` causes, if any.
     pub fn caused_by(&self, row: RowRef) -> Option<&Conflict> {
         self.one_sided_conflicts()
             .find(|conflict| conflict.causes.contains(&row.into()))
     }
 
-    /// The conflict that concerns a row most.
+    /// Returns the conflict that is most relevant to `row`, preferring one that it causes.
     pub fn conflict_of(&self, row: RowRef) -> &Conflict {
         if self.has_several_servers() {
             let own = self
@@ -96,18 +107,19 @@ impl Duplicate {
         conflict.unwrap_or(&self.conflicts[0])
     }
 
-    /// The time at which the object has several claims. A destruction ends them too: see
-    /// [`Self::is_resolved`].
+    /// Returns when the object has several claims. `UntilApply` doesn't imply a safe outcome, since
+    /// destroying the object also removes the duplicate. See [`Self::is_resolved`].
     pub fn timing(&self) -> Timing {
         self.conflicts[0].timing
     }
 
-    /// The timing for users, who would take "until the next apply" for the end of the problem.
+    /// Returns the timing to display. `UntilApply` is only shown for resolved duplicates, because
+    /// users would take it to mean that the problem goes away.
     pub fn shown_timing(&self) -> Timing {
         self.timing().unless_harmful(!self.is_resolved())
     }
 
-    /// The claims that a finding names.
+    /// Returns the claims to list in a finding.
     pub fn claimants(&self) -> &Claimants {
         if let Some(named) = &self.named {
             return named;
@@ -122,10 +134,11 @@ impl Duplicate {
 
 pub(crate) type Families = OrdMap<ParentObject, DuplicateFamily>;
 
-/// The duplicates of one object and of its settings.
+/// The duplicates of one object and of the resources that configure it, such as a bucket and its
+/// policy.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct DuplicateFamily {
-    /// One for each realm.
+    /// The duplicates of the object itself, one per realm.
     pub(crate) parents: OrdSet<ObjectKey>,
     pub(crate) settings: OrdSet<ObjectKey>,
 }

@@ -1,31 +1,33 @@
-//! Decides the harm that a change of one stack does to another stack.
+//! Classifies what one stack's apply does to another stack that uses the same object or output. We
+//! call this effect the [`Harm`].
 //!
-//! For example, deleting the block of a bucket destroys the object of a stack that manages it too,
-//! and breaks a stack that reads it. A `removed` block with `destroy = false` harms neither.
+//! For example, deleting a bucket's block destroys the object for a stack that also manages it, and
+//! breaks a stack that reads it. A `removed` block with `destroy = false` affects neither.
 
 use gantrycd_plan::{Action, OnConflict};
 use serde::{Deserialize, Serialize};
 
-/// The result of one stack's apply for another stack. Ordered from the mildest to the worst.
+/// The effect of one stack's apply on another stack, ordered from mildest to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Harm {
-    /// Each apply overwrites the changes of the other stack.
+    /// Each apply overwrites the other stack's changes.
     Overwrites,
-    /// The apply fails, because the object of the other stack exists.
+    /// The apply fails because of the other stack's object, which already exists or blocks a
+    /// deletion.
     Fails,
-    /// The stack starts to manage the object of the other stack.
+    /// The stack starts managing the other stack's object.
     TakesOver,
-    /// The other stack no longer finds an object or an output that it reads.
+    /// The other stack can no longer find an object or output that it uses.
     Breaks,
-    /// The object of the other stack gets another name.
+    /// The other stack's object is renamed.
     Renames,
-    /// The object of the other stack is destroyed.
+    /// The other stack's object is destroyed.
     Destroys,
 }
 
 impl Harm {
-    /// The name in JSON output and in baselines.
+    /// Returns the name used in JSON output and baselines.
     pub fn as_str(self) -> &'static str {
         match self {
             Harm::Overwrites => "overwrites",
@@ -43,17 +45,18 @@ impl Harm {
     }
 }
 
-/// The way in which another stack uses the object or the output that an apply changes.
+/// How another stack uses the object or output that an apply changes.
 #[derive(Clone, Copy, Debug)]
 pub enum Usage {
-    /// It manages or imports the object. `on_conflict` is the result of creating the object again.
+    /// The other stack manages or imports the object. `on_conflict` is what happens if the object
+    /// is created a second time.
     Manages { on_conflict: Option<OnConflict> },
-    /// It reads the object or the output, and is not certain to find a successor.
+    /// The other stack reads the object or output, and isn't certain to find a replacement.
     Reads,
 }
 
-/// The harm of one stack's action for another stack's use. Predictions and real plans both end
-/// here.
+/// Returns the effect of one stack's `action` on another stack's `usage`, if there is any. Both
+/// predicted changes and real plans go through this function.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn harm(action: Action, usage: Usage) -> Option<Harm> {
     match usage {

@@ -1,7 +1,7 @@
-//! The keys of rows, objects and states.
+//! The keys that identify resource instances, cloud objects and states across stacks.
 //!
-//! A row is one resource instance of a stack, such as `aws_s3_bucket.logs["eu"]`. Its object is the
-//! bucket in the cloud, which rows of other stacks can use too.
+//! A *row* is one resource instance in a stack, such as `aws_s3_bucket.logs["eu"]`. Its *object* is
+//! the actual bucket in the cloud, which rows in other stacks can manage or read too.
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::OverlapKey;
@@ -9,7 +9,7 @@ use gantrycd_identity::{Address, Identity, Realm};
 use gantrycd_inputs::project::{RowId, StackId, StateAddress};
 use serde::{Deserialize, Serialize};
 
-/// A row of a snapshot.
+/// Identifies a resource instance within a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RowRef {
     pub stack: StackId,
@@ -17,7 +17,7 @@ pub struct RowRef {
     pub row: RowId,
 }
 
-/// A row, or a whole stack.
+/// Identifies either a resource instance or a whole stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RowOrStack {
     pub stack: StackId,
@@ -25,7 +25,7 @@ pub struct RowOrStack {
 }
 
 impl RowOrStack {
-    /// The row, or `None` for a whole stack.
+    /// Returns the resource instance, or `None` for a whole stack.
     pub fn row(self) -> Option<RowRef> {
         let stack = self.stack;
         self.row.map(|row| RowRef { stack, row })
@@ -45,7 +45,7 @@ impl From<StackId> for RowOrStack {
     }
 }
 
-/// Identifies a cloud object. All claims on it have the same key.
+/// Identifies a cloud object. All resources that manage the object have the same key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ObjectKey {
     pub id: ArcStr,
@@ -54,7 +54,7 @@ pub struct ObjectKey {
 }
 
 impl ObjectKey {
-    /// The object that the resource at an address claims.
+    /// Builds the key of the object that the resource at `address` manages.
     pub fn new(address: &Address, claim: &Identity) -> Self {
         Self {
             id: claim.id.clone(),
@@ -64,14 +64,17 @@ impl ObjectKey {
     }
 }
 
-/// An object or a state that several stacks can use.
+/// Something that several stacks can use, and so conflict over. Cross-stack findings are computed
+/// and invalidated per key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum SharedKey {
     Object(ObjectKey),
-    /// A slot, a list or a parent.
+    /// A slot (such as a unique name), list (such as a table's routes) or parent (such as a DNS
+    /// zone).
     Overlap(OverlapKey),
     State(StateAddress),
-    /// The ids that a row loses, unless it removes an object with an identity.
+    /// The IDs that cease to exist with a resource instance's next apply. If the instance removes
+    /// an object with an identity, `Object` is used instead.
     LostIds(RowRef),
 }
 

@@ -1,23 +1,25 @@
-//! The time at which a relation between stacks exists.
+//! Says whether a relationship between stacks exists now (it is *recorded* in the state), after the
+//! next apply (it is *planned*), or both.
 //!
-//! For example, a new `data` block makes its stack depend on another one only after the next apply,
-//! and a deleted block only until then.
+//! For example, adding a `data` block creates a dependency that starts with the next apply, whereas
+//! deleting one leaves a dependency that lasts until then.
 
 use serde::{Deserialize, Serialize};
 
-/// When a use, a duplicate or a dependency exists.
+/// When a use, duplicate or dependency exists, relative to the next apply.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timing {
-    /// Now, and after the next apply.
+    /// Both now and after the next apply.
     Always,
-    /// Only until the next apply, which ends it.
+    /// Now, but not after the next apply.
     UntilApply,
-    /// Only after the next apply, which creates it.
+    /// Not now, but after the next apply.
     AfterApply,
 }
 
 impl Timing {
-    /// At least one argument must be true.
+    /// Builds a timing from whether something exists now and after the next apply. At least one
+    /// must be true.
     pub(crate) fn new(is_recorded: bool, is_planned: bool) -> Self {
         match (is_recorded, is_planned) {
             (true, false) => Timing::UntilApply,
@@ -26,7 +28,7 @@ impl Timing {
         }
     }
 
-    /// The union of two timings.
+    /// Returns the union of two timings.
     pub fn or(self, other: Self) -> Self {
         Self::new(
             self.is_recorded() || other.is_recorded(),
@@ -34,8 +36,8 @@ impl Timing {
         )
     }
 
-    /// Turns `UntilApply` into `Always` if the apply does harm. A relation that ends with harm is
-    /// not resolved, so users see it as lasting.
+    /// Turns `UntilApply` into `Always` if the apply does damage. A relationship that ends that way
+    /// isn't resolved, so it shouldn't be presented as temporary.
     pub fn unless_harmful(self, is_harmful: bool) -> Self {
         match self {
             Timing::UntilApply if is_harmful => Timing::Always,

@@ -1,4 +1,8 @@
-//! Why one stack must be applied after another.
+//! The reasons why one stack must be applied after another, such as reading an output that hasn't
+//! been applied yet.
+//!
+//! An ordering constraint is represented as a `Conflict` in which the waiting stack is the *cause*,
+//! and the stacks to apply first are listed as its *consumers*.
 
 use std::sync::Arc;
 
@@ -9,27 +13,29 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::keys::ObjectKey;
 
-/// The reason why the cause of a conflict must wait.
+/// Why a stack must wait for another stack's apply.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum WaitReason {
-    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave. Or
-    /// it reads a slot that they are about to fill, or goes into a parent that they are about to
-    /// create.
+    /// The waiting stack deletes a parent (such as a DNS zone), writes a list (such as a table's
+    /// routes) or fills a slot (such as a unique name) that the other stack has yet to leave.
+    /// Alternatively, it reads a slot or adds to a parent that the other stack has yet to create.
     Overlap(OverlapUse),
-    /// It creates an object that the victim is about to destroy.
+    /// The waiting stack creates an object that the other stack has yet to remove.
     SameObject(ObjectKey),
-    /// It forgets objects that the victim is about to import.
+    /// The waiting stack removes objects from its state that the other stack is about to import.
     Import {
         count: usize,
-        /// Whether the state of the victim shows that it has not imported them yet.
+        /// Whether the importing stack's state is known, and so proves that the import hasn't
+        /// happened yet.
         is_pending: bool,
     },
-    /// It reads an output that the victim declares, but has not applied.
+    /// The waiting stack reads an output that the other stack declares but hasn't applied.
     NewOutput(Arc<StateAddress>, ArcStr),
-    /// It asks for an object that the victim is about to create.
+    /// The waiting stack looks up an object that the other stack has yet to create.
     NewObject(NewRead),
-    /// It searches for tags that the victim is about to give to its object.
+    /// The waiting stack looks up tags that the other stack has yet to add to its object.
     NewTags,
-    /// It switches an argument to the id of an object that the victim is about to create.
+    /// The waiting stack changes an argument to the ID of an object that the other stack has yet to
+    /// create.
     NewId,
 }

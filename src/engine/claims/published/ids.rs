@@ -1,7 +1,11 @@
-//! The keys by which the owner of an id or a name and its users meet in the organization index.
+//! Builds the organization index keys that match the *owner* of an ID or name with its *users* in
+//! other repositories, and turns the index's answers back into facts.
 //!
-//! For example, one repository publishes that it owns a subnet, and another one that it mentions
-//! the subnet's id in `subnet_ids`. Each of them asks for the key of the other role.
+//! For example, one repository publishes that it owns a subnet, while another publishes a
+//! *mention*: the subnet's ID appears in its `subnet_ids`. Each then queries the key for the
+//! opposite role. Keys include the realm and, where necessary, the account and region, so that
+//! unrelated objects with the same ID don't match. A *row* is a resource instance, whereas an
+//! `IndexRow` is a database record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,27 +20,27 @@ use gantrycd_plan::{Action, Place, PlaceScope};
 use super::IndexSubject;
 use crate::index::facts::StackFacts;
 
-/// An id or a name, with everything that must be equal for two stacks to mean one object.
+/// An ID or name, plus everything else that must match for two stacks to mean the same object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ScopedId {
     hash: IdHash,
     pub realm: Option<Realm>,
-    /// The account and the region, only for an id that is unique within them.
+    /// The account and region. Only set for an ID that is unique within them rather than globally.
     placement: Option<[ArcStr; 2]>,
-    /// Only for a name. It has no region, which either side may lack. It has no scope if the name
-    /// can be global.
+    /// The provider and scope. Only set for a name. The region is omitted because either side may
+    /// not know it, and the scope is omitted in the key for a global name.
     place: Option<Place>,
 }
 
-/// Whether a stack owns or mentions an id. Each role has its own key in the index, so a user does
-/// not fetch thousands of other users.
+/// Whether a stack owns an ID or mentions it. Each role has its own key in the index, so that a
+/// user's query doesn't fetch thousands of other users.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum IdRole {
     Owner,
     User,
 }
 
-/// A row of a state owns or mentions an id.
+/// An ID or name that a resource instance in the state owns or mentions.
 pub struct RecordedId<'a> {
     pub id: ScopedId,
     pub row: RowId,
@@ -51,7 +55,8 @@ pub enum RecordedAs<'a> {
 }
 
 impl RecordedAs<'_> {
-    /// The places of its keys. An id has none.
+    /// Returns the place to use in each key. An ID has a single key without a place. A mentioned
+    /// name can have two, since it may refer to an object in its own scope or to a global one.
     fn list_places(self) -> Vec<Option<Place>> {
         let (place, is_global, is_local) = match self {
             Self::OwnName(name) => {
@@ -61,7 +66,8 @@ impl RecordedAs<'_> {
             Self::Mention(used) if !used.mention.is_id() => (used.place, true, true),
             Self::OwnId | Self::Mention(_) => return vec![None],
         };
-        // Another repository can have the same label for another scope.
+        // Scope labels are left out, because another repository may use the same label for a
+        // different account.
         let scope = place
             .scope
             .filter(|scope| is_local && matches!(scope, PlaceScope::Id(_)));
@@ -108,7 +114,8 @@ impl ScopedId {
         )
     }
 
-    /// The id without a realm. `None` if it needs an account and a region.
+    /// Builds an ID without a realm or place. Returns `None` for a regional ID, which needs an
+    /// account and region.
     pub fn unscoped(hash: IdHash) -> Option<Self> {
         (!hash.is_regional()).then_some(Self {
             hash,
@@ -128,7 +135,7 @@ impl RecordedId<'_> {
         IndexSubject::Id(self.id.clone(), role)
     }
 
-    /// The subject that finds the users of an owned id, or the owners of a mentioned id.
+    /// Returns the subject to query: the users of an owned ID, or the owners of a mentioned one.
     pub(super) fn counterpart(self) -> IndexSubject {
         let role = match self.role {
             RecordedAs::OwnId | RecordedAs::OwnName(_) => IdRole::User,
@@ -139,7 +146,8 @@ impl RecordedId<'_> {
 }
 
 impl StackFacts {
-    /// The ids of the state, once for each realm and placement in which they can be.
+    /// Lists the IDs and names in the state, repeated for each realm, account and region they could
+    /// be in.
     pub fn recorded_ids(&self) -> Vec<RecordedId<'_>> {
         let realms = self.recorded_realms();
         let [accounts, regions] = &self.ids.owned.placements;
@@ -179,9 +187,11 @@ impl StackFacts {
         ids
     }
 
-    /// Lists the owned and mentioned ids and names to publish. The index gets no text that points
-    /// to no type: it could be guessed, and would never warn. The rules for readers publish the
-    /// data sources that they know.
+    /// Lists the owned and mentioned IDs and names to publish.
+    ///
+    /// A plain name is skipped unless its attribute refers to some resource type, because its hash
+    /// could be guessed and it would never cause a warning. Data sources with an identity are
+    /// skipped too, since they are published as readers of the object.
     fn list_shared_hashes(&self) -> Vec<(RowId, IdHash, RecordedAs<'_>)> {
         let ids = &self.ids;
         let mut all: Vec<_> = ids
@@ -211,7 +221,8 @@ impl StackFacts {
         all
     }
 
-    /// The realms of the managed objects, each once. A stack without objects has no realm.
+    /// Returns the distinct realms of the managed objects in the state, or a single `None` if there
+    /// aren't any.
     fn recorded_realms(&self) -> Vec<Option<Realm>> {
         let recorded = self
             .objects
@@ -226,7 +237,7 @@ impl StackFacts {
     }
 }
 
-/// Collects the ids of a stack of another repository.
+/// Rebuilds the IDs of a stack in another repository from its published records.
 #[derive(Default)]
 pub(super) struct IdsBuilder {
     owned: BTreeSet<(RowId, IdHash)>,
@@ -247,7 +258,7 @@ impl IdsBuilder {
         }
         if let Some(mention) = published.mention() {
             let is_read = address.is_some_and(|it| it.mode == Mode::Data);
-            // Of the two keys of a name, one has the scope.
+            // A mentioned name can arrive under two keys, only one of which includes the scope.
             let known = self
                 .mentions
                 .entry((row, mention))
@@ -259,7 +270,8 @@ impl IdsBuilder {
         } else if matches!(published.details.usage, IndexUsage::OwnsId { .. }) {
             self.owned.insert((row, id.hash));
         } else {
-            // A name says too little without its type, which a hidden repository does not show.
+            // A name is too ambiguous without its resource type, which hidden repositories don't
+            // expose.
             return;
         }
         self.realms.insert(id.realm.clone());

@@ -1,10 +1,12 @@
-//! Builds the facts of a stack of another repository from its published rows.
+//! Rebuilds `StackFacts` for a stack in another repository from the records it published to the
+//! organization index, a database shared between repositories.
 //!
-//! For example, a row says that a data source there reads a bucket of this checkout. With these
-//! facts, the usual searches find that deleting the bucket breaks that stack.
+//! For example, a record may say that a data source there reads a bucket managed in this checkout.
+//! Once that is expressed as facts, the regular cross-stack checks can tell that deleting the
+//! bucket breaks the other stack.
 //!
-//! The facts have only the uses that this checkout asked for, and no changes: nothing is known
-//! about the next apply elsewhere.
+//! The facts only cover what this checkout queried, and contain no planned changes, since we know
+//! nothing about the other stack's next apply.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -26,31 +28,35 @@ use crate::index::search_results::SearchFacts;
 use crate::index::short_ids::ShortIds;
 use crate::model::{ObjectKey, Timing};
 
-/// The stacks of other repositories that share something with this checkout.
+/// The stacks in other repositories that share something with this checkout.
 #[derive(PartialEq, Eq, Default, Debug)]
 pub struct OtherStacks {
     pub stacks: BTreeMap<StackId, OtherStack>,
-    /// The stacks that write a state of this checkout, by its address.
+    /// For each state that this checkout writes, the stacks in other repositories that write it
+    /// too.
     pub writers: BTreeMap<StateAddress, Vec<StackId>>,
-    /// The age of the last answer in words, while the index does not answer.
+    /// The age of the last response, formatted for display. Only set while the organization index
+    /// isn't responding.
     pub outdated_by: Option<String>,
 }
 
 #[derive(PartialEq, Eq, Debug)]
 pub struct OtherStack {
     pub facts: Arc<StackFacts>,
-    /// A row of the facts is the position of the first use of its resource.
+    /// The published records. A `RowId` in `facts` is the index of that resource's first record in
+    /// this list.
     pub uses: Vec<OtherUse>,
 }
 
-/// A published row, with the thing that its key stands for.
+/// A published record, together with the subject that its key stands for.
 #[derive(PartialEq, Eq, Debug)]
 pub struct OtherUse {
     pub subject: IndexSubject,
     pub row: Arc<IndexRow>,
 }
 
-/// Tells the resources of a stack apart. A hidden repository shows no addresses.
+/// Groups a stack's records by resource. The address is used if available, but hidden repositories
+/// don't expose addresses.
 #[derive(PartialEq, Eq, Hash)]
 enum ResourceKey<'a> {
     Address(&'a str, bool),
@@ -59,8 +65,8 @@ enum ResourceKey<'a> {
 }
 
 impl OtherStack {
-    /// Builds a stack and its facts from its published rows. `answered_outputs` lists the outputs
-    /// of a state for which the index has answered, also without rows.
+    /// Builds a stack and its facts from its published records. Given a state, `answered_outputs`
+    /// lists the outputs that the index has answered a query for, even if it returned no records.
     pub fn new<'a>(
         state: StateIdentity,
         id: StackId,
@@ -79,8 +85,8 @@ impl OtherStack {
         }
     }
 
-    /// A stack with the state of a stack of this checkout. It has no facts, because each of its
-    /// objects would be a duplicate.
+    /// Builds a stack that writes the same state as one in this checkout. Its facts are left empty,
+    /// because every one of its objects would otherwise be a duplicate.
     pub fn with_same_state(state: StateIdentity, id: StackId, uses: Vec<OtherUse>) -> Self {
         Self {
             facts: Arc::new(FactsBuilder::default().finish(id, state)),
@@ -110,7 +116,8 @@ impl OtherUse {
         }
     }
 
-    /// The published address, or a substitute of the right type.
+    /// Returns the published address, or a placeholder with the right resource type if there is no
+    /// suitable one.
     fn address(&self, row: RowId, resource_type: &ArcStr) -> Address {
         let published = self.row.resource_address().and_then(Address::parse);
         let published = published.filter(|address| address.resource_type == *resource_type);
@@ -143,7 +150,8 @@ impl OtherUse {
 #[derive(Default)]
 struct FactsBuilder {
     objects: Vec<ObjectUse>,
-    /// The objects of resources with an overlap. The checkout may not know them.
+    /// Placeholder objects for resources with an overlap, used if this checkout didn't query the
+    /// object itself.
     overlapping_objects: BTreeMap<RowId, ObjectUse>,
     overlap_uses: Vec<OverlapUse>,
     ids: IdsBuilder,
@@ -175,7 +183,7 @@ impl FactsBuilder {
             (IndexSubject::Id(id, _), _) => self.ids.add(row, id, &used.row),
             (IndexSubject::State(values), IndexUsage::WritesState { has_all_outputs }) => {
                 self.written_state = Some(StateAddress::Remote(values.clone()));
-                // An output is missing only if the index was asked for it.
+                // We only know that an output is missing if we queried the index for it.
                 if *has_all_outputs {
                     for name in answered_outputs(values).iter() {
                         let action = self.outputs.actions.entry(name.clone());
@@ -203,7 +211,7 @@ impl FactsBuilder {
                     uncertainty: None,
                 });
             }
-            // No publisher writes this use for such a key.
+            // No publisher writes any other combination of subject and usage.
             _ => {}
         }
     }

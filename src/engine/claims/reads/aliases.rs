@@ -1,4 +1,4 @@
-//! Finds the data sources that ask for an object by an alias that another stack removes.
+//! Finds the data sources that look up an object through an alias that another stack removes.
 //!
 //! ```hcl
 //! # keys: this block is deleted, and the key stays.
@@ -8,7 +8,8 @@
 //! data "aws_kms_key" "app" { key_id = "alias/app" }
 //! ```
 //!
-//! The identity of the data source is that of the key, but its plan fails without the alias.
+//! The data source has the key's identity rather than the alias's, so matching identities wouldn't
+//! connect the two stacks. Its plan still fails without the alias.
 
 use gantrycd_identity::ResourceType;
 use gantrycd_plan::LookupName;
@@ -19,7 +20,7 @@ use crate::index::facts::{ObjectReader, ObjectUse, StackFacts, UseRole};
 use crate::model::{ObjectKey, RowRef, SharedKey};
 use crate::reads::readers::Reader;
 
-/// The removed aliases that a data source of a stack may ask for.
+/// Returns the removed aliases that a stack's data sources may use, judging only by their types.
 pub(crate) fn aliases_for(
     claims: &ClaimIndex,
     facts: &StackFacts,
@@ -35,8 +36,8 @@ pub(crate) fn aliases_for(
     aliases.cloned().map(SharedKey::Object)
 }
 
-/// The data sources that need an alias. Leaves out those whose object is removed, because that has
-/// its own conflict.
+/// Finds the data sources that depend on `alias`. Those whose target object is removed too are
+/// skipped, because that is a separate conflict.
 pub(crate) fn alias_readers<'a>(claims: &'a ClaimIndex, alias: &ObjectKey) -> Vec<Reader<'a>> {
     let Some(object_type) = ResourceType::find(&alias.resource_type).alias_of else {
         return Vec::new();
@@ -73,8 +74,8 @@ pub(crate) fn alias_readers<'a>(claims: &'a ClaimIndex, alias: &ObjectKey) -> Ve
         .collect()
 }
 
-/// Whether a name is the id of an alias, or refers to that alias in the account and region of the
-/// found object.
+/// Whether a lookup by `name` goes through the alias with the ID `alias`. The name must be either
+/// that full ID, or its short form in the same account and region as the `found` object.
 fn is_alias(alias: &str, name: &str, found: &str) -> bool {
     let placement = alias.strip_suffix(name);
     placement

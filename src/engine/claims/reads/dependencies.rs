@@ -1,4 +1,5 @@
-//! Finds the data sources that read a resource or the state of another stack.
+//! Computes the dependencies between stacks from the data sources that read another stack's objects
+//! or state.
 //!
 //! ```hcl
 //! # storage
@@ -8,9 +9,9 @@
 //! data "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! ```
 //!
-//! Here the reader `app` depends on the owner `storage`. A `terraform_remote_state` and
-//! Terragrunt's `dependency` make the reader depend on the owner's whole stack. A dependency is no
-//! harm by itself.
+//! Here `app` (the *reader*) depends on a resource in `storage` (the *owner*). With
+//! `terraform_remote_state` or a Terragrunt `dependency`, the reader depends on the owner's whole
+//! stack instead. A dependency isn't a problem in itself, but it determines the apply order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,7 +27,7 @@ use crate::index::object_uses::Claimant;
 use crate::model::{RowOrStack, RowRef, StackDependency, Timing};
 use crate::reads::searches::{found_owners, searches_of};
 
-/// The dependencies on one resource.
+/// Returns the dependencies that other stacks have on one resource instance.
 pub fn dependencies_on(claims: &ClaimIndex, owner: RowRef) -> Vec<StackDependency> {
     let readers = claims
         .object_keys(owner)
@@ -42,7 +43,7 @@ pub fn dependencies_on(claims: &ClaimIndex, owner: RowRef) -> Vec<StackDependenc
         .collect()
 }
 
-/// Recomputes the dependencies of some stacks.
+/// Recomputes the dependencies of the stacks in `readers`.
 pub(crate) fn update_dependencies(claims: &mut ClaimIndex, readers: &BTreeSet<StackId>) {
     let changed: Vec<_> = readers
         .par_iter()
@@ -52,7 +53,7 @@ pub(crate) fn update_dependencies(claims: &mut ClaimIndex, readers: &BTreeSet<St
     claims.dependencies.extend(changed);
 }
 
-/// The recorded and planned dependencies of one stack.
+/// Finds one stack's dependencies, both current and after the next apply.
 fn find_dependencies(claims: &ClaimIndex, reader: StackId) -> Arc<[StackDependency]> {
     if !claims.has_stack(reader) {
         return Arc::default();
@@ -60,7 +61,8 @@ fn find_dependencies(claims: &ClaimIndex, reader: StackId) -> Arc<[StackDependen
     let stack = claims.facts(reader);
     let mut found = BTreeMap::new();
     let mut add = |addresses: (&Address, Option<&Address>), new: StackDependency| {
-        // A deposed and a current object at one address are one owner.
+        // Key by address, so that a deposed object and the current one are treated as a single
+        // owner.
         let key = (
             addresses.0.to_string(),
             new.owner.stack,
@@ -142,10 +144,12 @@ fn find_dependencies(claims: &ClaimIndex, reader: StackId) -> Arc<[StackDependen
     found.into_values().chain(declared).collect()
 }
 
-/// The time at which a data source reads the object of an owner. `None` if they never overlap.
+/// Returns when a data source depends on `owner`, or `None` if the two never use the object at the
+/// same time.
 fn dependency_timing(read: Timing, reader: &ObjectReader, owner: Claimant) -> Option<Timing> {
     let is_recorded = read.is_recorded() && owner.object.timing.is_recorded();
-    // After the next apply, the data source reads the owner's new tags.
+    // If the owner's identity changes through its tags, the data source picks up the new tags and
+    // the dependency continues.
     let follows_tags = is_recorded
         && reader.records_tags
         && owner.role.changes_identity

@@ -1,4 +1,5 @@
-//! Joins removed objects with the readers that only a configuration has.
+//! Matches removed objects with *new reads*: lookups that appear in the configuration but have no
+//! result in any state.
 //!
 //! ```hcl
 //! # storage: this block is deleted.
@@ -8,8 +9,9 @@
 //! data "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! ```
 //!
-//! The plan of `app` fails once `storage` is applied. Edited data sources and `ephemeral` blocks
-//! are such new reads too. They are found by the id that their arguments ask for.
+//! The plan for `app` fails once `storage` is applied. Edited data sources and `ephemeral` blocks
+//! are new reads too. With no recorded identity to compare, they are indexed by the ID that their
+//! arguments ask for.
 
 use std::collections::BTreeSet;
 
@@ -33,12 +35,13 @@ pub(crate) fn update_new_reads(claims: &mut ClaimIndex, changes: &[FactsChange])
     );
 }
 
-/// The removed objects that the new reads of some stacks ask for.
+/// Returns the removed objects that new reads in `stacks` ask for.
 pub(crate) fn objects_of_new_reads(
     claims: &ClaimIndex,
     stacks: &BTreeSet<StackId>,
 ) -> Vec<SharedKey> {
-    // Few stacks have a new read, but there can be thousands of removed objects.
+    // Return early if possible: few stacks have new reads, but there can be thousands of removed
+    // objects.
     let mut known = stacks.iter().filter(|stack| claims.has_stack(**stack));
     if known.all(|stack| claims.facts(*stack).new_reads.is_empty()) {
         return Vec::new();
@@ -50,7 +53,8 @@ pub(crate) fn objects_of_new_reads(
     objects.cloned().map(SharedKey::Object).collect()
 }
 
-/// The readers of an object that are not among its `rows`.
+/// Returns the new reads of an object, except for data sources in `rows` that already look it up by
+/// name.
 pub(crate) fn new_readers<'a>(
     claims: &'a ClaimIndex,
     key: &ObjectKey,
@@ -75,7 +79,7 @@ pub(crate) fn new_readers<'a>(
     readers.collect()
 }
 
-/// The read behind a victim of [`new_readers`].
+/// Finds the read that a consumer stands for, if it originated from [`new_readers`].
 pub fn find_new_read<'a>(
     claims: &'a ClaimIndex,
     consumer: &AffectedConsumer,
@@ -118,8 +122,8 @@ fn lookup_hash(resource_type: &str, id: &str) -> u64 {
     )
 }
 
-/// Lists the table entries for the new reads of a stack. In place of a row, each entry has the
-/// position of its read.
+/// Lists the table entries for a stack's new reads. Each entry's `row` holds an index into
+/// `new_reads` instead of a real row.
 fn read_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     facts
         .new_reads

@@ -1,4 +1,5 @@
-//! Compares the outputs of a state with the outputs that other stacks read.
+//! Finds outputs that downstream stacks (*readers*) need, but that the stack writing the state (the
+//! *owner*) removes or never had.
 //!
 //! ```hcl
 //! # network: this block is deleted.
@@ -8,9 +9,10 @@
 //! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! The plan of `app` fails once `network` is applied. This module compares only the names of
-//! outputs. If they do not decide, the reader needs a rehearsal: an evaluation with the outputs
-//! that the owner has after its next apply.
+//! The plan for `app` fails once `network` is applied. This module only compares output names. When
+//! those aren't conclusive, the caller runs an `OutputSimulation`, which evaluates the reader
+//! against the owner's next outputs, and turns the failures into conflicts with [`changed_output`]
+//! and [`unfit_outputs`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,14 +28,16 @@ use crate::model::{
     harm,
 };
 
-/// The states whose findings can depend on the possible reads of any stack.
+/// Lists the states that are about to lose an output. Their findings can depend on any stack that
+/// reads an unknown state or output.
 pub(crate) fn states_that_lose_outputs(claims: &ClaimIndex) -> impl Iterator<Item = &StateAddress> {
     let owners = claims.all_facts();
     let owners = owners.filter(|owner| owner.outputs.removed().next().is_some());
     owners.flat_map(|owner| owner.state.addresses())
 }
 
-/// The other stacks that may read an output, although none of their references names it.
+/// Finds the other stacks that may read an output through a reference whose state or output name is
+/// unknown.
 fn possible_readers(
     claims: &ClaimIndex,
     owner: StackId,
@@ -54,7 +58,8 @@ fn possible_readers(
     })
 }
 
-/// The missing outputs of each owner of a state, sorted by owner and name.
+/// Finds the outputs that readers need but that a state's owners won't provide, sorted by owner and
+/// name.
 pub fn missing_outputs(claims: &ClaimIndex, state: &StateAddress) -> Vec<Conflict> {
     let conflicts = claims
         .states
@@ -67,7 +72,7 @@ pub fn missing_outputs(claims: &ClaimIndex, state: &StateAddress) -> Vec<Conflic
 fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress) -> Vec<Conflict> {
     let outputs = &claims.facts(owner).outputs;
     let harm_of = |name: &str| {
-        // Nothing is known about the next apply in another repository.
+        // We know nothing about the next apply of a stack in another repository.
         if owner.is_elsewhere() {
             return None;
         }
@@ -79,8 +84,8 @@ fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress)
         readers.insert(name, consumers.map(|it| (it.party.stack, it)).collect());
     }
     for (reader, used) in uses_of_outputs(claims, state) {
-        // A doubtful read of an output that never existed may be half-typed, or never
-        // evaluated.
+        // An uncertain read of an output that never existed is usually not reported, since it may
+        // be half-typed or never evaluated.
         let may_fail = used.is_required
             || matches!(used.uncertainty, Some(Uncertainty::UnknownEnabled(_)))
             || used.uncertainty.is_some() && harm_of(&used.name).is_some();
@@ -95,7 +100,7 @@ fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress)
                     .reader_uncertainty(used.uncertainty.as_ref()),
                 ..AffectedConsumer::new(reader, false)
             };
-            // A required use follows the doubtful ones of its stack, and replaces them.
+            // A stack's required use sorts after its uncertain ones, and so replaces them here.
             let consumers = readers.entry(&used.name).or_default();
             consumers.insert(reader, consumer);
         }
@@ -119,14 +124,14 @@ fn missing_outputs_of(claims: &ClaimIndex, owner: StackId, state: &StateAddress)
     conflicts.collect()
 }
 
-/// The conflict about an output whose change makes some expressions of its readers fail.
+/// Builds the conflict for an output whose change makes expressions in `readers` fail.
 pub fn changed_output(
     claims: &ClaimIndex,
     output: MissingOutput,
     mut readers: Vec<AffectedConsumer>,
 ) -> Option<Conflict> {
-    // The reader's empty state proves a teardown only if the owner's change may be a teardown
-    // too.
+    // An empty state only suggests that the reader was torn down if the owner's change could be
+    // part of a teardown too.
     let empty_state = if output.shape_change.is_none_or(ShapeChange::may_be_teardown) {
         HarmUncertainty::EmptyState
     } else {
@@ -138,8 +143,7 @@ pub fn changed_output(
     Conflict::with_readers(ConflictSubject::Output(output), owner, harm, readers)
 }
 
-/// The conflict about readers that fail with the recorded outputs of `owner`, and with its next
-/// ones.
+/// Builds the conflict for readers that fail with both `owner`'s current outputs and its next ones.
 pub fn unfit_outputs(
     claims: &ClaimIndex,
     owner: StackId,
@@ -161,8 +165,8 @@ fn mark_empty_states_uncertain(
     }
 }
 
-/// The keys of the conflicts in which a reader of one of the `owners` takes part. Their
-/// severity can depend on the outputs after an owner's next apply.
+/// Returns the keys of conflicts that may involve a stack reading the state of one of `owners`.
+/// Their severity can depend on the owner's next outputs.
 pub fn keys_of_readers(claims: &ClaimIndex, owners: &BTreeSet<StackId>) -> Vec<SharedKey> {
     let existing = owners.iter().filter(|owner| claims.has_stack(**owner));
     let states = existing.flat_map(|owner| claims.facts(*owner).state.addresses());
@@ -179,7 +183,7 @@ pub fn keys_of_readers(claims: &ClaimIndex, owners: &BTreeSet<StackId>) -> Vec<S
         .flat_map(|it| overlapping_keys(claims, claims.facts(**it)));
     (objects.flatten().cloned().map(SharedKey::Object))
         .chain(overlaps.map(SharedKey::Overlap))
-        // A reader can take an output from either of two states.
+        // A reader may fall back from one state's output to another's.
         .chain(
             states_that_lose_outputs(claims)
                 .cloned()
@@ -188,7 +192,7 @@ pub fn keys_of_readers(claims: &ClaimIndex, owners: &BTreeSet<StackId>) -> Vec<S
         .collect()
 }
 
-/// The stacks that read each output of a state, also with a fallback.
+/// Returns the stacks that read each of a state's outputs, including those that have a fallback.
 pub fn output_readers<'a>(
     claims: &'a ClaimIndex,
     state: &StateAddress,
@@ -200,7 +204,7 @@ pub fn output_readers<'a>(
     readers
 }
 
-/// The uses of a state's outputs by all stacks.
+/// Lists every stack's uses of a state's outputs.
 fn uses_of_outputs<'a>(
     claims: &'a ClaimIndex,
     state: &StateAddress,

@@ -1,4 +1,5 @@
-//! Finds the stacks that no longer find an object after another stack's apply.
+//! Finds the data sources (*readers*) that can no longer find their object after the stack that
+//! manages it (the *owner*) is applied.
 //!
 //! ```hcl
 //! # events: the name was "orders", so the apply replaces the topic.
@@ -8,9 +9,9 @@
 //! data "aws_sns_topic" "orders" { name = "orders" }
 //! ```
 //!
-//! The plan of `app` then fails, unless it finds a successor: a new topic with the old name. A
-//! successor does not help the readers of an object with data, such as a bucket, because it is
-//! empty.
+//! The plan for `app` then fails, unless it finds a *successor*: a new topic with the old name. For
+//! objects that hold data, such as buckets, a successor doesn't help because it starts out empty. A
+//! *row* is one resource instance.
 
 use gantrycd_identity::ResourceType;
 use gantrycd_identity::placeholder::has_placeholder;
@@ -29,21 +30,22 @@ use crate::model::{
 use crate::reads::aliases::alias_readers;
 use crate::reads::new_readers::new_readers;
 
-/// A `data` or `ephemeral` block that has read an object, or that asks for it.
+/// A `data` or `ephemeral` block that has read an object, or is about to.
 pub struct Reader<'a> {
-    /// The stack, if no row has the object.
+    /// The data source's row, or its whole stack if the read isn't recorded in the state.
     pub party: RowOrStack,
     pub(crate) is_new: bool,
-    /// Set if no row has the object.
+    /// The lookup as configured. Only set if the read isn't recorded in the state.
     pub new_read: Option<&'a NewRead>,
-    /// `None` if it no longer asks for the object by name after its next apply.
+    /// The name or ID that the block looks up after its next apply. `None` if it no longer asks for
+    /// the object that way.
     pub name: Option<LookupName>,
 }
 
-/// A recorded data source, its type, and the name that it asks for.
+/// A data source whose object no known stack manages: its row, its type and the name it looks up.
 pub type OwnerlessReader<'a> = (RowRef, &'a str, &'a LookupName);
 
-/// Whether a new object gets the name of a removed one.
+/// Whether a new object takes over the name of a removed one.
 #[derive(PartialEq, Eq)]
 pub(crate) enum Succession {
     Certain,
@@ -60,7 +62,8 @@ impl Succession {
     }
 }
 
-/// The readers of one identity of an object in other stacks.
+/// Finds the blocks in other stacks that read `key`, one of the identities of `owner`'s `row`. This
+/// includes new reads and lookups through an alias.
 pub fn readers_of<'a>(
     claims: &'a ClaimIndex,
     owner: &StackFacts,
@@ -83,7 +86,8 @@ pub fn readers_of<'a>(
     readers
 }
 
-/// The conflict of a row whose next apply takes its object away from its `readers`.
+/// Builds the conflict for a resource instance whose next apply removes the object that `readers`
+/// need. Returns `None` if none of them breaks.
 pub fn broken_readers(claims: &ClaimIndex, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
     let key = removed_object(claims, owner)?;
     let managers = claims.managers_of(&key);
@@ -102,7 +106,7 @@ pub fn broken_readers(claims: &ClaimIndex, owner: RowRef, readers: &[Reader]) ->
     )
 }
 
-/// The data sources of a stack whose dependency [is broken](is_broken).
+/// Lists the data sources in a stack whose dependency [is broken](is_broken).
 pub fn broken_reads_of(claims: &ClaimIndex, stack: StackId) -> impl Iterator<Item = RowOrStack> {
     let dependencies = claims
         .dependencies
@@ -114,7 +118,8 @@ pub fn broken_reads_of(claims: &ClaimIndex, stack: StackId) -> impl Iterator<Ite
         .map(|it| it.reader)
 }
 
-/// Whether the next apply of the owner ends a dependency by removing the object.
+/// Whether the owner's next apply breaks a dependency by removing an object that the reader still
+/// needs.
 pub fn is_broken(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
     if dependency.timing != Timing::UntilApply {
         return false;
@@ -133,7 +138,8 @@ pub fn is_broken(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
     conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
 }
 
-/// The recorded data sources whose object no row manages.
+/// Lists the recorded data sources that look up an object by name or ID that no known stack
+/// manages. Objects with a realm are skipped.
 pub fn list_ownerless_readers(claims: &ClaimIndex) -> Vec<OwnerlessReader<'_>> {
     let mut readers = Vec::new();
     for facts in claims.all_facts() {
@@ -160,7 +166,8 @@ pub fn list_ownerless_readers(claims: &ClaimIndex) -> Vec<OwnerlessReader<'_>> {
     readers
 }
 
-/// Whether a row destroys an object that holds data, and a new object certainly gets its id.
+/// Whether a resource instance destroys an object that holds data, and a new, empty object is
+/// certain to take over its ID.
 pub fn empties_object(claims: &ClaimIndex, owner: RowRef) -> bool {
     let Some(key) = removed_object(claims, owner) else {
         return false;
@@ -175,8 +182,8 @@ pub fn empties_object(claims: &ClaimIndex, owner: RowRef) -> bool {
     })
 }
 
-/// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
-/// certainly finds a successor.
+/// Converts a reader of a removed object into an affected consumer, noting any uncertainty. Returns
+/// `None` if the reader no longer asks for the object, or is certain to find a successor.
 fn as_consumer(claims: &ClaimIndex, owner: &Claimant, reader: &Reader) -> Option<AffectedConsumer> {
     let stack = claims.facts(reader.party.stack);
     let wanted = reader.name.as_ref()?;
@@ -199,7 +206,8 @@ fn as_consumer(claims: &ClaimIndex, owner: &Claimant, reader: &Reader) -> Option
 }
 
 impl Claimant<'_> {
-    /// Whether a new object gets the id of its object, and serves the users as well as the old one.
+    /// Whether the object is recreated with the same ID and no data is lost, so that consumers can
+    /// use the new object just like the old one.
     pub(crate) fn has_equal_successor(&self, managers: &[Claimant]) -> bool {
         !self.loses_data() && self.is_created_again(managers)
     }
@@ -209,7 +217,8 @@ impl Claimant<'_> {
             && ResourceType::find(&self.object.address.resource_type).holds_data
     }
 
-    /// Whether one of the managers of its object creates a new object with the same id.
+    /// Whether any of `managers` creates a new object with the same ID, possibly on the same API
+    /// server.
     fn is_created_again(&self, managers: &[Claimant]) -> bool {
         managers.iter().any(|manager| {
             manager.object.timing.is_planned()
@@ -221,7 +230,8 @@ impl Claimant<'_> {
 }
 
 impl StackFacts {
-    /// Whether a reader finds a new object in place of the `old` one, which `row` removes.
+    /// Determines whether a lookup of `wanted` finds a new object in this stack instead of `old`,
+    /// which `row` removes.
     pub(crate) fn succession(
         &self,
         row: RowId,
@@ -247,7 +257,8 @@ impl StackFacts {
         }
     }
 
-    /// Whether a successor with the right name may be where the reader looks.
+    /// Whether a successor with the right name may also have the ID, account, region and parent
+    /// that the lookup expects.
     fn is_in_reach(&self, row: RowId, successor: &Successor, wanted: &LookupName) -> bool {
         let has_provider_id =
             |it: &&ObjectUse| matches!(it.role, UseRole::Manager(role) if role.has_provider_id);
@@ -267,7 +278,8 @@ impl StackFacts {
         {
             return wanted.place.follows(name.place, successor.place);
         }
-        // The name of a role finds it below any path, and a label may stand for the old account.
+        // A different ID doesn't always rule out a match: a role is found by name under any path,
+        // and a placeholder may stand for the old account.
         let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
         other_ids
             .is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_placeholder(&new.id))

@@ -1,4 +1,5 @@
-//! Joins the objects that data sources have found with the rows that own them.
+//! Matches the results of *searches* (data sources that look up objects by tags or filters) with
+//! the resources that own those objects.
 //!
 //! ```hcl
 //! # network
@@ -8,9 +9,9 @@
 //! data "aws_subnets" "private" { tags = { Tier = "private" } }
 //! ```
 //!
-//! These ids lead to the rows (the resource instances) of `network`. The search is endangered if
-//! each found object is removed or loses a property, such as a tag. The caller then evaluates its
-//! criteria.
+//! The recorded IDs lead to the *rows* (resource instances) in `network`. A search is at risk if
+//! every object it found is removed or loses a property, such as a tag. The caller then evaluates
+//! the search's criteria to see whether it really breaks.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,8 +28,8 @@ use crate::index::table::{ClaimEntry, SortedEntries};
 use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{RowRef, SharedKey};
 
-/// Updates the table of found and owned ids. Returns the stacks whose results may have another
-/// owner now.
+/// Updates the table of found and owned IDs, and returns the stacks whose lookup results may now
+/// have a different owner.
 pub(crate) fn update_searches(
     claims: &mut ClaimIndex,
     changes: &[FactsChange],
@@ -70,12 +71,13 @@ pub(crate) fn update_searches(
     readers
 }
 
-/// Whether a search of another stack may have found one of its objects.
+/// Whether a data source lookup in another stack may have found one of this stack's objects.
 pub fn is_searched(claims: &ClaimIndex, stack: StackId) -> bool {
     claims.searched_stacks.all.contains(&stack)
 }
 
-/// The stacks with a recorded search for one object, each with the type of that object.
+/// Lists the recorded lookups that expect exactly one result, as pairs of their stack and the
+/// resource type they find.
 pub fn single_searches(claims: &ClaimIndex) -> impl Iterator<Item = (StackId, &'static str)> {
     claims.all_facts().flat_map(|facts| {
         let results = facts.searches.results.iter().filter(|it| !it.is_gone);
@@ -86,7 +88,7 @@ pub fn single_searches(claims: &ClaimIndex) -> impl Iterator<Item = (StackId, &'
     })
 }
 
-/// The rows of other stacks whose object a data source has found.
+/// Returns the resource instances in other stacks whose objects a data source has found.
 pub fn owners_found_by(claims: &ClaimIndex, reader: RowRef) -> BTreeSet<RowRef> {
     let result = claims
         .facts(reader.stack)
@@ -103,8 +105,8 @@ pub fn unexamined_searched_stacks(claims: &ClaimIndex) -> Vec<StackId> {
     claims.searched_stacks.unexamined.iter().copied().collect()
 }
 
-/// Sets the changed rows of the [unexamined stacks](unexamined_searched_stacks). Returns
-/// all [search keys](search_keys).
+/// Stores the changed rows that the caller computed for the [unexamined
+/// stacks](unexamined_searched_stacks), and returns all [search keys](search_keys).
 pub fn examine_searched_stacks(
     claims: &mut ClaimIndex,
     stacks: Vec<(StackId, Arc<[RowId]>)>,
@@ -118,8 +120,8 @@ pub fn examine_searched_stacks(
     search_keys(claims).collect()
 }
 
-/// The keys of the found objects that an apply changes. An object of any stack may take their
-/// place, so each edit can change their findings.
+/// Returns the keys of the objects that a lookup has found and that an apply changes. An object in
+/// any stack could take their place, so every edit can affect their findings.
 pub(crate) fn search_keys(claims: &ClaimIndex) -> impl Iterator<Item = SharedKey> {
     let changed = claims.searched_stacks.changed_rows.iter();
     let changed =
@@ -128,7 +130,7 @@ pub(crate) fn search_keys(claims: &ClaimIndex) -> impl Iterator<Item = SharedKey
     found.map(|owner| loss_key(claims, owner))
 }
 
-/// The data sources that have found the object of a row. One can occur twice.
+/// Returns the data sources that have found `owner`'s object, possibly with repetitions.
 pub fn searches_of(claims: &ClaimIndex, owner: RowRef) -> impl Iterator<Item = RowRef> {
     let ids = claims.facts(owner.stack).ids.owned.ids_of_row(owner.row);
     ids.flat_map(move |id| searches_with_id(claims, claims.facts(owner.stack), owner.row, id))
@@ -144,13 +146,13 @@ pub(crate) fn searches_with_id(
     readers.filter(move |reader| can_find(claims, *reader, owner, row, id))
 }
 
-/// The rows of other stacks that own an id which a row has found.
+/// Returns the resource instances in other stacks that own `id`, which `reader` has found.
 fn owners_of_id(claims: &ClaimIndex, reader: RowRef, id: IdHash) -> impl Iterator<Item = RowRef> {
     let owners = rows_with_id(claims, id, false);
     owners.filter(move |owner| can_find(claims, reader, claims.facts(owner.stack), owner.row, id))
 }
 
-/// The rows that own the objects of a result.
+/// Returns the resource instances in other stacks that own the objects in a lookup result.
 pub(crate) fn found_owners(
     claims: &ClaimIndex,
     stack: StackId,
@@ -164,9 +166,9 @@ pub(crate) fn found_owners(
         .collect()
 }
 
-/// Selects the `readers` of an owner whose found objects all change, each with the sorted rows
-/// of these objects. A reader is returned only for the first of these rows, so that a list has
-/// one finding.
+/// Selects the `readers` for which every found object changes, each with the sorted rows that own
+/// those objects. A reader is only returned if `owner` is the first of these rows, so that a lookup
+/// with several results produces a single finding.
 pub fn endangered_searches(
     claims: &ClaimIndex,
     owner: RowRef,
@@ -190,8 +192,9 @@ pub fn endangered_searches(
     endangered.collect()
 }
 
-/// Whether an id in the result of a data source can mean the object of a row. A data source for
-/// one object records its realm. A list can be in each realm of its stack.
+/// Whether an ID in a data source's result can refer to the object in `owner`'s `row`. A
+/// single-object data source records its realm, whereas a list's results can be in any of its
+/// stack's realms.
 fn can_find(
     claims: &ClaimIndex,
     reader: RowRef,
@@ -204,7 +207,7 @@ fn can_find(
             owner
                 .uses_of_row(row)
                 .first()
-                // An assumed row with a generated id has no identity.
+                // Without real state, a resource whose ID is generated has no identity to compare.
                 .map_or(!owner.state.is_known(), |it| it.realm == found.realm)
                 && may_mean_object(claims, reader.into(), owner, row, id)
         }
@@ -212,7 +215,7 @@ fn can_find(
     }
 }
 
-/// Whether two versions of a stack have the same owner in a row.
+/// Whether `row` owns the same object in both versions of a stack.
 fn has_same_object(old: Option<&StackFacts>, new: Option<&StackFacts>, row: RowId) -> bool {
     let (Some(old), Some(new)) = (old, new) else {
         return false;
@@ -222,8 +225,9 @@ fn has_same_object(old: Option<&StackFacts>, new: Option<&StackFacts>, row: RowI
         && old.objects.has_same_uses(&new.objects, row)
 }
 
-/// Lists the table entries for the ids that a stack owns or has found. Only objects that a search
-/// or a short id can name get an entry. They need an identity, unless their row is assumed.
+/// Lists the table entries for the IDs that a stack owns or has found. Owned IDs are limited to
+/// types that a lookup or short ID can refer to. Resources without an identity are only included if
+/// the stack has no real state.
 fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {

@@ -1,11 +1,12 @@
-//! Finds the mentions that can mean an object whose name many others have.
+//! Efficiently finds the references to an object whose name many other objects share.
 //!
-//! A mention is an id or a name in an attribute. If hundreds of objects are called `worker`, an
-//! equal text says nothing. So only an attribute that points to the type of the object counts, as
-//! `role = "worker"` does for an IAM role.
+//! A *mention* is an ID or name in an attribute. If hundreds of objects are called `worker`, a
+//! matching string alone means nothing. We therefore only consider attributes that refer to the
+//! object's type, as `role = "worker"` does for an IAM role.
 //!
-//! 100,000 rows can have such a text, and thousands of objects can lose it. So each name and type
-//! is searched once.
+//! Such a name can appear in 100,000 resource instances, and thousands of objects with that name
+//! can be removed at once. To avoid repeating the search for each of them, results are cached per
+//! name and type, and per mention.
 
 use std::sync::Arc;
 
@@ -20,14 +21,17 @@ use crate::uses::configured::ConfiguredUses;
 use crate::uses::mentions::{mention_at, mention_entries};
 use crate::uses::names::{NameOwner, NameUse, find_named_objects};
 
-/// With more objects of one name, the meaning of each mention is kept. Each of them asks for it.
+/// A name is common if more objects than this have it. Each of them would resolve the same mentions
+/// again, so the results are cached.
 const COMMON_NAME_THRESHOLD: usize = 16;
 
-/// The objects that a mention means in the index of the workspace, by the address of the mention.
+/// Caches the objects that each mention refers to, keyed by the mention's memory address. Only
+/// valid for the workspace's own index.
 pub(crate) type KnownMeanings =
     DashMap<usize, Vec<(RowOrStack, Option<Arc<LinkedBlock>>, Confidence)>>;
 
-/// Whether an object of this index has a name that many others have too.
+/// Whether `owner`'s name is common and the cached results apply to it. They only apply to current
+/// objects in the workspace's own index.
 pub(crate) fn has_common_name(
     claims: &ClaimIndex,
     owner: &NameOwner,
@@ -44,7 +48,7 @@ pub(crate) fn has_common_name(
     && !claims.is_between_repositories
     && claims.has_stack(stack)
     && std::ptr::eq(claims.facts(stack), owner.facts)
-    // An older revision can have equal facts, but other blocks.
+    // An older revision can have the same facts but different blocks.
     && owner.block.is_none_or(|block| configured.names_in(stack, name).any(|it| it.block == *block))
 }
 
@@ -73,7 +77,8 @@ pub(crate) fn find_confidence_among_many(
     Some(*confidence)
 }
 
-/// The part of [`rows_mentioning`] whose attribute points to the type of an object.
+/// Like [`rows_mentioning`], but skips plain names whose attribute doesn't refer to the object's
+/// type. The result is cached.
 pub(crate) fn rows_pointing_to<'a>(
     claims: &'a ClaimIndex,
     name: &ObjectName,

@@ -1,8 +1,9 @@
-//! The ids and names that only the configurations of all stacks have.
+//! Indexes the IDs and names that appear in the stacks' configurations but not in their states, so
+//! that cross-stack uses can be found before they are applied.
 //!
-//! Examples are a `vpc_id = "vpc-0a1b2c3d"` that is not applied yet, and the `name` of a new queue.
-//! The facts of a stack lack them, because finding them is slow. The caller lists them when it
-//! first needs them.
+//! Examples are an unapplied `vpc_id = "vpc-0a1b2c3d"` and the `name` of a new queue. Finding them
+//! is slow, so they aren't part of `StackFacts`. Instead, the caller builds a [`ConfiguredUses`]
+//! when it first needs one.
 
 use std::sync::Arc;
 
@@ -15,19 +16,21 @@ use crate::model::RowOrStack;
 use crate::uses::common_names::KnownMeanings;
 use crate::uses::references::{ExportedValueDependency, join_references};
 
+/// The IDs and names that all stacks' configurations mention or declare, indexed by hash.
 #[derive(Default)]
 pub struct ConfiguredUses {
     arguments: HashIndex<IdArgument>,
     names: HashIndex<DeclaredName>,
-    /// Sorted by owner.
+    /// The objects that stacks use through another stack's outputs or parameters, sorted by owner.
     pub exported: Vec<ExportedValueDependency>,
     pub(crate) meanings: KnownMeanings,
 }
 
-/// Shares the lists of the stacks, so that it is cheap to build after each edit.
+/// Looks up items by ID hash. It shares each stack's list instead of copying it, so it is cheap to
+/// rebuild after an edit.
 struct HashIndex<T> {
     lists: FxHashMap<StackId, Arc<[T]>>,
-    /// Sorted. The number is a position in the list of the stack.
+    /// Sorted triples of a hash, a stack and an index into that stack's list.
     entries: Vec<(IdHash, StackId, u32)>,
 }
 
@@ -46,7 +49,7 @@ impl<T> HashIndex<T> {
         select: fn(&ArgumentIds) -> &Arc<[T]>,
         hash: fn(&T) -> IdHash,
     ) -> Self {
-        // A growing list would need twice the memory.
+        // Allocate the exact size, since a growing vector can take twice the memory.
         let mut entries = Vec::with_capacity(stacks.iter().map(|(_, ids)| select(ids).len()).sum());
         let mut lists = FxHashMap::default();
         for &(stack, ids) in stacks {
@@ -84,9 +87,9 @@ impl<T> HashIndex<T> {
 }
 
 impl ConfiguredUses {
-    /// Indexes the ids and names in the arguments of `stacks`. `is_applied` says whether the last
-    /// apply of a stack had a reference. `former` has the objects that only an older revision
-    /// passes on.
+    /// Indexes the IDs and names in the arguments of `stacks`. `former` lists the objects that only
+    /// an older revision exports, and `is_applied` reports whether a reference was part of its
+    /// stack's last apply.
     pub fn new(
         stacks: &[(StackId, &ArgumentIds)],
         former: &[(StackId, ExportedObject)],
@@ -100,7 +103,8 @@ impl ConfiguredUses {
         }
     }
 
-    /// The uses of the object of a row, or of all objects of a stack that no state has.
+    /// Returns the uses of `owner`'s object through outputs or parameters. If `owner` is a whole
+    /// stack, this covers its objects that have no row.
     pub fn exported_from(&self, owner: RowOrStack) -> &[ExportedValueDependency] {
         let rest = &self.exported[self.exported.partition_point(|it| it.owner < owner)..];
         &rest[..rest.partition_point(|it| it.owner == owner)]

@@ -1,4 +1,5 @@
-//! Lists the links between stacks: a block has an id or a name of another stack's object.
+//! Lists the *links* between stacks, where a block in one stack (the *user*) contains the ID or
+//! name of an object that another (the *owner*) manages.
 //!
 //! ```hcl
 //! # keys: the owner
@@ -8,8 +9,9 @@
 //! resource "aws_sqs_queue" "jobs" { kms_master_key_id = "alias/data" }
 //! ```
 //!
-//! The link exists whether or not an apply changes the alias. It is no identity and no dependency.
-//! It only decides who hears of a change.
+//! The link exists whether or not an apply changes the alias. It establishes neither an identity
+//! nor a dependency, and only determines who is told about a change. Each end is a *row* (resource
+//! instance), or a block that has no row.
 
 use std::sync::Arc;
 
@@ -30,27 +32,28 @@ use crate::uses::users::{
     User, object_of, rate_id_argument, rate_id_mention, users_of, users_of_name,
 };
 
-/// An attribute has an id or a name of another stack's object.
+/// Records that an attribute contains the ID or name of another stack's object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Link {
     pub user: LinkEnd,
-    /// The top-level attribute of the user.
+    /// The user's top-level attribute that contains the ID or name.
     pub attribute: ArcStr,
     pub owner: LinkEnd,
     pub confidence: Confidence,
     pub kind: MentionKind,
     pub timing: Timing,
-    /// Whether the plan of the user fails without the object.
+    /// Whether the user's plan fails without the object.
     pub is_read: bool,
-    /// Whether the state of the owner lacks the name, or is not known.
+    /// Whether the name comes from the owner's configuration, because its state is unavailable or
+    /// doesn't contain the name.
     pub is_declared: bool,
 }
 
-/// A row, or a block without one.
+/// One end of a link: a resource instance, or a block that has no row.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct LinkEnd {
     pub party: RowOrStack,
-    /// `None` for a row.
+    /// The block, which is only set if `party` isn't a resource instance.
     pub block: Option<Arc<LinkedBlock>>,
 }
 
@@ -78,14 +81,15 @@ impl From<RowRef> for LinkEnd {
     }
 }
 
-/// The user's side of a link.
+/// Where a link's ID or name was found: in a resource instance's attributes, or in a configured
+/// argument.
 #[derive(Clone, Copy)]
 enum Source<'a> {
     Row(&'a RowMention),
     Argument(&'a IdArgument),
 }
 
-/// The links to the object of a row, sorted by user.
+/// Returns the links to one resource instance's object, sorted by user.
 pub fn links_to_row(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
     let users = users_of(claims, &object_of(claims, owner), configured);
     let mut links = to_links(claims, users, &owner.into(), false);
@@ -100,7 +104,7 @@ pub fn links_to_row(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredU
     merge_links(claims, links)
 }
 
-/// The links to all objects of a stack, sorted by user.
+/// Returns the links to all of a stack's objects, sorted by user.
 pub fn links_to_stack(
     claims: &ClaimIndex,
     stack: StackId,
@@ -129,7 +133,7 @@ pub fn links_to_stack(
     merge_links(claims, links)
 }
 
-/// The links to the blocks of a stack that have no row, and that `is_wanted` accepts.
+/// Returns the links to those blocks in `stack` that have no row and satisfy `is_wanted`.
 pub fn links_to_blocks(
     claims: &ClaimIndex,
     stack: StackId,
@@ -182,7 +186,7 @@ fn to_links(
             User::Argument(party, it, confidence) => {
                 (party.stack, Source::Argument(it), confidence)
             }
-            // These are duplicates, dependencies and overlaps.
+            // These are represented as duplicates, dependencies and overlaps rather than links.
             User::Manager(_)
             | User::IgnoredManager(_)
             | User::Reader(_)
@@ -202,7 +206,7 @@ fn to_links(
     links.collect()
 }
 
-/// All links of the workspace, sorted by user.
+/// Returns all links in the workspace, sorted by user.
 pub fn all_links(claims: &ClaimIndex, configured: &ConfiguredUses) -> Vec<Link> {
     links_from(
         claims,
@@ -211,7 +215,8 @@ pub fn all_links(claims: &ClaimIndex, configured: &ConfiguredUses) -> Vec<Link> 
     )
 }
 
-/// The links from some stacks to others, sorted by user. It visits all owned ids.
+/// Returns the links from `stacks` to other stacks, sorted by user. This may scan every owned ID in
+/// the index.
 pub fn links_from(
     claims: &ClaimIndex,
     stacks: &[StackId],
@@ -220,8 +225,8 @@ pub fn links_from(
     find_links(claims, stacks, configured, |_| true)
 }
 
-/// The links from some stacks to the wanted objects of others. It ranks the namesakes of no
-/// further name.
+/// Returns the links from `users` to the objects in `owners` that satisfy `is_wanted`. Only the
+/// names of those objects are resolved, which avoids ranking the candidates for every other name.
 pub fn links_between(
     claims: &ClaimIndex,
     users: &[StackId],
@@ -274,8 +279,8 @@ fn find_links(
     merge_links(claims, links)
 }
 
-/// The links from some stacks through the ids and names that `is_wanted` accepts, in any order.
-/// They can repeat each other, or a dependency.
+/// Returns the links from `stacks` through the IDs and names that satisfy `is_wanted`. The result
+/// is unsorted, and links may duplicate each other or a dependency.
 pub fn links_by_ids(
     claims: &ClaimIndex,
     stacks: &[StackId],
@@ -332,8 +337,8 @@ pub fn links_by_ids(
     links
 }
 
-/// Builds the link from a row or an argument to its owner. Returns `None` if the id is only one
-/// of several values that the argument may get.
+/// Builds the link from `source` to `owner`. Returns `None` if the ID is only one of several values
+/// that the argument may have, or if the link exists neither now nor after the next apply.
 fn to_link(
     claims: &ClaimIndex,
     stack: StackId,
@@ -341,7 +346,8 @@ fn to_link(
     owner: LinkEnd,
     (confidence, is_declared): (Confidence, bool),
 ) -> Option<Link> {
-    // Without a state, the code is the best evidence for the present.
+    // Without state, the configuration is the best evidence of what is deployed, so nothing is
+    // treated as new.
     let is_new = |stack| claims.facts(stack).state.is_known();
     let (user, mention, is_read, is_recorded, is_planned) = match source {
         Source::Row(used) => (
@@ -373,11 +379,12 @@ fn to_link(
     })
 }
 
-/// Sorts the links, and keeps the strongest one for each attribute and object.
+/// Sorts the links and keeps the strongest one for each attribute and object. Also drops redundant
+/// guesses, and reads that are already dependencies.
 fn merge_links(claims: &ClaimIndex, mut links: Vec<Link>) -> Vec<Link> {
     links.sort_unstable();
     links.dedup_by(|a, b| (&a.user, &a.attribute, &a.owner) == (&b.user, &b.attribute, &b.owner));
-    // A guess adds nothing to an attribute whose object is known.
+    // A guess adds nothing if the attribute already has a proven link.
     let known = links
         .iter()
         .filter(|link| link.confidence == Confidence::Proven);
@@ -392,7 +399,7 @@ fn merge_links(claims: &ClaimIndex, mut links: Vec<Link>) -> Vec<Link> {
     links
 }
 
-/// Whether a rule shows the same read.
+/// Whether the index already contains the same read as a dependency.
 fn is_dependency(claims: &ClaimIndex, link: &Link) -> bool {
     claims.dependencies_of(link.user.stack()).iter().any(|it| {
         let has_address = |block: &Arc<LinkedBlock>| {

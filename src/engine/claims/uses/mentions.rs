@@ -1,4 +1,5 @@
-//! Joins the ids that rows mention with the rows that own them.
+//! Matches *mentions* (IDs and names in a resource's attributes) with the resources that own them,
+//! to find out who breaks when an ID is *lost*, or ceases to exist.
 //!
 //! ```hcl
 //! # network: the block is deleted, so its row loses the id sg-0a1b2c3d4e5f60718.
@@ -8,9 +9,9 @@
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //! ```
 //!
-//! A row is one resource instance. No data source ties `app` to `network`, so only the id shows
-//! that the load balancer needs the group. Most users suffer no harm if a new object, the
-//! successor, gets the same id.
+//! No data source connects `app` (the *user*) to `network` (the *owner*), so only the ID shows that
+//! the load balancer needs the group. Most users are unaffected if a new object, the *successor*,
+//! takes over the same ID. A *row* is one resource instance.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,7 +33,7 @@ use crate::reads::aliases::aliases_for;
 use crate::reads::readers::{Succession, empties_object};
 use crate::reads::searches::is_searched;
 
-/// Updates the table of mentioned and lost ids.
+/// Updates the table of mentioned and lost IDs.
 pub(crate) fn update_mentions(claims: &mut ClaimIndex, changes: &[FactsChange]) {
     let none = StackIds::default();
     let changes: Vec<_> = changes
@@ -59,7 +60,7 @@ pub(crate) fn update_mentions(claims: &mut ClaimIndex, changes: &[FactsChange]) 
     }
 }
 
-/// The rows of other stacks that mention one id of an owner.
+/// Returns the resource instances in other stacks that mention `id`, one of `owner`'s IDs.
 pub(crate) fn mentions_of(
     claims: &ClaimIndex,
     owner: RowRef,
@@ -78,7 +79,7 @@ pub(crate) fn mentions_of_id<'a>(
     mentions.filter(move |(user, _)| can_use_id(claims, (*user).into(), owner, row, id))
 }
 
-/// The rows of all stacks that have an id or a name.
+/// Returns every mention of an ID or name across all stacks, each with its resource instance.
 pub fn rows_mentioning(
     claims: &ClaimIndex,
     id: IdHash,
@@ -102,7 +103,8 @@ pub(crate) fn mention_at<'a>(
     (facts.row(used.row), used)
 }
 
-/// Whether the state of another stack has found or mentions one of its objects.
+/// Whether another stack's state may refer to one of this stack's objects, through a mention or a
+/// data source lookup.
 pub fn is_linked_by_state(claims: &ClaimIndex, stack: StackId) -> bool {
     let owned = &claims.facts(stack).ids.owned;
     let mut ids =
@@ -111,14 +113,16 @@ pub fn is_linked_by_state(claims: &ClaimIndex, stack: StackId) -> bool {
         || ids.any(|id| rows_mentioning(claims, id).any(|(user, _)| user.stack != stack))
 }
 
-/// The keys of the losses that a stack causes, or whose ids or aliases it may use.
+/// Returns the keys of the losses that are relevant to a stack: those it causes, and those of IDs,
+/// names or aliases that it may use.
 pub(crate) fn loss_keys_of(claims: &ClaimIndex, stack: StackId) -> BTreeSet<SharedKey> {
     if claims.losing_stacks.is_empty() || !claims.has_stack(stack) {
         return BTreeSet::new();
     }
     let facts = claims.facts(stack);
     let mentions = facts.ids.mentions.iter().map(|used| used.mention.id);
-    // A name can mean its object in place of a removed one.
+    // Include the stack's own names, since a mention may resolve to its object instead of a removed
+    // one.
     let names = facts.ids.owned.names.iter().map(|(_, name)| name.id);
     let ids: FxHashSet<_> = mentions.chain(names).collect();
     let mentioned = ids.into_iter().flat_map(|id| loss_keys_of_id(claims, id));
@@ -133,14 +137,15 @@ pub(crate) fn loss_keys_of(claims: &ClaimIndex, stack: StackId) -> BTreeSet<Shar
 }
 
 pub(crate) fn has_equal_successor(claims: &ClaimIndex, owner: RowRef, key: &ObjectKey) -> bool {
-    // If another stack creates it again, its users run without it between the two applies.
+    // Only a successor in the same stack helps. If another stack recreates the object, it is
+    // missing between the two applies.
     let mut managers = claims.managers_of(key);
     managers.retain(|manager| manager.stack.id == owner.stack);
     let claimant = managers.iter().find(|manager| manager.row() == owner);
     claimant.is_none_or(|claimant| claimant.has_equal_successor(&managers))
 }
 
-/// Whether the cloud refuses to delete the object of a row while this user has its id.
+/// Whether the cloud refuses to delete `owner`'s object while `user` refers to it.
 pub fn is_held_by(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> bool {
     let (Some(key), Some(attribute)) = (removed_object(claims, owner), &user.part) else {
         return false;
@@ -149,7 +154,8 @@ pub fn is_held_by(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -
     !user.is_new && held_by.iter().any(|name| *name == attribute.as_str())
 }
 
-/// Whether a user makes the cloud refuse to delete the object of a row.
+/// Whether the mention `used` stays in place, and makes the cloud refuse to delete `owner`'s
+/// object.
 pub fn holds_object(claims: &ClaimIndex, owner: RowRef, used: &RowMention) -> bool {
     let Some(key) = removed_object(claims, owner) else {
         return false;
@@ -160,13 +166,15 @@ pub fn holds_object(claims: &ClaimIndex, owner: RowRef, used: &RowMention) -> bo
         && held_by.contains(&used.mention.attribute.as_str())
 }
 
-/// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
+/// Whether `user` is already [bound](MentionKind::Binding) to `owner`'s current object, so that a
+/// new object with the same ID won't do.
 pub fn is_bound_to(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> bool {
     lost_mentions(claims, owner, user)
         .any(|it| it.action != Action::Create && it.mention.kind == MentionKind::Binding)
 }
 
-/// Whether a user has the id of a row's object, and not only one of its names.
+/// Whether `user` refers to `owner`'s object by its full ID rather than by some other ID it loses,
+/// such as a host name. Also true if no lost ID is found in the attribute.
 fn has_full_id(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> bool {
     let lost = claims.facts(owner.stack).ids.lost_by_row(owner.row);
     let mut ids = Vec::new();
@@ -177,7 +185,7 @@ fn has_full_id(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -> b
     mentions.peek().is_none() || mentions.any(|it| ids.contains(&it.mention.id))
 }
 
-/// The mentions of a row's lost ids in the harmed attribute of a user.
+/// Returns the mentions of `owner`'s lost IDs in the affected attribute of `user`.
 fn lost_mentions<'a>(
     claims: &'a ClaimIndex,
     owner: RowRef,
@@ -192,12 +200,13 @@ fn lost_mentions<'a>(
     })
 }
 
-/// Whether a new object certainly gets the id of a row's object, and needs no data of it.
+/// Whether a new object is certain to take over the ID of `owner`'s object, without any data being
+/// lost.
 pub fn has_successor(claims: &ClaimIndex, owner: RowRef) -> bool {
     find_succession(claims, owner) == Succession::Certain
 }
 
-/// Decides whether a new object gets the id of a row's object.
+/// Determines whether a new object takes over the ID of `owner`'s object.
 fn find_succession(claims: &ClaimIndex, owner: RowRef) -> Succession {
     let facts = claims.facts(owner.stack);
     let key = removed_object(claims, owner);
@@ -205,7 +214,7 @@ fn find_succession(claims: &ClaimIndex, owner: RowRef) -> Succession {
         return Succession::Certain;
     }
     let lost = facts.ids.lost_by_row(owner.row);
-    // Only an object whose name decides its id can get the id of another.
+    // An ID can only pass to a new object if it is derived from the name.
     let key = key.filter(|key| ResourceType::find(&key.resource_type).has_predictable_id());
     match key.zip(lost.and_then(|it| it.full_id.clone())) {
         Some((key, id)) if !empties_object(claims, owner) => {
@@ -215,8 +224,8 @@ fn find_succession(claims: &ClaimIndex, owner: RowRef) -> Succession {
     }
 }
 
-/// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
-/// doubts that the facts show.
+/// Drops the `users` that are unaffected by `owner`'s loss, or whose stack another finding already
+/// covers. The rest are marked as uncertain if their state is empty or a successor may exist.
 pub fn harmed_users(
     claims: &ClaimIndex,
     owner: RowRef,
@@ -254,9 +263,11 @@ fn has_other_mentions(change: &FactsChange) -> bool {
     !old.eq(new)
 }
 
-/// Lists the table entries for the ids that a stack loses or mentions. A lost id sorts before its
-/// mentions. The entry of a mention has its position in place of its row: 100,000 rows can have one
-/// text, and a search in each stack would take most of the time.
+/// Lists the table entries for the IDs that a stack loses or mentions. A lost ID sorts before its
+/// mentions.
+///
+/// A mention's entry stores an index into `mentions` instead of a row. The same string can appear
+/// in 100,000 rows, and searching each stack for it would dominate the running time.
 fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let lost = facts.ids.lost.iter();
@@ -268,7 +279,8 @@ fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     lost.chain(mentions.map(move |(at, used)| entry(RowId::new(at), used.mention.id, true)))
 }
 
-/// The ids that a row loses. `None` if an equal new object gets them, and serves all users.
+/// Returns the IDs that a resource instance loses. Returns `None` if it loses none, or if an
+/// equivalent new object takes them over and works for every user.
 pub fn lost_ids(claims: &ClaimIndex, owner: RowRef) -> Option<&LostIds> {
     let lost = claims.facts(owner.stack).ids.lost_by_row(owner.row)?;
     let Some(key) = removed_object(claims, owner) else {

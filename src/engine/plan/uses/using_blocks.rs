@@ -1,4 +1,5 @@
-//! Lists the blocks of a stack whose arguments can have the id of another stack's object.
+//! Lists the blocks in a stack whose arguments may contain the ID or name of another stack's
+//! object. Callers evaluate those arguments to find out what breaks if the object is destroyed.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -6,8 +7,11 @@
 //! }
 //! ```
 //!
-//! This stack cannot log in once another stack deletes the role. So provider blocks count beside
-//! resources and data sources, and so do the calls of modules that are not installed.
+//! This stack can't authenticate once another stack deletes the role. The list therefore covers
+//! provider blocks as well as resources and data sources, and also calls to modules that couldn't
+//! be read.
+//!
+//! An ID or name found in an argument is called a *mention*, and a *row* is one resource instance.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -26,36 +30,39 @@ use crate::model::{Action, IdentityAfter, Place, Stack, Uncertainty};
 use super::declared_names::{CALL_NAME, LinkedBlock};
 use super::found_ids::{find_document_mentions, find_ids_in, to_mentions};
 
-/// The kinds of blocks that can need an object.
+/// The kinds of block that can depend on another stack's object.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum BlockKind {
     Resource,
-    /// A `data`, `ephemeral` or `action` block that asks a cloud or a backend.
+    /// A `data`, `ephemeral` or `action` block that queries a cloud API or a backend.
     Reader,
-    /// It logs in with a role or an account, or talks to a server.
+    /// A `provider` block, which may authenticate with a role or account, or connect to a server.
     Provider,
-    /// A module call whose module was not read. Any of its resources may get the arguments.
+    /// A call to a module that couldn't be read. Its arguments may end up in any of the module's
+    /// resources.
     UnreadCall,
 }
 
-/// A block with its instances.
+/// A block whose arguments may refer to another stack's object.
 pub(super) struct UsingBlock<'a> {
     pub kind: BlockKind,
     pub node: NodeId,
     pub block: &'a MergedBlock,
-    /// `None` for a block that no state records.
+    /// Set for `resource` and `data` blocks, and `None` for blocks that are never stored in the
+    /// state.
     pub resource: Option<ResourceId>,
-    /// The arguments and nested blocks that may mention an object.
+    /// The names of the arguments and nested blocks that may mention an object.
     pub arguments: Vec<Box<str>>,
 }
 
-/// One instance of a [`UsingBlock`].
+/// One instance of a [`UsingBlock`], after expanding `count` and `for_each`.
 pub(super) struct UsingInstance {
     pub address: Address,
     pub row: Option<RowId>,
-    /// The reason why it may not exist, or may not need its arguments.
+    /// Why the instance may not exist, or may not use its arguments.
     pub uncertainty: Option<Uncertainty>,
-    /// Whether it exists only if a pipeline overrides a default.
+    /// Whether the instance only exists if a variable's default is overridden, for example by a
+    /// pipeline.
     pub is_off_by_default: bool,
 }
 
@@ -102,8 +109,8 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
     blocks
 }
 
-/// Whether a block asks a cloud or a backend. Other data sources, such as a template, only pass
-/// their arguments on to a resource.
+/// Whether a block queries a cloud API or a backend for an object or a state. Other data sources,
+/// such as templates, merely pass their arguments on to a resource.
 fn is_reader(block: &MergedBlock) -> bool {
     let Some((_, data_type, _)) = block.base().resource_or_ephemeral() else {
         return false;
@@ -168,6 +175,8 @@ impl UsingBlock<'_> {
         })
     }
 
+    /// Lists the instances that the block may have after the next apply, each paired with its row
+    /// if it has one.
     pub(super) fn list_instances(
         &self,
         evaluations: &Evaluations,
@@ -208,7 +217,7 @@ impl UsingBlock<'_> {
             }
         }
         match unknown.first() {
-            // The state shows the keys of the unknown instances.
+            // If the instance keys can't be evaluated, fall back on the ones in the state.
             Some(any) if !rows.is_empty() => {
                 instances.extend(rows.into_iter().map(|(address, row)| UsingInstance {
                     address: address.clone(),
@@ -228,13 +237,14 @@ impl UsingBlock<'_> {
         instances
     }
 
-    /// Whether this is a provider block with an alias that no resource uses. Terraform does not
-    /// configure such a provider.
+    /// Whether this is an aliased provider block that no resource uses. Terraform doesn't configure
+    /// unused aliases, so their arguments don't matter.
     pub(super) fn is_unused_alias(&self, evaluations: &Evaluations, stack: &Stack) -> bool {
         if self.kind != BlockKind::Provider || self.block.attribute("alias").is_none() {
             return false;
         }
-        // The resources of an unread module, and those to destroy, may need any configuration.
+        // A row without a block is either in an unread module or about to be destroyed, and may
+        // need any provider configuration.
         let mut rows = stack.rows.indices();
         if rows.any(|row| stack.rows.resource_id(row).is_none()) {
             return false;
@@ -260,7 +270,8 @@ impl UsingBlock<'_> {
         true
     }
 
-    /// Names an argument as the cause of a gap. All instances have one cause.
+    /// Names an argument as the reason why something wasn't checked. The module path and instance
+    /// key are omitted, so that all instances share one reason.
     pub(super) fn describe_cause(&self, address: &Address, name: &str) -> String {
         let address = Address {
             module: ModulePath::default(),
@@ -270,7 +281,8 @@ impl UsingBlock<'_> {
         self.describe_argument(&address, name)
     }
 
-    /// An argument as Terraform would name it, such as `data.aws_subnets.all.filter`.
+    /// Formats an argument in the style of a Terraform address, such as
+    /// `data.aws_subnets.all.filter`.
     pub(super) fn describe_argument(&self, address: &Address, name: &str) -> String {
         format!("{}.{name}", self.describe_instance(address))
     }
@@ -294,8 +306,8 @@ impl UsingBlock<'_> {
         }
     }
 
-    /// The type whose rules its arguments follow. For a module, that is the first cloud of its
-    /// stack.
+    /// Returns the resource type or provider name that determines how IDs are recognized in the
+    /// block's arguments. An unread module call uses the first cloud provider in the root module.
     pub(super) fn find_type<'s>(&'s self, evaluations: &Evaluations) -> &'s str {
         match self.kind {
             BlockKind::UnreadCall => evaluations.find_main_cloud(),
@@ -322,12 +334,12 @@ impl UsingBlock<'_> {
         }
     }
 
-    /// Whether it is a data source that only builds a policy.
+    /// Whether this is a data source that only builds a policy document.
     pub(super) fn is_document(&self) -> bool {
         self.kind == BlockKind::Reader && ResourceType::find(self.label()).is_document
     }
 
-    /// The mentions in the value of one of its arguments.
+    /// Finds the IDs and names in `value`, the evaluated value of the argument `name`.
     pub(super) fn find_mentions(
         &self,
         rules: &ReferringType,
@@ -338,7 +350,8 @@ impl UsingBlock<'_> {
             return find_document_mentions(rules, name, value);
         }
         let mut mentions = to_mentions(&find_ids_in(value), rules, name);
-        // A login and the address of a state have names such as a profile, which mean no object.
+        // Provider settings and state addresses contain names that don't refer to objects, such as
+        // a profile. Only keep a plain name if we know every type that its attribute accepts.
         if self.kind == BlockKind::Provider || OutputSource::from_block(self.block).is_some() {
             mentions.retain(|it| it.target_types.is_none_or(TargetTypes::is_complete));
         }
@@ -346,7 +359,8 @@ impl UsingBlock<'_> {
     }
 }
 
-/// The value of an argument, or the keyword of the first nested block with this name.
+/// Locates the value of the argument `name`, or else the keyword of the first nested block with
+/// that name.
 pub(super) fn find_argument(block: &MergedBlock, name: &str) -> Option<Location> {
     if let Some(argument) = block.attribute(name) {
         return Some(Location::new(&argument.file.path, argument.value.span));

@@ -1,4 +1,6 @@
-//! The searches of a configuration, and its objects that a search can find. They need no state.
+//! Reads data source lookups ("searches"), and the resources they could find, from the
+//! configuration alone. "Written" means as declared in the `.tf` files, as opposed to recorded in
+//! the state.
 //!
 //! ```hcl
 //! # network
@@ -8,8 +10,8 @@
 //! data "aws_subnets" "private" { tags = { Tier = "private" } }
 //! ```
 //!
-//! In a fresh clone, no state shows the result of the data source. The tags in the two blocks show
-//! that it finds the subnet of `network`.
+//! In a fresh clone, there is no state to show what the data source returned. Comparing the tags in
+//! the two blocks still reveals that `app` depends on the subnet in `network`.
 
 use gantrycd_identity::search::{Property, SearchType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind, Mode, RowAttributes};
@@ -25,26 +27,30 @@ use crate::predict::searches;
 use crate::uses::search_criteria::MOST_RECENT;
 use crate::uses::second_matches::has_only_compared_arguments;
 
-/// A data source that certainly exists, and whose wanted tags are all known.
+/// A data source lookup as declared in the configuration. The instance is known to exist, and all
+/// the tags it asks for are known.
 pub struct WrittenSearch {
     pub address: Address,
     pub location: Option<Location>,
     pub search_type: &'static SearchType,
     pub place: Place,
-    /// Whether it certainly fails with a second object that it [finds](Self::finds).
+    /// Whether the lookup is certain to fail if it [finds](Self::finds) more than one object.
     pub needs_one: bool,
     criteria: Vec<Criterion>,
     wanted: Vec<Property>,
-    /// One for each of [`SearchType::switches`].
+    /// The value of each argument in [`SearchType::switches`], such as whether a private zone is
+    /// wanted.
     switches: Vec<bool>,
 }
 
+/// A resource instance in the configuration that a data source lookup could find.
 #[derive(PartialEq)]
 pub struct WrittenObject {
     pub address: Address,
     pub object_type: &'static str,
     pub place: Place,
-    /// Whether its block certainly has this instance.
+    /// Whether the instance is known to exist, which isn't the case if `count` or `for_each` is
+    /// unknown.
     is_certain: bool,
     properties: ObjectProperties,
     switches: Vec<bool>,
@@ -58,7 +64,8 @@ impl WrittenSearch {
             && self.may_match(&object.properties)
     }
 
-    /// Whether the search certainly finds an object. The caller decides about an unknown scope.
+    /// Whether the lookup is certain to find `object`, provided that both are in the same account.
+    /// An unknown account doesn't prevent a match, so the caller has to handle that case.
     pub fn finds(&self, object: &WrittenObject) -> bool {
         self.may_find(object)
             && object.is_certain
@@ -72,8 +79,9 @@ impl WrittenSearch {
             .all(|it| it.matches(object) != Some(false))
     }
 
-    /// Whether the search asks for a tag, a name or an id, and an object meets its criteria. An
-    /// unknown attribute, such as the id of a network, is usual and only narrows the result.
+    /// Whether the lookup asks for a tag, name or ID, and `object` meets its criteria. Other
+    /// criteria with unknown values, such as a network ID, are skipped: they are common, and only
+    /// narrow the result.
     pub fn matches(&self, object: &ObjectProperties) -> bool {
         let mut decisive = self
             .criteria
@@ -82,7 +90,8 @@ impl WrittenSearch {
         self.criteria.iter().any(is_naming) && decisive.all(|it| it.matches(object) == Some(true))
     }
 
-    /// The attributes of its row, if it has found the objects with these ids.
+    /// Builds the attributes that the data source would have in the state if it had found the
+    /// objects with these IDs.
     pub fn to_attributes(&self, mut ids: Vec<IdHash>) -> RowAttributes {
         ids.sort_unstable();
         let attribute = if self.search_type.is_list {
@@ -104,7 +113,8 @@ impl WrittenSearch {
     }
 }
 
-/// Whether a criterion tells objects apart. Many unrelated objects share a zone or a range.
+/// Whether a criterion is specific enough to identify an object. An availability zone or address
+/// range isn't, because many unrelated objects share one.
 fn is_naming(criterion: &Criterion) -> bool {
     criterion.is_about_tag() || matches!(criterion.label.as_deref(), Some("name" | "id"))
 }
@@ -161,7 +171,7 @@ fn read_search(evaluations: &Evaluations, data: SearchBlock) -> Option<WrittenSe
         is_certain,
     } = data;
     let evaluation = evaluations.likely();
-    // A name alone gives a link already.
+    // A lookup by name alone is already matched to its object through that name, so it is skipped.
     let asks_for_more = searches(evaluation, &instance) || !search_type.switches.is_empty();
     if !is_certain || !asks_for_more || instance.block.base().is_opted_out() {
         return None;
@@ -184,7 +194,7 @@ fn read_search(evaluations: &Evaluations, data: SearchBlock) -> Option<WrittenSe
     })
 }
 
-/// Lists the configured objects that a search can find, sorted by address.
+/// Lists the configured objects that a data source lookup could find, sorted by address.
 pub(crate) fn list_written_objects(evaluations: &Evaluations) -> Vec<WrittenObject> {
     let mut objects = Vec::new();
     for block in list_blocks(evaluations, Mode::Managed) {
