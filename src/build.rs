@@ -1,14 +1,18 @@
-//! Gives each version of the source an id. That id is part of every key in the cache, so a pipeline
-//! can install the program again and keep its cache. It also sets the size of the stack on Windows.
+//! The binary's build script. It computes a source ID and sets the main thread's stack size on
+//! Windows.
 //!
-//! The binary passes the id to the cache at its start. As a constant in `base`, the id would make
-//! each edit compile all layers.
+//! The source ID is a hash of the source code, and is part of every cache key. A different version
+//! therefore doesn't reuse old results, while a CI pipeline that reinstalls the same version keeps
+//! its cache.
+//!
+//! `main` passes the ID to the cache at startup. If it were a constant in the `base` crate, any
+//! edit would recompile every layer.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// The files that decide the results of the program.
+/// The paths that determine the program's results, and are therefore hashed into the source ID.
 const SOURCES: [&str; 2] = ["src", "Cargo.lock"];
 
 fn main() -> io::Result<()> {
@@ -22,7 +26,8 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// Gives the main thread the stack that it has on Linux and macOS. The default of Windows is 1 MB.
+/// Raises the main thread's stack size on Windows from the default 1 MB to the 8 MB that Linux and
+/// macOS provide.
 fn set_stack_size() {
     const BYTES: usize = 8 << 20;
     let target = env::var("TARGET").unwrap_or_default();

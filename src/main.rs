@@ -1,12 +1,25 @@
-//! The language server and the command line: see the README.
+//! The `gantrycd-ls` binary: a language server and command-line tool that finds conflicts between
+//! Terraform or OpenTofu stacks before they are applied.
+//!
+//! This file only connects the two front ends. `gantrycd_cli` parses the arguments and runs
+//! commands, and calls back here to start the server in `gantrycd_lsp`. Both build on the same
+//! crates, from the bottom up:
+//!
+//! - `base`, `language` and `identity` provide utilities, HCL and knowledge of providers.
+//! - `inputs` reads configuration, state and settings.
+//! - The four crates in `engine` predict each stack's next apply, compare the stacks and report
+//!   findings.
+//! - `views` presents the results, and `network` talks to the outside world.
+//!
+//! See `docs/architecture.md` for a tour.
 
 use std::process::ExitCode;
 
 use gantrycd_cli::{self as cli, ServerMode};
 use gantrycd_lsp::{self as lsp, LogOptions};
 
-/// A thousand stacks need millions of small allocations. With mimalloc, the analysis is a third faster
-/// than with the system's allocator.
+/// Analyzing a thousand stacks takes millions of small allocations, and is about a third faster
+/// with mimalloc than with the system allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,4 +1,19 @@
-//! The command line: one file for each command.
+//! The command-line interface: parses the arguments, runs a command and prints its output.
+//!
+//! [`run`] is the entry point. Most commands call `load_workspace` to read and analyze the
+//! repository, and then print a view of the resulting snapshot. This crate doesn't depend on the
+//! language server, so the binary passes in a callback that starts the server in a given
+//! [`ServerMode`].
+//!
+//! Most commands have a module of the same name. The exceptions are `import-state`, which is in
+//! `refresh`, and `publish`, which is in `index`. The remaining modules support the commands:
+//!
+//! - `loaded_workspace` holds a workspace together with its first snapshot.
+//! - `plans`, `since`, `required_states` and `stats` implement options such as `--plan` and
+//!   `--since`, and `stack_argument` interprets stack names.
+//! - `output` contains the output formats of `check`, and `apply` writes the fixes for
+//!   `check --fix`.
+//! - `messages` and `progress` write to standard error.
 
 mod affected;
 mod apply;
@@ -42,7 +57,8 @@ use gantrycd_views::setup::CoverageReport;
 use loaded_workspace::{LoadedWorkspace, open_workspace};
 use messages::{print_error, print_message};
 
-/// The main help. clap cannot group commands, so a test compares this list with [`Command`].
+/// The top-level help text. clap can't group subcommands, so they are listed by hand, and a test
+/// keeps the list in sync with [`Command`].
 const HELP_TEMPLATE: &str = "\
 {about-with-newline}
 {usage-heading} {usage}
@@ -153,20 +169,20 @@ struct ReplayArgs {
 
 /// How to run the language server.
 pub enum ServerMode {
-    /// Serve a client on standard input and output.
+    /// Serve a client over standard input and output.
     Client {
-        /// The file for messages and timings.
+        /// The file to log messages and timings to.
         log: Option<PathBuf>,
-        /// The file for the messages of the client.
+        /// The file to record the client's messages to, for a later replay.
         record: Option<PathBuf>,
-        /// Whether to make recorded texts unreadable.
+        /// Whether to mask the text in the recording.
         redact: bool,
     },
     /// Replay a recorded session.
     Replay {
-        /// The recording.
+        /// The file written by `--record`.
         file: PathBuf,
-        /// The longest pause between two messages.
+        /// The maximum delay between two messages.
         longest_pause: Duration,
     },
 }
@@ -191,18 +207,20 @@ enum OutputFormat {
     Json,
 }
 
-/// Runs the command line of this process. `run_server` runs the language server.
+/// Parses this process's arguments and runs the requested command. Calls `run_server` if the
+/// arguments ask for the language server.
 pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
     let arguments = match CliArgs::try_parse() {
         Ok(arguments) => arguments,
-        // with this option, clap's exit code 2 would mean that the plan has changes
+        // With `--detailed-exitcode`, clap's usual exit code 2 would mean that the plan has
+        // changes.
         Err(error) if error.use_stderr() && has_detailed_exit_code() => {
             _ = error.print();
             return ExitCode::FAILURE;
         }
         Err(error) => error.exit(),
     };
-    // The server starts the pool itself, after it has turned off huge pages.
+    // The language server starts the thread pool itself, after disabling huge pages.
     if arguments.command.is_some()
         && let Err(error) = start_pool()
     {
@@ -262,7 +280,8 @@ fn run_command(arguments: CliArgs, run_server: impl FnOnce(ServerMode) -> ExitCo
     })
 }
 
-/// The absolute path of a file or directory. If a file is a symbolic link, its name stays.
+/// Returns the canonical path of a file or directory. A symbolic link to a file isn't followed, so
+/// it keeps its own name.
 fn resolve(path: &Path) -> Result<PathBuf, String> {
     let resolved = match (path.is_dir(), path.parent(), path.file_name()) {
         (false, Some(directory), Some(name)) if path.exists() => {
@@ -276,16 +295,17 @@ fn resolve(path: &Path) -> Result<PathBuf, String> {
     })
 }
 
-/// The root of the workspace that contains an absolute path.
+/// Returns the root of the workspace that contains `path`, which must be absolute.
 fn workspace_root(path: &Path) -> PathBuf {
     let parent = path.parent().unwrap_or(path);
     find_root(if path.is_dir() { path } else { parent })
 }
 
-/// Reads the workspace that contains `path`.
+/// Reads and analyzes the workspace that contains `path`.
 ///
 /// # Errors
-/// It has neither configuration nor states, or none of them can be read.
+/// Fails if `path` can't be opened, or if the workspace contains no readable configuration or
+/// state.
 fn load_workspace(path: &Path) -> Result<LoadedWorkspace, String> {
     load_workspace_with_plans(path, &[])
 }
@@ -329,7 +349,8 @@ fn load_possibly_empty_workspace(
     Ok(LoadedWorkspace::new(workspace))
 }
 
-/// Prints all gaps of the coverage on standard error.
+/// Prints to standard error how many resources were compared and why the rest weren't. Prints
+/// nothing if all were compared.
 fn print_coverage(coverage: &CoverageReport) {
     print_gaps(coverage, coverage.messages());
 }
@@ -343,7 +364,8 @@ fn print_gaps<'a>(coverage: &CoverageReport, messages: impl Iterator<Item = &'a 
     }
 }
 
-/// Warns of the stacks whose links a limit may hide, for commands that print links but no findings.
+/// Warns about stacks whose dependencies may be incomplete because the analysis hit a limit. Meant
+/// for commands that print dependencies but no findings.
 fn warn_of_missing_links(snapshot: &Snapshot) {
     for (limit, stacks) in find_truncated_links(snapshot) {
         let stacks = describe_stacks(stacks.iter());
@@ -354,7 +376,7 @@ fn warn_of_missing_links(snapshot: &Snapshot) {
     }
 }
 
-/// Warns about unreadable states, for commands that print no findings.
+/// Warns about unreadable state files. Meant for commands that don't print findings.
 fn warn_unreadable_states(snapshot: &Snapshot) {
     warn_unreadable_states_if(snapshot, |_| true);
 }
@@ -370,25 +392,28 @@ fn warn_unreadable_states_if(snapshot: &Snapshot, is_selected: impl Fn(&StackDef
     }
 }
 
-/// Whether to print colours: on a terminal, unless `NO_COLOR` is set.
+/// Whether standard output should be colored, which is normally the case on a terminal unless
+/// `NO_COLOR` is set.
 fn is_stdout_coloured() -> bool {
     AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
 }
 
-/// Prints text for people to standard output.
+/// Prints human-readable text to standard output.
 fn print(text: &str) -> Result<(), String> {
     print_as(OutputSyntax::Text, text)
 }
 
-/// Prints to standard output, and escapes pipeline commands. Ignores a closed pipe.
+/// Prints to standard output, escaping control characters and anything that a CI runner would
+/// interpret as a command. A closed pipe isn't an error.
 ///
 /// # Errors
-/// The output cannot be written.
+/// Fails if the output can't be written.
 fn print_as(syntax: OutputSyntax, text: &str) -> Result<(), String> {
     print_verbatim(&escape_output(text, syntax))
 }
 
-/// Prints text that is escaped already, or has no names from outside.
+/// Prints text without escaping it. The text must already be escaped, or contain no names from
+/// external input.
 fn print_verbatim(text: &str) -> Result<(), String> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
@@ -397,7 +422,7 @@ fn print_verbatim(text: &str) -> Result<(), String> {
     }
 }
 
-/// Prints one JSON document.
+/// Prints a JSON document to standard output.
 fn print_json(document: &serde_json::Value) -> Result<(), String> {
     print_as(
         OutputSyntax::Json,
@@ -405,7 +430,7 @@ fn print_json(document: &serde_json::Value) -> Result<(), String> {
     )
 }
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::check::selection::PathSelection;

@@ -1,4 +1,13 @@
-//! The identity rules for hashicorp/aws.
+//! The identity rules for `hashicorp/aws`, which decide what ID identifies the object behind an AWS
+//! resource. Comparing these IDs is how we notice that two stacks manage the same object.
+//!
+//! `RULES` is tried in order for each row (a resource instance in the state), and the first rule
+//! that reaches a decision wins. The shared tag rules come first. After that, the ID is usually the
+//! ARN, although some types use Terraform's resource identity or a queue URL instead. A value that
+//! might not be unique, such as the ARN of another object, yields a `NoIdentity` reason rather than
+//! a guess.
+//!
+//! Facts about individual resource types are data, in the JSON tables under `aws/`.
 
 mod arn;
 mod behavior;
@@ -39,6 +48,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     behavior: &behavior::AwsBehavior,
 };
 
+/// ] The AWS identity rules, in the order they are tried. The last one always reaches a decision.
 const RULES: &[IdentityRule] = &[
     OPT_OUT_TAG,
     DEFAULT_TAGS_ID,
@@ -105,13 +115,14 @@ const RULES: &[IdentityRule] = &[
     },
 ];
 
-/// The account in the ARNs of emulators. AWS has no such account.
+/// The account ID that emulators such as LocalStack put in their ARNs. No real AWS account has this
+/// ID.
 pub const EMULATOR_ACCOUNT: &str = "000000000000";
 
 const QUEUE_URL: &str = "queue_url";
 
-/// An object of the Glue catalog is in the account with this name, but its ARN has the account of
-/// the caller. If the two differ, the ARN belongs to another object.
+/// The attribute that names the account whose Glue catalog contains an object. The object's ARN
+/// uses the caller's account instead, so if the two differ, the ARN refers to a different object.
 const CATALOG: &str = "catalog_id";
 
 fn identity_from_terraform_identity(input: &RuleInput) -> Option<IdentityResult> {
@@ -149,7 +160,7 @@ fn is_in_catalog(input: &RuleInput) -> bool {
     input.id_source.attributes().contains(&CATALOG)
 }
 
-/// Refuses an object whose catalog is not that of the account in its ARN.
+/// Rejects a Glue object unless its catalog belongs to the account in its ARN.
 fn other_catalog(input: &RuleInput) -> Option<NoIdentity> {
     if !is_in_catalog(input) {
         return None;
@@ -180,7 +191,8 @@ fn identity_from_arn(input: &RuleInput) -> IdentityResult {
     input.discovered(id.clone())
 }
 
-/// The ARN of the queue at `https://sqs.REGION.amazonaws.com/ACCOUNT/NAME`.
+/// Converts a queue URL of the form `https://sqs.REGION.amazonaws.com/ACCOUNT/NAME` to the queue's
+/// ARN.
 fn parse_queue_url(url: &str) -> Option<Arn<'_>> {
     let (region, rest) = url.strip_prefix("https://sqs.")?.split_once('.')?;
     let partition = partition_of_region(region)?;
@@ -199,7 +211,8 @@ fn parse_queue_url(url: &str) -> Option<Arn<'_>> {
     })
 }
 
-/// The attribute with the id if a rule applies to the type, otherwise the type.
+/// Reports what a rule looked at, for `explain`: the ID attribute if the rule `applies` to this
+/// resource type, and otherwise just the type.
 fn consulted_id(input: &RuleInput, applies: bool) -> Vec<ConsultedSection> {
     if applies {
         vec![input.consulted_attribute(input.id_source.name())]

@@ -1,4 +1,8 @@
-//! Writes an array with the text of each file in `providers`, so that a new provider needs no code.
+//! A build script that embeds the JSON files in `providers/`, each of which describes one Terraform
+//! provider.
+//!
+//! It writes their contents to `provider_files.rs` as an array of strings, so that adding a
+//! provider takes a new JSON file and no code.
 
 use std::path::Path;
 use std::{env, fs, io};

@@ -1,7 +1,8 @@
-//! gantrycd's identity contract: when are two resources one cloud object?
+//! gantrycd's identity contract, which defines when two resources manage the same cloud object.
 //!
-//! A resource usually has the id that its provider records, such as its ARN. Operators steer that
-//! with two tags and one comment:
+//! A resource is normally identified by the ID that its provider records in the state, such as an
+//! ARN. Users can override the ID with a tag, or add a *realm* to distinguish objects that share an
+//! ID. They can also opt out of having an identity, for example with a comment:
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" {
@@ -15,14 +16,18 @@
 //! resource "aws_s3_bucket" "shared" {}
 //! ```
 //!
-//! Start with `RULES` in `aws`: it lists the named rules in their order. `azurerm` and `google`
-//! have such a list too. This folder has the parts that all providers share:
+//! Start with `RULES` in `aws`, which lists the rules in the order they are tried for each row (a
+//! resource instance in the state). `azurerm` and `google` have similar lists. This module contains
+//! the parts that all providers share:
 //!
-//! - `shared_rules` has the rules for the tags, and `tag_scheme` their spelling in each provider.
-//! - `declaration` reads the tags, `realm` checks a realm, and `comment` reads the ignore comment.
-//! - `id_source` names the part of a state that has the id.
-//! - `registry` finds the rules of a resource, and `rule` runs them. The first that decides counts.
-//! - `no_identity` lists the reasons for a refusal.
+//! - `shared_rules` implements the rules for the tags, and `tag_scheme` describes how each provider
+//!   spells them.
+//! - `declaration` reads the tags, `realm` validates a realm, and `comment` parses the ignore
+//!   comment.
+//! - `id_source` says where in the state a resource's ID is stored.
+//! - `registry` selects the rules for a resource, and `rule` runs them until one reaches a
+//!   decision.
+//! - `no_identity` lists the reasons why a resource may have no identity.
 
 pub mod comment;
 pub(crate) mod declaration;
@@ -38,15 +43,15 @@ use arcstr::ArcStr;
 
 use realm::Realm;
 
-/// Identifies a cloud object. Two managed rows are the same object if id, realm and resource type
-/// are equal. A realm never equals a missing realm.
+/// Identifies a cloud object. Two resource instances manage the same object if their ID, realm and
+/// resource type are all equal. An identity with a realm never matches one without.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Identity {
-    /// The id that the provider recorded, or that the user declared.
+    /// The ID that the provider recorded or the user declared.
     pub id: ArcStr,
-    /// The realm that the user declared.
+    /// The realm that the user declared, if any.
     pub realm: Option<Realm>,
-    /// The source of the id.
+    /// Where the ID came from.
     pub origin: IdOrigin,
 }
 
@@ -60,13 +65,14 @@ impl std::fmt::Display for Identity {
     }
 }
 
-/// The source of an identity's id.
+/// Where an identity's ID came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IdOrigin {
-    /// The tag `gantrycd:resource-identity`.
+    /// The user declared the ID in the `gantrycd:resource-identity` tag.
     Declared,
-    /// The [`IdSource`](crate::IdSource) of the row, such as its `arn`.
+    /// The ID was read from the resource's [`IdSource`](crate::IdSource) in the state, such as its
+    /// `arn`.
     Discovered,
-    /// An inventory. It does not have the original source.
+    /// The ID was taken as is from cached state, which doesn't record its original source.
     Inventory,
 }

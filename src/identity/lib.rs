@@ -1,19 +1,41 @@
-//! Decides which cloud object a row of a state is, or why that is not certain.
+//! Determines which cloud object a resource manages, and holds our knowledge of providers and
+//! resource types.
 //!
-//! A missing identity is better than a wrong one: if an identity is not certain, it is refused, with
-//! a reason.
+//! The main entry point is `IdentityRegistry::claim`. It takes a `StateRow` (a *row* is one
+//! resource instance in a state) and returns its `Identity`: an ID such as an ARN, plus an optional
+//! realm that distinguishes equal IDs. A wrong identity would conflate two real objects, so an
+//! uncertain case yields a `NoIdentity` reason instead. To follow the logic, read `contract` and
+//! then `aws`.
 //!
-//! - `contract` has the rules that all providers share, the two tags and the ignore comment.
-//! - `provider` lists the providers. Each has a folder with `types.json`, and perhaps with rules.
-//! - `resource_type` describes a row of `types.json`, and `tables` loads these files.
-//! - `template` is the language of the rows. `id_form` builds ids with it, and `overlap` keys.
-//! - `import` builds the id that an `import` block takes.
-//! - `mention` finds the ids by which a resource uses other objects.
-//! - `replacement` knows the arguments that replace an object, and compares them with a state.
-//! - `placeholder` has the texts for the unknown parts of an id, such as the label of a scope.
-//! - `provider_file` reads the providers without identities, and `endpoint_source` names their servers.
-//! - `endpoint` tells a cloud from an emulator.
-//! - `behavior` is the interface through which the planner asks what a provider does in an apply.
+//! Determining an identity:
+//!
+//! - `row` and `address` define a resource instance and its address.
+//! - `contract` contains the rules that all providers share, the two gantrycd tags and the ignore
+//!   comment.
+//! - `aws`, `azurerm` and `google` add each cloud's own rules and tables, and `provider` lists
+//!   them.
+//!
+//! Facts about resource types, which are mostly JSON data:
+//!
+//! - `resource_type` describes an entry in a cloud's `types.json`, and `tables` loads those files.
+//! - `provider_file` reads the providers that have no identities, each defined by one JSON file.
+//!   `endpoint_source` describes how their provider blocks name a server.
+//! - `template` is the expression language used in the tables. `id_form` uses it to build IDs, and
+//!   `overlap` to build the keys that reveal conflicts between different resources.
+//!
+//! Predicting an apply:
+//!
+//! - `behavior` is the interface through which the planner asks what a provider does.
+//! - `replacement` knows which arguments force replacement, and compares them with the state.
+//! - `deletion` covers objects that survive when their resource is destroyed.
+//! - `endpoint` distinguishes a real cloud from an emulator.
+//! - `placeholder` represents the unknown parts of an ID, such as an account known only by a label.
+//! - `import` builds the ID for an `import` block.
+//!
+//! Finding dependencies:
+//!
+//! - `mention` finds the IDs and names by which a resource refers to other objects.
+//! - `data_source_type` and `search` describe how data sources look up objects.
 
 pub mod address;
 mod aws;
@@ -76,7 +98,7 @@ pub use row::{MissingValues, NamedTexts, RowAttributes, RowTags, SENSITIVE, Stat
 pub use sensitive_attributes::SensitiveAttributes;
 pub use tables::TableSummary;
 
-/// Items that only the tests of other crates use.
+/// Internal items exposed only for tests in other crates.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::aws::parents::{find_parent, find_reference, has_key};

@@ -1,4 +1,22 @@
-//! Reads states, configuration and settings, and finds the stacks of a workspace.
+//! Reads a workspace's local files (configuration, state and settings) and discovers its stacks. A
+//! *stack* is a root module paired with one state.
+//!
+//! Start with `project::Workspace`, which holds everything that was read and reloads files as they
+//! change. `project::discover` finds the stacks in it, which the engine then plans and compares.
+//! Downloads happen in `gantrycd_network`, and this crate only reads their results.
+//!
+//! Each module may only depend on those listed above it:
+//!
+//! | Module | What it reads |
+//! |---|---|
+//! | `state` | State files, cached state and saved plans, keeping only the values we need |
+//! | `published` | The records that repositories publish to the organization index |
+//! | `config` | A module's `.tf` files |
+//! | `packages` | Remote modules downloaded by `refresh --modules` |
+//! | `settings` | `gantrycd.hcl` and editor settings |
+//! | `github` | `.github/settings.hcl` and workflows |
+//! | `terragrunt` | Terragrunt units, without running Terragrunt |
+//! | `project` | The whole workspace, using all of the above |
 
 pub mod config;
 pub mod github;
@@ -9,7 +27,7 @@ pub mod settings;
 pub mod state;
 pub mod terragrunt;
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::github::file::path::Provenance;

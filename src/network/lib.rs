@@ -1,4 +1,18 @@
-//! Talks to backends, GitHub and the organization index. The analysis itself stays offline.
+//! Communicates with the outside world: state backends, module sources, Git, GitHub and the
+//! organization index (an optional database for comparing stacks across repositories).
+//!
+//! The analysis itself stays offline. The CLI and the language server call this crate, and its
+//! results reach the analysis as files in `.gantrycd/` or as explicit inputs.
+//!
+//! Each module may only depend on those listed above it:
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `organization_index` | The PostgreSQL client for the index |
+//! | `fetch` | Downloads and caches state and modules |
+//! | `git` | Runs read-only, offline `git` commands, for example to read an older revision |
+//! | `github_sync` | Syncs GitHub environments and variables with a settings file |
+//! | `elsewhere` | Converts between a snapshot and index records about other repositories |
 
 pub mod elsewhere;
 pub mod fetch;
@@ -6,7 +20,7 @@ pub mod git;
 pub mod github_sync;
 pub mod organization_index;
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::fetch::backend_copy::copy_backend;

@@ -1,17 +1,23 @@
-//! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
-//! edit, and the difference between two of them.
+//! Analyzes a whole workspace, turning the configuration and state of all its stacks into an
+//! immutable [`Snapshot`]. All findings, hovers and graphs are computed from a snapshot.
 //!
-//! Each module only uses those above it. Queries are functions that take a `&Snapshot`.
+//! This crate ties together `gantrycd_plan`, which predicts each stack's next apply, and
+//! `gantrycd_claims`, which compares the stacks. `analyze` builds a snapshot once. An `Analyzer`
+//! keeps it up to date, reusing whatever an edit didn't affect and reporting the rest in a
+//! `SnapshotDiff`. Further queries, such as `find_conflicts`, are functions that take a
+//! `&Snapshot`.
 //!
-//! | module | job |
+//! Each module may only depend on those listed above it:
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `model` | defines the results that a snapshot keeps about an older revision |
-//! | `scopes` | decides whether two stacks share an account that their code doesn't name |
-//! | `snapshot` | keeps the snapshot current while the user edits `.tf` files, and while states change |
-//! | `harm` | searches for an apply that breaks another stack |
-//! | `revision` | compares the snapshot with an older revision, which replaces missing states |
-//! | `merge` | adds the commits of `main` that a branch lacks |
-//! | `coverage` | counts what could not be compared |
+//! | `model` | Defines what a snapshot remembers about the base revision |
+//! | `scopes` | Decides whether two stacks share an account that neither one names |
+//! | `snapshot` | Builds the snapshot, and updates it when files or state change |
+//! | `harm` | Finds applies that would break another stack |
+//! | `revision` | Compares with the base revision, which also substitutes for missing state |
+//! | `merge` | Simulates merging the base commits that a branch doesn't have yet |
+//! | `coverage` | Counts the resources that couldn't be compared, and explains why |
 
 mod coverage;
 mod harm;
@@ -68,7 +74,7 @@ pub use snapshot::tag_destination::{TagDestination, find_tag_destination, suppor
 pub use snapshot::update::{Analyzer, Draft, EditedFiles, MAX_ACTIVE_STACKS, analyze};
 pub use snapshot::{ModuleNodeRef, Snapshot};
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::harm::outputs::find_unknown_reads;

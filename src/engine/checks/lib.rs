@@ -1,15 +1,30 @@
-//! Turns a snapshot into findings, and these into the problems that a user reads.
+//! Runs the checks on an analyzed workspace (a `Snapshot`), and groups their findings into the
+//! problems that users see.
 //!
 //! ```text
 //! rules ─► run ─► review ─► problems
 //! ```
 //!
-//! The rules build on `model`, `fixes`, `remedies` and `evidence`. Each folder uses only those
-//! before it.
+//! For example, changing `cidr_block` forces replacement of a VPC and its subnets, which other
+//! stacks read. `rules` contains the check that detects this, and `run` collects its findings.
+//! `review` decides whether they are new, and `problems` combines them into one message on the
+//! edited line.
 //!
-//! For example, a new `cidr_block` replaces a VPC and its subnets, which other stacks read. `rules`
-//! has the check for that, and `run` collects its findings. `review` decides whether they are new,
-//! and `problems` joins them into one message at the edited line.
+//! The central types are `Check`, `Finding`, `Fix` and `Problem`. Call `run` to check a snapshot
+//! once, or use a `CheckRunner` to keep the findings up to date across edits.
+//!
+//! Each module may only depend on those listed above it:
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `model` | Defines checks, findings and fixes |
+//! | `fixes` | Builds quick fixes, and validates that they break nothing else |
+//! | `remedies` | Decides which advice is safe to give |
+//! | `evidence` | Works out who is affected, how certain that is, and which code causes it |
+//! | `rules` | Implements the checks, such as `duplicate-identity` |
+//! | `run` | Runs the checks, applying `gantrycd.hcl` and `allow` comments |
+//! | `review` | Marks findings as new or existing, compared with the base revision |
+//! | `problems` | Groups findings by cause, and decides where to show them |
 
 mod evidence;
 mod fixes;
@@ -50,7 +65,7 @@ pub use run::{
     run,
 };
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::fixes::forget_fix::removed_block;

@@ -1,19 +1,28 @@
-//! Compares stacks: finds duplicates, overlaps, dependencies, and the harm of each next apply.
+//! Compares stacks with each other to find duplicates, dependencies and breaking changes. Terraform
+//! sees one state at a time, so it can't tell when an apply destroys an object that another stack
+//! manages or reads.
 //!
-//! [`StackFacts`] has everything that this comparison knows about one stack. [`ClaimIndex`] joins
-//! the facts of all stacks by object, by key and by state. [`harm()`] decides the result of one stack's
-//! change for another stack's use. Each search returns a [`Conflict`] for each harm that it finds.
+//! The crate is named after *claims*: managed resource instances that have an identity, such as an
+//! ARN. Two claims on the same object form a `Duplicate`. Different resources can also *overlap*,
+//! for example by both setting a bucket's only policy.
 //!
-//! | module | question |
+//! [`StackFacts`] summarizes one planned stack. [`ClaimIndex`] joins the facts of all stacks by
+//! object, by overlap key and by state, and `update_index` keeps it current. [`harm()`] decides how
+//! one stack's change affects another stack's use of the object, and queries on the index report
+//! such effects as [`Conflict`]s.
+//!
+//! Each module may only depend on those listed above it:
+//!
+//! | Module | Question it answers |
 //! |---|---|
-//! | `model` | What does a search return? |
+//! | `model` | What do the queries return? |
 //! | `index` | Which stacks use this object, key or state? |
-//! | `managers` | Do two stacks manage the same object, or the same part of it? |
-//! | `reads` | Which data sources read another stack, and do they still find it? |
-//! | `uses` | Which resources have the id or the name of another stack's object? |
-//! | `order` | Which apply must wait for another one? |
-//! | `update` | Which results does an edit outdate? |
-//! | `published` | Which facts do other repositories see? |
+//! | `managers` | Do two stacks manage the same object, or the same part of one? |
+//! | `reads` | Which data sources read from another stack, and will they still work? |
+//! | `uses` | Which resources refer to another stack's object by ID or name? |
+//! | `order` | Which applies must wait for another? |
+//! | `update` | Which results does an edit invalidate? |
+//! | `published` | Which facts are shared with other repositories? |
 
 mod index;
 mod managers;
@@ -83,7 +92,7 @@ pub use uses::unscoped::{
 };
 pub use uses::users::{User, object_of, users_of, users_of_name};
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::index::table::{ClaimEntry, ClaimTable, SortedEntries};

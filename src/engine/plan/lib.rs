@@ -1,31 +1,34 @@
-//! Finds the identity of each resource of a stack: the recorded one, and the one after the next
+//! Predicts what the next apply of one stack will do, without running Terraform or contacting a
+//! cloud. In particular, it determines each resource's identity, both in the state and after the
 //! apply.
 //!
-//! For example, an edit from `bucket = "logs"` to `bucket = "audit"` destroys `arn:aws:s3:::logs`.
-//! This crate predicts that for one stack. The crates above it find the stacks that it harms.
+//! For example, changing `bucket = "logs"` to `bucket = "audit"` destroys `arn:aws:s3:::logs`. This
+//! crate predicts that, and the crates above it find the other stacks that are affected.
 //!
-//! [`plan_stack`] combines the rows of the state with the evaluated configuration, and applies the
-//! rules of [`identity`](gantrycd_identity) to both. It returns a finished [`Stack`].
+//! [`plan_stack`] is the entry point. It matches the *rows* (the resource instances in the state)
+//! with the evaluated configuration, and applies the [`identity`](gantrycd_identity) rules to both.
+//! The resulting [`Stack`] holds a `Change` for each row. `Stacks` is the list of all stacks, and
+//! defers planning a cached stack until its details are needed.
 //!
-//! Each folder answers one question. A later query about a stack is a function in the folder of its
-//! subject.
+//! Further queries about a stack are functions in the module for their topic, which take the stack
+//! and, where needed, its `Evaluations`. `QueryCache` memoizes slow queries by result type, so a
+//! new query doesn't need a field on the stack.
 //!
-//! Such a function takes the stack and its `Evaluations`. `QueryCache` keeps a slow result by its
-//! type, so a stack needs no field for it. Each folder uses only those above it:
+//! Each module may only depend on those listed above it:
 //!
-//! | folder | question |
+//! | Module | Question it answers |
 //! |---|---|
-//! | `model` | Which facts does a planned stack have? |
-//! | `evaluation` | What is the value of an expression, and which instances has a block? |
-//! | `overlaps` | Which slots, lists and parents do its resources use? |
-//! | `real_plan` | What does a real plan do to each row? |
-//! | `predict` | What does the next apply do to each row? |
-//! | `outputs` | Which outputs does it read, and how do its own outputs change? |
-//! | `uses` | Which objects of other stacks does it need? |
-//! | `assumed` | Which state would the apply of an older revision write? |
-//! | `moves` | Which new resource is an old object? |
-//! | `causes` | Which text causes a change, and which edit would undo it? |
-//! | `stacks` | Which stacks has a workspace, and what is known without their plans? |
+//! | `model` | What do we know about a planned stack? |
+//! | `evaluation` | What is an expression's value, and which instances does a block have? |
+//! | `overlaps` | Which shared settings, lists and parent objects do the resources use? |
+//! | `real_plan` | What does an actual Terraform plan do to each row? |
+//! | `predict` | What will the next apply do to each row? |
+//! | `outputs` | Which outputs does the stack read, and how do its own change? |
+//! | `uses` | Which objects in other stacks does the stack need? |
+//! | `moves` | Which new resources are really existing objects that have moved? |
+//! | `causes` | Which code causes a change, and which edit would undo it? |
+//! | `stacks` | Which stacks exist, and what is known without planning them? |
+//! | `assumed` | What would the state be if an older revision had been applied? |
 
 pub mod assumed;
 pub mod causes;
@@ -66,7 +69,7 @@ pub use stacks::{
     StackOutline, StackSummary, Stacks, plan_stack, replan,
 };
 
-/// Items that only `tests/unit` uses.
+/// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
     pub use crate::evaluation::scope::join_module_path;

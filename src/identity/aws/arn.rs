@@ -1,25 +1,32 @@
-//! Decides whether an ARN identifies one object in one account. An ARN without an account is
-//! refused, unless AWS never writes one for this kind of resource.
+//! Parses ARNs, and decides whether one identifies a single object and can therefore serve as a
+//! resource's identity.
+//!
+//! Mistaking two objects for one would report a false duplicate, so parsing is strict. It rejects
+//! wildcards and objects owned by AWS itself. It also rejects ARNs without an account, except for
+//! kinds that never include one, such as `arn:aws:s3:::logs`.
 
 use crate::placeholder::is_placeholder;
 
-/// The fields of an ARN that identifies one object.
+/// The fields of an ARN: `arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE`. The guarantees on the
+/// fields hold after [`Self::parse`], but not after [`Self::split`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Arn<'a> {
-    /// `aws`, `aws-cn`, …
+    /// The partition, such as `aws` or `aws-cn`.
     pub(crate) partition: &'a str,
-    /// `s3`, `iam`, …
+    /// The service, such as `s3` or `iam`.
     pub(crate) service: &'a str,
-    /// May be empty.
+    /// The region, which may be empty.
     pub(crate) region: &'a str,
-    /// Twelve digits, or a stand-in. Empty only if the ARN is unique without an account.
+    /// A twelve-digit account ID, or a placeholder for an unknown one. Empty only if the ARN is
+    /// unique without an account.
     pub account: &'a str,
-    /// Never empty. May contain `:` and `/`.
+    /// The rest of the ARN, which is never empty and may contain `:` and `/`.
     pub resource: &'a str,
 }
 
 impl<'a> Arn<'a> {
-    /// Splits an ARN into its fields without checking them, which is much faster.
+    /// Splits an ARN into its fields without validating them, which is much faster than
+    /// [`Self::parse`].
     pub fn split(text: &'a str) -> Option<Self> {
         let (partition, rest) = text.strip_prefix("arn:")?.split_once(':')?;
         let (service, rest) = rest.split_once(':')?;
@@ -34,10 +41,10 @@ impl<'a> Arn<'a> {
         })
     }
 
-    /// Parses an ARN. It is accepted exactly as it is, or refused.
+    /// Parses an ARN that identifies a single object. The input isn't trimmed or normalized.
     ///
     /// # Errors
-    /// The reason why it is refused.
+    /// Returns the reason why the ARN was rejected.
     pub fn parse(text: &'a str) -> Result<Self, &'static str> {
         crate::contract::shared_rules::check_literal(text)?;
         let arn = Self::split(text).ok_or("it does not have the six fields of an ARN")?;
@@ -64,7 +71,7 @@ impl<'a> Arn<'a> {
             return Err("it names no resource");
         }
         if account.is_empty() {
-            // objects of two accounts may have the same ARN
+            // Without an account, objects in two different accounts could have the same ARN.
             return if arn.is_unique_without_account() {
                 Ok(arn)
             } else {
@@ -83,8 +90,8 @@ impl<'a> Arn<'a> {
         Ok(arn)
     }
 
-    /// Whether AWS never writes an account in this kind of ARN. In any other ARN, the account may
-    /// be missing because of the provider's setting `skip_requesting_account_id`.
+    /// Whether this is a kind of ARN that never includes an account. In other ARNs, the account may
+    /// be missing just because the provider sets `skip_requesting_account_id`.
     fn is_unique_without_account(&self) -> bool {
         let starts = |prefixes: &[&str]| prefixes.iter().any(|it| self.resource.starts_with(it));
         match (self.service, self.region.is_empty()) {
@@ -107,7 +114,7 @@ impl<'a> Arn<'a> {
     }
 }
 
-/// The partitions, with the prefixes of their regions.
+/// The AWS partitions, each with the prefixes of its region names.
 const PARTITIONS: &[(&str, &[&str])] = &[
     (
         "aws",
@@ -122,19 +129,21 @@ const PARTITIONS: &[(&str, &[&str])] = &[
     ("aws-eusc", &["eusc-de"]),
 ];
 
-/// The partition of a region. `None` if AWS has no region of this shape.
+/// Returns the partition that a region belongs to, or `None` if the name doesn't look like an AWS
+/// region.
 pub(super) fn partition_of_region(region: &str) -> Option<&'static str> {
     let prefix = region_prefix(region)?;
     let (partition, _) = PARTITIONS.iter().find(|(_, it)| it.contains(&prefix))?;
     Some(partition)
 }
 
-/// Whether a text is an account id: twelve digits.
+/// Whether a string is a twelve-digit account ID.
 pub(super) fn is_account(text: &str) -> bool {
     text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The prefix in `PREFIX-\w+-\d+`.
+/// Extracts `PREFIX` from a region name of the form `PREFIX-\w+-\d+`, such as `us-gov` from
+/// `us-gov-west-1`.
 fn region_prefix(region: &str) -> Option<&str> {
     let mut parts = region.as_bytes().rsplitn(3, |byte| *byte == b'-');
     let number = parts.next()?;

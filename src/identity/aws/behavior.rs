@@ -1,4 +1,8 @@
-//! The behavior of hashicorp/aws in an apply.
+//! Describes how the `hashicorp/aws` provider behaves during an apply.
+//!
+//! The planner contains no cloud-specific code, so it asks this implementation of
+//! `ProviderBehavior` instead: which ARN a new resource will receive, which account and region a
+//! provider block targets (its *placement*), and whether a custom endpoint is really AWS.
 
 use crate::behavior::PlacementLookup;
 use crate::endpoint::is_in_domain;
@@ -11,10 +15,10 @@ use super::arn::{Arn, is_account};
 use super::terraform_identity::{ACCOUNT, REGION};
 use super::{CATALOG, EMULATOR_ACCOUNT, placement};
 
-/// Arguments that can put an object into another account than that of its provider.
+/// Arguments that can place an object in a different account than its provider's.
 const ACCOUNT_ARGUMENTS: [&str; 3] = ["account_id", CATALOG, "domain_owner"];
 
-/// The domains of all partitions.
+/// The domains of AWS's own endpoints, across all partitions.
 const DOMAINS: [&str; 9] = [
     "amazonaws.com",
     "amazonaws.com.cn",
@@ -27,7 +31,8 @@ const DOMAINS: [&str; 9] = [
     "sc2s.sgov.gov",
 ];
 
-/// Hosts with one of these labels run the programs of customers, which can be emulators.
+/// DNS labels of AWS hosts that run customer workloads. These hosts could be running an emulator,
+/// so they aren't treated as AWS endpoints.
 const CUSTOMER_LABELS: [&str; 4] = ["compute", "compute-1", "elb", "execute-api"];
 
 pub(super) struct AwsBehavior;
@@ -48,7 +53,7 @@ impl ProviderBehavior for AwsBehavior {
         {
             return None;
         }
-        // An ARN is predicted only for the catalog of its own account.
+        // The check above ensures that the Glue catalog, if any, belongs to the ARN's own account.
         let attribute = |name: &str| Some(if name == CATALOG { account } else { &id }.into());
         Some(RowAttributes::with_id(
             known.id_source(Mode::Managed),
@@ -140,9 +145,9 @@ impl ProviderBehavior for AwsBehavior {
         Some("arn")
     }
 
-    /// Whether the argument is an ARN that `recorded` does not complete. Some data sources accept a
-    /// short form and record the whole ARN: a secret without its suffix, or an image with `x.x.x`
-    /// for the latest version.
+    /// Whether `argument` is a valid ARN that is neither `recorded` nor an abbreviation of it. Some
+    /// data sources accept a short form and record the full ARN, such as a secret without its
+    /// suffix, or an image with `x.x.x` for the latest version.
     fn names_other_object(&self, argument: &str, recorded: &str) -> bool {
         let is_abbreviated = recorded.starts_with(argument) || argument.contains("x.x");
         !is_abbreviated && Arn::parse(argument).is_ok()

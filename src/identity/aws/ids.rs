@@ -1,4 +1,9 @@
-//! The forms in which a resource mentions an object of AWS: an ARN or a short id.
+//! Recognizes references to AWS objects in attribute values: ARNs, and short IDs such as
+//! `subnet-0123abcd`.
+//!
+//! If one stack's resource contains the ID of another stack's object, the first stack probably
+//! depends on the second. The same object can be spelled in several ways, so IDs are normalized
+//! before they are compared.
 
 use std::sync::LazyLock;
 
@@ -28,19 +33,19 @@ static SHORT_ID_PREFIXES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
 fn normalize_arn(text: &str) -> Option<NormalId<'_>> {
     let mut arn = Arn::split(text)?;
     let mut text = text;
-    // API Gateway wraps the ARN of the function that it invokes.
+    // An API Gateway invocation ARN wraps the ARN of the function it invokes.
     if arn.service == "apigateway"
         && let Some((_, function)) = arn.resource.split_once("/functions/")
     {
         text = function.strip_suffix("/invocations")?;
         arn = Arn::split(text)?;
     }
-    // No stack manages a session, an account, or an object of AWS itself.
+    // No stack manages an STS session, an account root or an object owned by AWS itself.
     let has_no_owner = arn.service == "sts" || arn.resource == "root" || arn.account == "aws";
     if has_no_owner || arn.resource.is_empty() || !arn.partition.starts_with("aws") {
         return None;
     }
-    // The cloud rewrites the spaces in the id of an origin access identity.
+    // AWS turns the spaces in a CloudFront origin access identity's ARN into underscores.
     if arn.account == "cloudfront" {
         return Some(NormalId::new(text.replace(' ', "_")));
     }
@@ -55,7 +60,7 @@ fn normalize_arn(text: &str) -> Option<NormalId<'_>> {
     })
 }
 
-/// Accepts `subnet-0123abcd`.
+/// Recognizes a short ID such as `subnet-0123abcd`: a known prefix followed by 8 or 17 hex digits.
 fn normalize_short_id(text: &str) -> Option<NormalId<'_>> {
     let is_digit = |byte: &u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
     let digits = text.bytes().rev().take_while(is_digit).count();

@@ -1,6 +1,8 @@
-//! Finds the object that a setting belongs to, such as the bucket of a bucket policy.
+//! Finds the parent object of a *setting*, which is a resource that configures part of another
+//! object. For example, the parent of an `aws_s3_bucket_policy` is its bucket.
 //!
-//! This only groups findings. It never takes part in an identity.
+//! This is only used to group findings, so that a duplicated bucket and its duplicated policy are
+//! reported together. It never affects an identity.
 
 use std::borrow::Cow;
 
@@ -12,10 +14,11 @@ use crate::{Arn, IdSource, Mode, PlacementPart, ResourceType};
 
 use super::parse_queue_url;
 
-/// The type of a parent, and the key by which the id of a setting names it.
+/// A parent's resource type, and the key in a setting's ID that names the parent.
 type ParentReference = (&'static str, &'static str);
 
-/// The parent of a setting. Each parent refers to itself, without a key.
+/// Returns the parent reference for a setting type. A type that is itself a parent refers to
+/// itself, with an empty key.
 pub fn find_reference(resource_type: &str) -> Option<ParentReference> {
     let parents = &TableSummary::built_in().parent_types;
     match parents.binary_search(&resource_type) {
@@ -24,8 +27,8 @@ pub fn find_reference(resource_type: &str) -> Option<ParentReference> {
     }
 }
 
-/// Finds the parent type of a setting, and the argument that names the parent. A setting is a
-/// content whose id names its parent.
+/// Finds a setting type's parent type and the key that names the parent. A type is a setting if its
+/// table entry says so explicitly, or if it is contained in a parent whose name is part of its ID.
 pub fn find_parent(row: &'static ResourceType) -> Option<ParentReference> {
     let rules = row.keys.rules.iter().map(|id| id.rule());
     let mut references = rules
@@ -42,19 +45,20 @@ pub fn has_key(row: &'static ResourceType, key: &str) -> bool {
     }
 }
 
-/// An object that can have settings. It has the name by which its settings refer to it.
+/// An object that can have settings, identified by the name that its settings use to refer to it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ParentObject {
-    /// The type of the object itself.
+    /// The parent's own resource type.
     pub resource_type: &'static str,
-    /// Empty if the name is unique without it, like `region`.
+    /// The account, or empty if the name is unique without one. The same goes for `region`.
     account: String,
     region: String,
     name: String,
 }
 
 impl ParentObject {
-    /// The parent of a claimed setting, or the claimed object itself if it is a parent.
+    /// Returns the parent of the setting with this type and ID, or the object itself if its type is
+    /// a parent.
     pub fn for_claim(resource_type: &str, id: &str) -> Option<Self> {
         let (parent, key) = find_reference(resource_type)?;
         let from_arn = |arn: Arn| Self::new(parent, arn.account, arn.region, object_name(&arn));
@@ -89,7 +93,8 @@ impl ParentObject {
     }
 }
 
-/// The account, the region and the value of one key in `aws:ACCOUNT:REGION:KEY=VALUE&KEY=VALUE`.
+/// Extracts the account, the region and the decoded value of `key` from an ID of the form
+/// `aws:ACCOUNT:REGION:KEY=VALUE&KEY=VALUE`.
 fn find_key<'a>(id: &'a str, key: &str) -> Option<(&'a str, &'a str, Cow<'a, str>)> {
     let (account, rest) = id.strip_prefix("aws:")?.split_once(':')?;
     let (region, pairs) = rest.split_once(':')?;
@@ -103,10 +108,10 @@ fn find_key<'a>(id: &'a str, key: &str) -> Option<(&'a str, &'a str, Cow<'a, str
     ))
 }
 
-/// The name in an ARN, without the kind of object before it.
+/// Extracts an object's name from its ARN, dropping a prefix such as `role/` or `function:`.
 fn object_name<'a>(arn: &Arn<'a>) -> &'a str {
     let parts = match arn.service {
-        // These have a path before the name.
+        // In these services, a path can precede the name.
         "apigateway" | "autoscaling" | "events" | "iam" | "organizations" => {
             arn.resource.rsplit_once('/')
         }

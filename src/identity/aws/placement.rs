@@ -1,4 +1,8 @@
-//! Finds the partition, the region and the account in a provider block and in recorded rows.
+//! Determines an AWS *placement*: the partition, region and account that a provider deploys to.
+//!
+//! These are needed to predict a new resource's ARN, and to notice when an existing resource no
+//! longer matches its provider. They are read from the `provider` block, or inferred from a row (a
+//! resource instance in the state) through its ARN or Terraform identity.
 
 use std::sync::Arc;
 
@@ -7,8 +11,8 @@ use crate::{ArgumentLookup, Mode, Placement, PlacementPart, ResourceType, StateR
 use super::arn::{Arn, is_account, partition_of_region};
 use super::terraform_identity::{ACCOUNT, REGION};
 
-/// The ARNs of these services have the region of the provider, like all that contain a name.
-/// Some others have a fixed region.
+/// Services whose ARNs contain the provider's region. So do ARNs built from a resource's name, but
+/// some other services use a fixed region.
 const REGIONAL_SERVICES: [&str; 7] = [
     "acm",
     "apigateway",
@@ -19,6 +23,7 @@ const REGIONAL_SERVICES: [&str; 7] = [
     "kms",
 ];
 
+/// Reads the parts of the placement that a `provider` block specifies.
 pub(super) fn read_block(block: ArgumentLookup) -> Placement {
     let region = block(REGION).to_visible_text();
     let partition = region.as_deref().and_then(partition_of_region);
@@ -44,6 +49,8 @@ fn named_account(block: ArgumentLookup) -> Option<Arc<str>> {
     })
 }
 
+/// Returns one part of the placement that a resource instance was applied with, if its state
+/// reliably shows that.
 pub(super) fn read_row(row: &StateRow, part: PlacementPart) -> Option<&str> {
     find_part(row, part).filter(|text| match part {
         PlacementPart::Partition => text.starts_with("aws"),
@@ -69,7 +76,8 @@ fn find_part(row: &StateRow, part: PlacementPart) -> Option<&str> {
         row.address.mode,
         known.placement.as_ref().map(|source| source.part),
     ) {
-        // Its `id` is the region that the provider took from the environment.
+        // The `id` of a data source such as `aws_region` is the provider's region, even if that
+        // came from the environment.
         (Mode::Data, Some(PlacementPart::Region)) if part == PlacementPart::Region => {
             return Some(attributes.text("id")?);
         }
@@ -93,11 +101,12 @@ fn arn_field<'a>(arn: &Arn<'a>, part: PlacementPart) -> &'a str {
     }
 }
 
+/// Returns the first part of `placement` that contradicts a resource instance's state.
 pub(super) fn find_other_part(row: &StateRow, placement: &Placement) -> Option<PlacementPart> {
     let arn = row.attributes.arn.as_deref().and_then(Arn::split);
     PlacementPart::ALL.into_iter().find(|part| {
         placement.get(*part).is_some_and(|value| {
-            // The first test is fast, and decides for nearly all rows.
+            // Compare with the ARN first, which is cheap and rules out nearly all resources.
             arn.is_none_or(|arn| !["", value].contains(&arn_field(&arn, *part)))
                 && read_row(row, *part).is_some_and(|recorded| *recorded != **value)
         })

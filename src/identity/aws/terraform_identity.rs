@@ -1,5 +1,9 @@
-//! Turns the `identity` that Terraform and OpenTofu record since 1.12 into an id:
-//! `aws:ACCOUNT:REGION:KEY=VALUE&KEY=VALUE`.
+//! Converts Terraform's resource identity into a gantrycd ID, for the AWS types that are identified
+//! this way instead of by their ARN.
+//!
+//! Since version 1.12, Terraform and OpenTofu record an `identity` object next to a resource's
+//! attributes in the state. It is flattened to `aws:ACCOUNT:REGION:KEY=VALUE&KEY=VALUE`, so that it
+//! can be compared across stacks like any other ID.
 
 use percent_encoding::percent_encode_byte;
 
@@ -9,10 +13,11 @@ use crate::{IdentityKeys, NamedTexts, NoIdentity, SENSITIVE};
 pub(super) const ACCOUNT: &str = "account_id";
 pub(super) const REGION: &str = "region";
 
-/// The id for a Terraform identity.
+/// Builds the ID for a Terraform identity, or rejects an identity that might not refer to a single
+/// object. `keys` is the expected schema for the resource type.
 pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String, NoIdentity> {
     let refuse = |reason: &str| Err(NoIdentity::UnanchoredIdentity(reason.into()));
-    // In another schema, one of our ids could cover several objects.
+    // An unknown key means that the schema has changed, so our ID could cover several objects.
     if let Some((key, _)) = identity.iter().find(|(key, _)| !keys.contains(key)) {
         return refuse(&format!("it has the unknown key {key:?}"));
     }
@@ -42,7 +47,7 @@ pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String
     Ok(format!("aws:{account}:{region}:{}", pairs.join("&")))
 }
 
-/// Percent-encodes separators and invisible characters.
+/// Percent-encodes `%`, the separators `&` and `=`, whitespace and control characters.
 fn escape(value: &str) -> String {
     let mut escaped = String::with_capacity(value.len());
     for c in value.chars() {

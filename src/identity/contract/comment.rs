@@ -1,4 +1,9 @@
-//! Parses the comment that opts a block out: `gantrycd:resource-identity: ignore=true`.
+//! Parses the ignore comment, `gantrycd:resource-identity: ignore=true`, which opts a resource out
+//! of having an identity and thus out of duplicate detection.
+//!
+//! A mistyped comment would silently do nothing, so this module also recognizes near misses such as
+//! `ignore=yes` or `gantrycd: ignore`, for a check to report. Much of the code is about telling
+//! those apart from ordinary prose.
 
 use std::sync::LazyLock;
 
@@ -8,34 +13,35 @@ use regex::{Captures, Regex};
 use crate::IDENTITY_TAG;
 use crate::contract::declaration::normalize_key;
 
-/// An instruction for gantrycd in a comment.
+/// An ignore directive found in a comment, either valid or mistyped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum IgnoreDirective {
-    /// `ignore=true` or `ignore=false`.
+    /// A valid directive: `ignore=true` or `ignore=false`.
     Ignore {
-        /// Whether it opts out.
+        /// Whether the directive opts the block out.
         ignore: bool,
-        /// From the key to the value, in bytes of the comment.
+        /// The directive's byte range within the comment, from the key through the value.
         span: Span,
     },
-    /// Looks like a directive, but has no effect.
+    /// Text that looks like a directive but has no effect.
     NearMiss {
-        /// What is wrong with it.
+        /// A message explaining the mistake.
         error: String,
-        /// The intended value of `ignore`, if that is clear.
+        /// The value of `ignore` that the author intended, if that is clear.
         intended: Option<bool>,
-        /// From the key to the value, in bytes of the comment.
+        /// The near miss's byte range within the comment.
         span: Span,
     },
 }
 
-/// The directive that opts out.
+/// The directive that opts a block out of having an identity.
 pub const IGNORE_TRUE: &str = "gantrycd:resource-identity: ignore=true";
 
-/// The directive that has no effect.
+/// The directive with `ignore=false`, which is valid but has no effect.
 pub const IGNORE_FALSE: &str = "gantrycd:resource-identity: ignore=false";
 
-/// A key, a parameter and its value. This also matches many other texts.
+/// Matches `KEY: NAME=VALUE` loosely enough to catch typos. It also matches a lot of prose, which
+/// `parse_directive` filters out.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?x)
         (?<key> \w [\w.:/-]* \w )
@@ -45,7 +51,8 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// The forms that users know from other tools, such as `gantrycd: ignore` and `gantrycd-skip`.
+/// Matches the short forms that users might guess from other linters, such as `gantrycd: ignore`
+/// and `gantrycd-skip`. These are always near misses.
 static SHORT_FORM: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r#"(?imx)
         (?<all>
@@ -61,7 +68,7 @@ static SHORT_FORM: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// Finds all directives in a comment. They may be surrounded by other text.
+/// Finds all directives and near misses in a comment, even if they are surrounded by other text.
 pub fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
     let mut directives = parse_long_forms(comment);
     if directives.is_empty() {
@@ -75,7 +82,7 @@ fn parse_short_form(comment: &str) -> Option<IgnoreDirective> {
     let all = found.name("all")?;
     let is_first = !comment[..all.start()].contains(char::is_alphanumeric);
     if found["separator"].trim().is_empty() && !is_first {
-        // the end of a sentence, such as "let gantrycd ignore"
+        // This is probably just the end of a sentence, as in "let gantrycd ignore".
         return None;
     }
     let (error, intended) = if found.name("code").is_some() {
@@ -98,7 +105,7 @@ fn parse_short_form(comment: &str) -> Option<IgnoreDirective> {
 
 fn parse_long_forms(comment: &str) -> Vec<IgnoreDirective> {
     let mut directives = Vec::new();
-    // The pattern is slow, and matches nearly all prose.
+    // Bail out early, because the regex is slow and matches nearly all prose.
     if !comment.contains(IDENTITY_TAG) && !comment.to_ascii_lowercase().contains("ignore") {
         return directives;
     }
@@ -116,6 +123,8 @@ fn parse_long_forms(comment: &str) -> Vec<IgnoreDirective> {
     directives
 }
 
+/// Classifies a match of [`DIRECTIVE`] as a valid directive or a near miss, or returns `None` if it
+/// is ordinary prose.
 fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     let group = |name| found.name(name).map_or("", |group| group.as_str());
     let key = found.name("key")?;
@@ -124,7 +133,7 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     let is_near = || {
         let key = normalize_key(key.as_str());
         let known = normalize_key(IDENTITY_TAG);
-        // The distance is slow, and at least the difference of the lengths.
+        // Edit distance is slow to compute, and the difference in length is a cheap lower bound.
         key.chars().count().abs_diff(known.chars().count()) <= 2
             && strsim::damerau_levenshtein(&key, &known) <= 2
     };
@@ -133,7 +142,7 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     }
     let has_colon = !group("colon").is_empty();
     let is_assigned = group("sign") == "=";
-    // the end of a sentence is not part of the value
+    // Trailing punctuation isn't part of the value.
     let value = group("value").trim_end_matches(['.', ':', '!']);
     let end = match found.name("value") {
         Some(group) if !value.is_empty() => group.start() + value.len(),
@@ -141,13 +150,14 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     };
     let mut intended = parse_bool(value.trim_matches(['"', '\'', '`']));
     if !name.as_str().eq_ignore_ascii_case("ignore") {
-        // other words are prose, unless they have the form of a parameter
+        // Treat any word other than `ignore` as prose, unless it follows the exact key in the form
+        // `: NAME=VALUE`.
         if !(has_key && has_colon && is_assigned) || value.is_empty() {
             return None;
         }
         intended = None;
     } else if !is_assigned {
-        // `ignore` may be part of a sentence
+        // Without an `=`, the word `ignore` may just be part of a sentence.
         let rest = comment[end..].lines().next().unwrap_or_default();
         let is_last = rest.trim_end_matches("*/").trim().is_empty();
         if intended.is_none() && !(value.is_empty() && is_last) {
@@ -179,7 +189,7 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
 
 const MISSING_VALUE: &str = "`ignore` has no value; it takes `true` or `false`";
 
-/// The value of a word that clearly means yes or no.
+/// Parses a word that clearly means true or false, ignoring case.
 fn parse_bool(word: &str) -> Option<bool> {
     match &*word.to_ascii_lowercase() {
         "true" | "yes" | "on" => Some(true),

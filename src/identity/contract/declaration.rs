@@ -1,37 +1,45 @@
-//! The two tags that declare an identity, and which of their values counts.
+//! Reads the two tags with which users control a resource's identity. The identity tag overrides
+//! the ID or opts out, and the realm tag distinguishes objects that share an ID.
+//!
+//! Either tag can be set on the resource or in the provider's default tags, and [`Declaration`]
+//! works out which value applies. [`LookalikeKey`] detects misspelled keys, which would otherwise
+//! silently have no effect.
 
 use crate::{NoIdentity, Realm, RowTags, TagScheme};
 
-/// The tag that declares the id of a resource, or opts it out.
+/// The key of the tag that declares a resource's ID or opts it out.
 pub const IDENTITY_TAG: &str = "gantrycd:resource-identity";
 
-/// The tag that declares the realm in which the id of a resource is unique.
+/// The key of the tag that declares the realm within which a resource's ID is unique.
 pub const REALM_TAG: &str = "gantrycd:resource-identity-realm";
 
-/// Whether this value of the identity tag opts a resource out.
+/// Whether this value of the identity tag opts a resource out of having an identity.
 pub fn opts_out(value: &str) -> bool {
     value.is_empty() || value == "null"
 }
 
-/// A tag key that looks like one of gantrycd's keys, but has no effect.
+/// A tag key that resembles one of gantrycd's keys but has no effect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LookalikeKey {
-    /// The key that was probably meant: the same except for case, separators and two typing errors.
+    /// The key that was probably intended, if one matches apart from case, separators and up to two
+    /// typos.
     pub intended: Option<&'static str>,
 }
 
 impl LookalikeKey {
-    /// Checks a key. `None` for the keys of the scheme and for unrelated ones.
+    /// Checks whether `key` is a lookalike. Returns `None` for the scheme's real keys and for
+    /// unrelated ones.
     pub fn detect(key: &str, scheme: &TagScheme) -> Option<Self> {
         let known_keys = scheme.keys();
         if known_keys.contains(&key) {
             return None;
         }
-        // comparing is slow, and nearly all keys are much shorter
+        // Check the length first, because edit distance is slow and nearly all keys are much
+        // shorter.
         let is_similar = |known: &str| {
             key.len().abs_diff(known.len()) <= 8 && strsim::damerau_levenshtein(key, known) <= 2
         };
-        // The first letter rules out most keys without an allocation.
+        // Checking the first letter rules out most keys without allocating.
         let has_prefix = key.starts_with(['g', 'G']) && normalize_key(key).starts_with("gantrycd-");
         if !has_prefix && !known_keys.into_iter().any(is_similar) {
             return None;
@@ -45,21 +53,21 @@ impl LookalikeKey {
     }
 }
 
-/// A key in lower case and with `-` as the only separator.
+/// Lowercases a key and replaces its separators with `-`.
 pub(crate) fn normalize_key(key: &str) -> String {
     key.to_lowercase().replace([':', '.', '_', '/'], "-")
 }
 
-/// The map of tags that a value comes from.
+/// The tag map that a value comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Section {
     /// The resource's own `tags`.
     Own,
-    /// The `default_tags` of its provider.
+    /// The provider's `default_tags`.
     Default,
 }
 
-/// The values of gantrycd's tags that count for one resource.
+/// The effective values of one resource's gantrycd tags, each with the map it came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Declaration<'a> {
     /// The value of the identity tag.
@@ -69,8 +77,8 @@ pub struct Declaration<'a> {
 }
 
 impl<'a> Declaration<'a> {
-    /// Merges tags. A resource's own tags win over `all`, which is its `tags_all` or the
-    /// `default_tags` of its provider.
+    /// Merges two tag maps, giving precedence to the resource's `own` tags. `all` is either its
+    /// `tags_all` or its provider's `default_tags`.
     pub fn overlay(own: Option<&'a RowTags>, all: Option<&'a RowTags>) -> Self {
         let pick = |tag: fn(&RowTags) -> Option<&str>| {
             let own = own.and_then(tag).map(|value| (value, Section::Own));
@@ -82,12 +90,12 @@ impl<'a> Declaration<'a> {
         }
     }
 
-    /// Whether the identity tag opts out.
+    /// Whether the identity tag opts the resource out.
     pub fn opts_out(&self) -> bool {
         self.identity.is_some_and(|(value, _)| opts_out(value))
     }
 
-    /// The id that the resource's own tags declare.
+    /// The ID declared in the resource's own tags, if any.
     pub fn id(&self) -> Option<&'a str> {
         match self.identity {
             Some((value, Section::Own)) if !opts_out(value) => Some(value),
@@ -95,15 +103,16 @@ impl<'a> Declaration<'a> {
         }
     }
 
-    /// Whether only the default tags have an id.
+    /// Whether the ID comes from the default tags, which isn't allowed because every resource would
+    /// share it.
     pub(crate) fn has_id_in_default_tags(&self) -> bool {
         matches!(self.identity, Some((value, Section::Default)) if !opts_out(value))
     }
 
-    /// The realm.
+    /// Parses the declared realm, if there is one.
     ///
     /// # Errors
-    /// If the tag has an invalid value.
+    /// Fails if the tag's value isn't a valid realm.
     pub(crate) fn realm(&self, scheme: &TagScheme) -> Result<Option<Realm>, NoIdentity> {
         let realm = self
             .realm

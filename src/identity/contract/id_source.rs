@@ -1,4 +1,9 @@
-//! The parts of a state that the identity rules read.
+//! Describes where a resource's ID is stored in the state.
+//!
+//! For most types the ID is an attribute such as `arn` or `id`. Others use the *Terraform
+//! identity*, the `identity` object that Terraform and OpenTofu record next to the attributes. The
+//! identity rules use this to find the ID, and the state reader uses it to decide which values to
+//! keep.
 
 use std::collections::BTreeMap;
 
@@ -7,40 +12,42 @@ use serde::Deserialize;
 use crate::template::ValueTemplate;
 use crate::{Mode, ResourceType, StateRow};
 
-/// The part of a row that contains its id.
+/// Where a resource instance's ID is stored in the state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IdSource {
-    /// The first attribute has the id. The rules read the others to decide whether to refuse it.
+    /// The ID is in the first of these attributes. The rules read the others to decide whether to
+    /// reject it.
     Attributes(&'static [&'static str]),
-    /// The `identity` beside the attributes.
+    /// The ID is built from the `identity` object that is recorded next to the attributes.
     TerraformIdentity(&'static IdentityKeys),
 }
 
-/// The keys of the Terraform identity of a resource type, as in `resource_identity_schemas` of
-/// `terraform providers schema -json` for hashicorp/aws 6.58.0.
+/// The keys in a resource type's Terraform identity, as listed under `resource_identity_schemas` by
+/// `terraform providers schema -json` for `hashicorp/aws` 6.58.0.
 #[derive(Default, PartialEq, Eq, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct IdentityKeys {
     pub(crate) required: Vec<&'static str>,
     pub(crate) optional: Vec<&'static str>,
-    /// The attribute with the id of a row that has no Terraform identity. It never wins, because
-    /// inventories and baselines have ids from the identity.
+    /// The attribute to read the ID from when an instance has no Terraform identity. The identity
+    /// takes precedence, because cached state and baselines contain IDs that were built from it.
     fallback: Vec<&'static str>,
-    /// The arguments that the keys repeat.
+    /// Templates for the resource arguments whose values reappear in the identity.
     pub(crate) names: Vec<ValueTemplate>,
-    /// The attributes that have another name than their key.
+    /// Maps an identity key to the corresponding attribute, where their names differ.
     pub(crate) attributes: BTreeMap<&'static str, &'static str>,
 }
 
 impl IdentityKeys {
-    /// Whether the type has this key.
+    /// Whether `key` is one of the required or optional keys.
     pub(crate) fn contains(&self, key: &str) -> bool {
         self.required.contains(&key) || self.optional.contains(&key)
     }
 }
 
 impl IdSource {
-    /// The part of a Terraform identity that a row keeps. `None` if the rules do not read it.
+    /// Selects what to keep of a Terraform identity when reading state, blanking the values of
+    /// unknown keys. Returns `None` if this source doesn't use the identity.
     pub fn select_identity<'a>(
         self,
         values: impl Iterator<Item = (&'a str, &'a str)>,
@@ -48,7 +55,8 @@ impl IdSource {
         let Self::TerraformIdentity(keys) = self else {
             return None;
         };
-        // The rules must see an unknown key to refuse the identity, but its value may be secret.
+        // Keep an unknown key so that the rules can reject the identity, but drop its value, which
+        // may be a secret.
         Some(
             values
                 .map(|(key, value)| (key, if keys.contains(key) { value } else { "" }))
@@ -56,17 +64,18 @@ impl IdSource {
         )
     }
 
-    /// The source for the resources or the data sources of a type.
+    /// Returns the ID source for a resource type or a data source type, depending on `mode`.
     pub fn for_type(resource_type: &str, mode: Mode) -> Self {
         ResourceType::find(resource_type).id_source(mode)
     }
 
-    /// The source that counts for one row.
+    /// Returns the ID source for one resource instance, taking the fallback attribute into account.
     pub fn for_row(row: &StateRow) -> Self {
         Self::for_type(&row.address.resource_type, row.address.mode).choose(row)
     }
 
-    /// The fallback for a row that needs it and has it, or else this source.
+    /// Switches to the fallback attribute if `row` has a value for it but lacks a Terraform
+    /// identity. Otherwise returns `self`.
     pub(crate) fn choose(self, row: &StateRow) -> Self {
         let attributes = &row.attributes;
         let names = self.attributes();
@@ -81,7 +90,8 @@ impl IdSource {
         }
     }
 
-    /// The attributes that the rules read.
+    /// The attributes that the identity rules read. For a Terraform identity, these are the
+    /// fallback attributes.
     pub fn attributes(self) -> &'static [&'static str] {
         match self {
             IdSource::Attributes(names) => names,
@@ -89,7 +99,7 @@ impl IdSource {
         }
     }
 
-    /// Its name in a state, such as `arn` or `identity`.
+    /// The name of the field in the state that holds the ID, such as `arn` or `identity`.
     pub fn name(self) -> &'static str {
         match self {
             IdSource::Attributes(names) => names.first().unwrap_or(&"id"),

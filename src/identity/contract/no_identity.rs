@@ -1,52 +1,57 @@
-//! The reasons why a resource has no identity, with their names and their words.
+//! The reasons why a resource can have no identity, meaning no ID by which to recognize its object
+//! in other stacks.
+//!
+//! When the identity rules can't be sure, they return one of these instead of guessing. Each reason
+//! has a stable name for JSON output and cached state, and a message for users.
 
 use arcstr::ArcStr;
 
 use crate::{RealmError, TagScheme};
 
-/// Why a row has no identity.
+/// Why a resource instance has no identity.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum NoIdentity {
     /// There are no identity rules for the provider.
     UnsupportedProvider,
-    /// `gantrycd.hcl` turns the provider off. Has its name.
+    /// The named provider is turned off in `gantrycd.hcl`.
     ProviderOff(ArcStr),
     /// The identity tag is empty or `"null"`.
     OptedOutByTag(&'static TagScheme),
-    /// The block has the comment `gantrycd:resource-identity: ignore=true`.
+    /// The block is marked with the comment `gantrycd:resource-identity: ignore=true`.
     OptedOutByComment,
-    /// The id is in `default_tags`, where it would apply to all resources.
+    /// The ID is declared in `default_tags`, where it would apply to every resource.
     IdentityInDefaultTags(&'static TagScheme),
-    /// The realm is invalid. Has the error.
+    /// The realm is invalid. Contains the error message.
     MalformedRealm(ArcStr),
-    /// The ARN of this resource type belongs to another object. Has a description of that object.
+    /// This resource type's ARN belongs to another object. Contains a description of that object.
     ForeignArn(ArcStr),
-    /// The object is in the catalog of another account. Has that catalog.
+    /// The object may be in another account's Glue catalog. Contains an explanation.
     OtherCatalog(ArcStr),
-    /// A data source reads an object, but never claims it.
+    /// The instance is a data source, which reads an object without managing it.
     DataSource,
-    /// The row has no ARN.
+    /// The instance has no ARN in the state.
     NoArn,
-    /// The ARN does not identify one object in one account. Has the reason.
+    /// The ARN doesn't identify a single object in a single account. Contains the reason.
     UnanchoredArn(ArcStr),
-    /// The type needs a Terraform identity, and the row has none.
+    /// The type is identified by its Terraform identity, but the state doesn't contain one.
     NoRecordedIdentity,
-    /// The Terraform identity does not identify one object in one account. Has the reason.
+    /// The Terraform identity doesn't identify a single object in a single account. Contains the
+    /// reason.
     UnanchoredIdentity(ArcStr),
-    /// The row has no id.
+    /// The instance has no ID in the state.
     NoId,
-    /// The inventory is from a release that did not store the id of this type.
+    /// The state was cached by an older release that didn't store the ID for this type.
     OlderInventory,
-    /// The id does not identify one object. Has the reason.
+    /// The ID doesn't identify a single object. Contains the reason.
     UnanchoredId(ArcStr),
-    /// Several resources of this type can have the same id. Has the reason.
+    /// Several resources of this type can share the same ID. Contains the reason.
     ForeignId(ArcStr),
-    /// The object is in an emulator of Google Cloud, or in another universe.
+    /// The object is in a Google Cloud emulator, or in a universe other than `googleapis.com`.
     OtherUniverse,
 }
 
 impl NoIdentity {
-    /// The name of the reason in all output formats. It must never change.
+    /// The reason's name in all output formats. These names must never change.
     pub fn name(&self) -> &'static str {
         match self {
             NoIdentity::UnsupportedProvider | NoIdentity::ProviderOff(_) => "unsupported-provider",
@@ -77,7 +82,7 @@ impl NoIdentity {
         )
     }
 
-    /// The detail that some reasons have.
+    /// The extra text that some variants contain, such as an error message or a provider name.
     pub fn detail(&self) -> Option<&str> {
         match self {
             NoIdentity::MalformedRealm(detail)
@@ -92,8 +97,8 @@ impl NoIdentity {
         }
     }
 
-    /// The reason with this name, as in an inventory. `None` for an unknown name, perhaps of a
-    /// later version.
+    /// Reconstructs a reason from its name and detail, as stored in cached state. Returns `None`
+    /// for an unknown name, which may come from a newer release.
     pub fn from_name(name: &str, detail: Option<&str>, scheme: &'static TagScheme) -> Option<Self> {
         let unsupported = detail.map_or(NoIdentity::UnsupportedProvider, |provider| {
             NoIdentity::ProviderOff(provider.into())
@@ -123,7 +128,7 @@ impl NoIdentity {
 }
 
 impl std::fmt::Display for NoIdentity {
-    /// Writes a sentence without its full stop.
+    /// Writes the reason as a sentence without a final period.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             NoIdentity::UnsupportedProvider => "gantrycd has no identity rules for this provider",

@@ -1,18 +1,24 @@
-//! Realms, which separate objects with equal ids, such as those in two developers' emulators.
+//! Defines and validates realms. A realm is an optional tag value that distinguishes objects with
+//! the same ID.
+//!
+//! For example, two developers' emulators can each contain a queue with the same ARN. Tagging them
+//! with the realms `alice` and `bob` keeps them from being reported as duplicates.
 
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::SENSITIVE;
 
-/// `[A-Za-z0-9._-]{1,64}`. `null` has no special meaning.
+/// A valid realm name, matching `[A-Za-z0-9._-]{1,64}`. Unlike in the identity tag, `null` has no
+/// special meaning.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Realm(ArcStr);
 
-/// Why a text is no realm. The message continues "The realm is malformed: ".
+/// Why a string is not a valid realm. Each message is worded to follow "The realm is malformed: ".
 #[derive(PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RealmError {
-    /// Cached state stores this message, and `NoIdentity` compares it, so it must not change.
+    /// The value is sensitive, so it can't be read. This message must not change, because cached
+    /// state stores it and `NoIdentity` compares against it.
     #[error("its value is sensitive")]
     Sensitive,
     #[error("it is empty")]
@@ -30,10 +36,10 @@ pub enum RealmError {
 }
 
 impl Realm {
-    /// The maximum number of characters.
+    /// The maximum length of a realm, in characters.
     pub(crate) const MAX_LENGTH: usize = 64;
 
-    /// Parses a realm. It is accepted exactly as it is, or refused.
+    /// Validates a realm. The input isn't trimmed or normalized.
     pub fn parse(text: &str) -> Result<Self, RealmError> {
         let count = text.chars().count();
         let is_allowed = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
@@ -48,7 +54,6 @@ impl Realm {
         }
     }
 
-    /// The realm as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }

@@ -1,4 +1,9 @@
-//! Finds the identity rules for a resource, among the providers that a workspace leaves on.
+//! The entry point for determining a resource's identity, the ID that matches it with resources in
+//! other stacks.
+//!
+//! [`IdentityRegistry`] tracks which providers are enabled in a workspace, since `gantrycd.hcl` can
+//! turn them off and users can add their own provider files. Given a row (a resource instance in
+//! the state), it selects that provider's rules and runs them.
 
 use super::rule;
 use crate::{
@@ -6,7 +11,7 @@ use crate::{
     Support, TagScheme, UserFile, provider,
 };
 
-/// The providers whose rules count in a workspace.
+/// The set of providers whose rules are enabled in a workspace.
 #[derive(PartialEq, Eq, Hash)]
 pub struct IdentityRegistry {
     names: Vec<&'static str>,
@@ -15,7 +20,7 @@ pub struct IdentityRegistry {
 }
 
 impl IdentityRegistry {
-    /// The providers that this build supports.
+    /// Creates a registry with all built-in clouds enabled.
     pub fn built_in() -> Self {
         Self {
             names: CLOUDS.iter().map(|it| it.name).collect(),
@@ -23,7 +28,8 @@ impl IdentityRegistry {
         }
     }
 
-    /// A copy with the results of [`UserFile::add_all`].
+    /// Returns a copy that uses the given provider files, identified by the digests from
+    /// [`UserFile::add_all`].
     pub fn with_user_files(&self, user_files: Vec<u64>) -> Self {
         Self {
             names: self.names.clone(),
@@ -31,7 +37,7 @@ impl IdentityRegistry {
         }
     }
 
-    /// A copy without the providers for which `is_off` returns true.
+    /// Returns a copy without the providers for which `is_off` returns true.
     pub fn without(&self, is_off: impl Fn(&str) -> bool) -> Self {
         Self {
             names: self
@@ -44,15 +50,15 @@ impl IdentityRegistry {
         }
     }
 
-    /// Whether there are identity rules for this provider source.
+    /// Whether identity rules exist and are enabled for this provider source.
     pub fn supports(&self, source: &str) -> bool {
         self.provider(source).is_ok()
     }
 
-    /// The rules for a provider source.
+    /// Returns the identity rules for a provider source.
     ///
     /// # Errors
-    /// If there are none, or if they are off.
+    /// Fails if the provider has no identity rules or is turned off.
     pub fn provider(&self, source: &str) -> Result<&'static ProviderRules, NoIdentity> {
         match ProviderRules::for_source(source) {
             Some(provider) if self.names.contains(&provider.name) => Ok(provider),
@@ -61,7 +67,9 @@ impl IdentityRegistry {
         }
     }
 
-    /// Whether the keys of a type count for a resource of the provider with this full source.
+    /// Whether a resource can be compared by its type's overlap keys, which are built from
+    /// arguments rather than from an identity. The type must belong to the fully qualified provider
+    /// `source`, and that provider's rules must be enabled.
     pub fn has_keys(&self, resource_type: &str, source: &str) -> bool {
         let provider = ProviderRules::for_type(resource_type);
         provider.has_source(source)
@@ -73,7 +81,8 @@ impl IdentityRegistry {
             }
     }
 
-    /// Whether a resource of the provider with this full source can be compared.
+    /// Determines whether a resource can be compared across stacks. `source` is the fully qualified
+    /// provider source.
     pub fn support(&self, resource_type: &str, source: &str) -> Support {
         match self.provider(source) {
             Ok(_) => Support::Rules,
@@ -84,17 +93,19 @@ impl IdentityRegistry {
         }
     }
 
-    /// The spelling of tags in each provider that is on.
+    /// Lists the tag scheme of each enabled provider.
     pub fn tag_schemes(&self) -> impl Iterator<Item = &'static TagScheme> {
         self.names.iter().map(|it| TagScheme::for_provider(it))
     }
 
-    /// The sources that have rules in the public registries, as `namespace/type`.
+    /// Lists the provider sources that have identity rules, in the `namespace/type` form used by
+    /// the public registries.
     pub fn sources() -> Vec<&'static str> {
         CLOUDS.iter().flat_map(|it| it.sources).copied().collect()
     }
 
-    /// Prepares the rules for a row. `is_ignored`: the row's block has an ignore comment.
+    /// Pairs a resource instance with the rules that apply to it. `is_ignored` says whether its
+    /// block has an ignore comment.
     pub fn rule_input<'a>(&self, row: &'a StateRow, is_ignored: bool) -> RuleInput<'a> {
         let provider = self.provider(&row.provider);
         let known_type = ResourceType::find(&row.address.resource_type);
@@ -113,11 +124,11 @@ impl IdentityRegistry {
         }
     }
 
-    /// The identity that a row claims.
+    /// Returns the identity of the object that a resource instance manages.
     ///
     /// # Errors
-    /// The reason why it claims none. For a data source that [`Self::look_up`] accepts,
-    /// the reason is [`NoIdentity::DataSource`].
+    /// Returns the reason why there is none. For a data source that [`Self::look_up`] accepts, the
+    /// reason is [`NoIdentity::DataSource`].
     pub fn claim(&self, row: &StateRow, is_ignored: bool) -> IdentityResult {
         let identity = self.look_up(row, is_ignored)?;
         match row.address.mode {
@@ -126,10 +137,10 @@ impl IdentityRegistry {
         }
     }
 
-    /// The identity of the object that a row manages or reads.
+    /// Returns the identity of the object that a resource instance manages or a data source reads.
     ///
     /// # Errors
-    /// The reason why it has none.
+    /// Returns the reason why there is none.
     pub fn look_up(&self, row: &StateRow, is_ignored: bool) -> IdentityResult {
         self.rule_input(row, is_ignored).identity()
     }

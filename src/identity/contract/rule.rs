@@ -1,92 +1,96 @@
-//! Runs identity rules in order, and records each step for `explain`. So an explanation can never
-//! differ from the decision.
+//! Runs the rules that determine the identity of a row (a resource instance in the state).
+//!
+//! Rules are tried in order until one returns either an identity or the reason why there is none.
+//! [`RuleInput::identity`] returns just that result, while [`RuleInput::trace`] also records each
+//! step for the `explain` command. Both share one loop, so an explanation can't disagree with the
+//! decision.
 
 use crate::{IdSource, Identity, NoIdentity, ResourceType, StateRow, TagScheme};
 
-/// The identity of a row, or the reason why it has none.
+/// A resource instance's identity, or the reason why it has none.
 pub type IdentityResult = Result<Identity, NoIdentity>;
 
-/// The result that an inventory has for a row.
+/// An identity result that is stored in cached state instead of being computed from attributes.
 pub type InventoryVerdict<'a> = Result<&'a Identity, &'a NoIdentity>;
 
-/// An identity rule. The first rule that decides counts.
+/// One step in determining an identity. Rules are tried in order, and the first to reach a decision
+/// wins.
 #[derive(Debug)]
 pub struct IdentityRule {
-    /// The name of the rule in all output formats. It must never change.
+    /// The rule's name in all output formats. It must never change.
     pub name: &'static str,
-    /// The question that the rule answers, in the words of a provider.
+    /// Words the question that the rule answers, using the provider's terms, such as "tag" or
+    /// "label".
     pub question: fn(&TagScheme) -> String,
-    /// The answer if the rule does not decide.
+    /// The answer to show when the rule passes the resource on to the next one.
     pub answer_if_passed: &'static str,
-    /// The sections that the rule consults, with their values.
+    /// Lists the values that the rule looks at, for `explain`.
     pub(crate) consulted_sections: fn(&RuleInput) -> Vec<ConsultedSection>,
-    /// Decides, or returns `None` to pass the row on to the next rule. This runs for every row of
-    /// every state, so it must be fast.
+    /// Returns a decision, or `None` to defer to the next rule. This runs for every resource
+    /// instance in every state, so it must be fast.
     pub(crate) apply: fn(&RuleInput) -> Option<IdentityResult>,
 }
 
-/// A section of a state or configuration that a rule consults.
+/// A part of the state or configuration that a rule looked at, as shown by `explain`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConsultedSection {
-    /// `provider`, `comment`, `type`, `identity`, `inventory`, or the name of an attribute.
+    /// The part's name: `provider`, `comment`, `type`, `identity`, `inventory`, or an attribute
+    /// name.
     pub section: &'static str,
-    /// For tags: the key.
+    /// The tag's key, if the section is a tag map.
     pub key: Option<&'static str>,
-    /// The value.
     pub value: SectionValue,
-    /// Whether this value counts.
+    /// Whether the rule uses this value, as opposed to one that is absent or overridden.
     pub is_decisive: bool,
 }
 
-/// The value of a section.
+/// The value that a rule found in a [`ConsultedSection`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum SectionValue {
-    /// The literal value. Sensitive values were replaced before.
+    /// The literal value. Sensitive values have already been redacted.
     Text(Box<str>),
-    /// There is no value. Has the reason.
+    /// There is no value, for the given reason.
     Absent(Box<str>),
 }
 
-/// A row and the rules for it.
+/// A resource instance together with the identity rules that apply to it.
 pub struct RuleInput<'a> {
-    /// The row.
     pub(crate) row: &'a StateRow,
-    /// Whether the block of the row has an ignore comment.
+    /// Whether the resource's block has an ignore comment.
     pub(crate) is_ignored: bool,
-    /// Why there are no rules for the provider.
+    /// Why the provider's rules don't apply, if it is unsupported or turned off.
     pub(crate) provider_refusal: Option<NoIdentity>,
     pub(crate) known_type: &'static ResourceType,
     pub(crate) scheme: &'static TagScheme,
     pub(crate) id_source: IdSource,
     pub(crate) inventory_verdict: Option<InventoryVerdict<'a>>,
-    /// The common rules, then those of the provider.
+    /// The common rules, followed by the provider's own.
     pub(crate) rules: [&'static [IdentityRule]; 2],
 }
 
-/// The steps that led to a result.
+/// A record of how the rules arrived at an identity result.
 #[derive(Debug)]
 pub struct Trace {
-    /// The rules that were applied, in order. The last one decided.
+    /// The rules that ran, in order. The last one made the decision.
     pub steps: Vec<RuleStep>,
-    /// The rules after the one that decided. They were not applied.
+    /// The remaining rules, which didn't run.
     pub unreached_rules: Vec<&'static IdentityRule>,
-    /// The result.
     pub result: IdentityResult,
 }
 
-/// One rule that was applied.
+/// One rule's entry in a [`Trace`].
 #[derive(Debug)]
 pub struct RuleStep {
-    /// The rule.
     pub rule: &'static IdentityRule,
-    /// The sections that it consulted.
+    /// The values that the rule looked at.
     pub consulted: Vec<ConsultedSection>,
-    /// The result, if the rule decided.
+    /// The rule's decision, or `None` if it deferred to the next rule.
     pub result: Option<IdentityResult>,
 }
 
 impl<'a> RuleInput<'a> {
-    /// Input for a row of an inventory. It has no attributes, but the inventory has its result.
+    /// Creates the input for an entry in cached state that has a stored `verdict` instead of the
+    /// attributes to compute one from. An ignore comment still overrides the verdict.
     pub fn from_inventory(
         row: &'a StateRow,
         is_ignored: bool,
@@ -105,15 +109,16 @@ impl<'a> RuleInput<'a> {
         }
     }
 
-    /// The identity of the object that the row manages or reads.
+    /// Runs the rules and returns the identity of the object that the resource instance manages or
+    /// reads.
     ///
     /// # Errors
-    /// The reason why it has none.
+    /// Returns the reason why there is none.
     pub fn identity(&self) -> IdentityResult {
         self.apply_rules(|_, _| {})
     }
 
-    /// Like [`Self::identity`], but also returns all steps.
+    /// Like [`Self::identity`], but also records each step.
     pub fn trace(&self) -> Trace {
         let mut steps = Vec::new();
         let result = self.apply_rules(|rule, result| {
@@ -157,7 +162,8 @@ impl<'a> RuleInput<'a> {
 }
 
 impl ConsultedSection {
-    /// A section without a key. If it has a value, that counts. Otherwise `absent` is the reason.
+    /// Creates a section that isn't a tag. It is decisive if `value` is present, and otherwise
+    /// shows `absent` as the reason.
     pub(crate) fn new(section: &'static str, value: Option<&str>, absent: &str) -> Self {
         Self {
             section,
@@ -169,7 +175,7 @@ impl ConsultedSection {
 }
 
 impl SectionValue {
-    /// The value or, if there is none, the reason.
+    /// Wraps `value`, or uses `absent` as the reason if there is none.
     pub(crate) fn new(value: Option<&str>, absent: &str) -> Self {
         match value {
             Some(text) => SectionValue::Text(text.into()),
@@ -178,10 +184,10 @@ impl SectionValue {
     }
 }
 
-/// The rules that come before those of a provider.
+/// The rules that run before any provider's own.
 pub(crate) const COMMON_RULES: &[IdentityRule] = &[PROVIDER_RULE, COMMENT_RULE];
 
-/// The rules for a row of an inventory.
+/// The rules for an entry in cached state that comes with its own verdict.
 const INVENTORY_RULES: &[IdentityRule] = &[COMMENT_RULE, INVENTORY_RULE];
 
 const PROVIDER_RULE: IdentityRule = IdentityRule {

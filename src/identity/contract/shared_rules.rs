@@ -1,4 +1,8 @@
-//! The rules for tags, which all providers share, and parts for a provider's own rules.
+//! The identity rules that providers share, and helpers for writing a provider's own rules.
+//!
+//! Most of these handle gantrycd's tags: opting out, rejecting an ID in the default tags,
+//! validating the realm, and declaring an ID. Providers put them at the start of their `RULES`, so
+//! that the user's tags take precedence over the ID recorded in the state.
 
 use std::sync::Arc;
 
@@ -62,9 +66,11 @@ pub(crate) const FOREIGN_ID: IdentityRule = IdentityRule {
     },
 };
 
-/// Refuses values that name no single object in any cloud.
+/// Rejects values that can't identify a single object in any cloud: sensitive values, and those
+/// with wildcards, placeholders, control characters or surrounding whitespace.
 pub(crate) fn check_literal(text: &str) -> Result<(), &'static str> {
-    // Most ids end here. Unlike `all`, `fold` lets the compiler test many bytes at once.
+    // Fast path for most IDs. Unlike `all`, `fold` doesn't short-circuit, so the compiler can
+    // vectorize it.
     let is_usual =
         |byte: u8| byte.is_ascii_alphanumeric() | matches!(byte, b':' | b'/' | b'-' | b'_');
     if text.bytes().fold(true, |all, byte| all & is_usual(byte)) {
@@ -87,12 +93,13 @@ impl RuleInput<'_> {
         &self.row.address.resource_type
     }
 
-    /// An attribute, unless it is absent, null or empty.
+    /// Returns an attribute's value, unless it is absent, null or empty.
     pub(crate) fn attribute(&self, name: &str) -> Option<&ArcStr> {
         self.row.attributes.text(name).filter(|it| !it.is_empty())
     }
 
-    /// The identity in an attribute. `parse` turns its value into the id, or refuses it.
+    /// Builds an identity from an attribute. `parse` converts the value to an ID, or rejects it
+    /// with a reason.
     pub(crate) fn identity_from_id(
         &self,
         attribute: &str,
@@ -103,7 +110,8 @@ impl RuleInput<'_> {
         self.discovered(id.map_err(|reason| NoIdentity::UnanchoredId(reason.into()))?)
     }
 
-    /// An id that the provider recorded, with the realm that the row declares.
+    /// Builds an identity from an ID that the provider recorded, adding the resource's declared
+    /// realm.
     pub(crate) fn discovered(&self, id: ArcStr) -> IdentityResult {
         self.identity_with_realm(id, IdOrigin::Discovered)
     }
@@ -134,7 +142,8 @@ impl RuleInput<'_> {
         Declaration::overlay(tags.as_deref(), tags_all.as_deref())
     }
 
-    /// The values of a tag in both maps of the row, and which of them counts.
+    /// Reports a tag's value in the resource's own tags and in its merged tags (such as
+    /// `tags_all`), marking the one that takes effect.
     fn consulted_tags(&self, key: &'static str) -> Vec<ConsultedSection> {
         let RowAttributes { tags, tags_all, .. } = &self.row.attributes;
         if self.has_unread_tags() {

@@ -1,34 +1,41 @@
-//! How a provider spells tags. The code says "tag" for Google's labels, too; texts for users do not.
+//! Describes how each provider names and restricts tags, so that the rest of the code can handle
+//! gantrycd's identity and realm tags the same way everywhere.
+//!
+//! For example, AWS uses `tags`, `tags_all` and a `default_tags` block, whereas Google Cloud uses
+//! `labels`, `terraform_labels` and `default_labels`, and allows fewer characters. The code says
+//! "tag" for both, but messages use [`TagScheme::noun`].
 
 use crate::contract::realm::RealmError;
 use crate::{IDENTITY_TAG, REALM_TAG, Realm, ResourceType};
 
-/// The names and limits of the tags that declare an identity.
+/// One provider's names and restrictions for the tags that declare an identity.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TagScheme {
-    /// `tag` or `label`.
+    /// The word to use in messages: `tag` or `label`.
     pub noun: &'static str,
-    /// The key that declares an id, or opts out.
+    /// The tag key that declares an ID or opts out.
     pub identity_key: &'static str,
-    /// The key that declares a realm.
+    /// The tag key that declares a realm.
     pub realm_key: &'static str,
-    /// The argument with the resource's own tags.
+    /// The argument that holds a resource's own tags, such as `tags`.
     pub own: &'static str,
-    /// The attribute with the own and the default tags.
+    /// The attribute that merges a resource's own tags with the default tags, such as `tags_all`.
     pub all: Option<&'static str>,
-    /// The attribute that the provider sends to the cloud.
+    /// The attribute that holds the tags the provider sends to the cloud.
     pub sent: &'static str,
-    /// Whether [`Self::own`] means something else in a row without [`Self::all`].
+    /// Whether [`Self::own`] only holds tags on resources that also have [`Self::all`], and means
+    /// something else on others.
     pub own_needs_all: bool,
-    /// The default tags in a provider block.
+    /// How the provider block sets default tags.
     pub defaults: DefaultTagsSyntax,
-    /// Whether the cloud accepts only 63 lower-case letters, digits, `_` and `-` as a value.
+    /// Whether the cloud limits values to 63 lowercase letters, digits, `_` and `-`.
     pub has_strict_values: bool,
-    /// Whether the planner knows how the provider computes [`Self::all`], also with `ignore_changes`.
+    /// Whether the planner can predict how the provider computes [`Self::all`], even with
+    /// `ignore_changes`.
     pub is_merge_known: bool,
-    /// Whether the provider keeps an empty default tag out of the state.
+    /// Whether the provider omits empty default tags from the state.
     pub drops_empty_defaults: bool,
-    /// Whether some types take their tags as nested blocks.
+    /// Whether some resource types take their tags as nested blocks.
     pub may_have_blocks: bool,
 }
 
@@ -37,16 +44,16 @@ pub struct TagScheme {
 pub enum DefaultTagsSyntax {
     /// The provider has no default tags.
     None,
-    /// `default_tags { tags = … }`. Only such a provider has `ignore_tags`.
+    /// A `default_tags { tags = … }` block. Only providers with this syntax have `ignore_tags`.
     Block,
-    /// An argument with this name.
+    /// An argument with the given name, such as `default_labels`.
     Argument(&'static str),
 }
 
 const MAX_STRICT_LENGTH: usize = 63;
 
 impl TagScheme {
-    /// The spelling in most providers. For a provider without tags, it lets a check find the
+    /// The default scheme. Providers without tag support use it too, so that a check can find
     /// gantrycd tags that have no effect.
     pub(crate) const USUAL: Self = Self {
         noun: "tag",
@@ -63,23 +70,23 @@ impl TagScheme {
         may_have_blocks: true,
     };
 
-    /// The scheme of a resource type.
+    /// Returns the scheme for a resource type.
     pub fn for_type(resource_type: &str) -> &'static Self {
         ResourceType::find(resource_type).tag_scheme()
     }
 
-    /// The scheme of a provider block, by its source or its local name.
+    /// Returns the scheme for a provider, given its source or its local name.
     pub fn for_provider(source: &str) -> &'static Self {
         let name = source.rsplit('/').next().unwrap_or(source);
         Self::for_type(name.split('-').next().unwrap_or(name))
     }
 
-    /// The identity key and the realm key.
+    /// Returns the identity key and the realm key, in that order.
     pub fn keys(&self) -> [&'static str; 2] {
         [self.identity_key, self.realm_key]
     }
 
-    /// The name of the default tags, for messages.
+    /// The name of the provider's default tags setting, for use in messages.
     pub fn defaults_name(&self) -> &'static str {
         match self.defaults {
             DefaultTagsSyntax::Argument(name) => name,
@@ -87,19 +94,20 @@ impl TagScheme {
         }
     }
 
-    /// Parses a realm that the cloud accepts as the value of a tag.
+    /// Parses a realm, and also checks that the cloud accepts it as a tag value.
     pub fn parse_realm(&self, text: &str) -> Result<Realm, RealmError> {
         let realm = Realm::parse(text)?;
         let refusal = self.refusal_by_cloud(text).map(RealmError::RefusedByCloud);
         refusal.map_or(Ok(realm), Err)
     }
 
-    /// Why the cloud refuses a value, so that the apply fails.
+    /// Explains why the cloud would reject `value` as a tag value, failing the apply. Returns
+    /// `None` if no known restriction is violated.
     pub fn refusal_by_cloud(&self, value: &str) -> Option<String> {
         if !self.has_strict_values {
             return None;
         }
-        // Letters outside of ASCII are allowed.
+        // Non-ASCII letters are allowed.
         let is_refused = |c: &char| c.is_ascii() && !matches!(c, 'a'..='z' | '0'..='9' | '_' | '-');
         let content = match value.chars().find(is_refused) {
             Some(' ') => "a space".to_owned(),
@@ -112,7 +120,8 @@ impl TagScheme {
         Some(format!("a {} value cannot contain {content}", self.noun))
     }
 
-    /// Changes an ASCII realm so that the cloud accepts it.
+    /// Adapts an ASCII realm to the cloud's restrictions by truncating it and, for strict schemes,
+    /// lowercasing it and replacing `.` with `-`.
     pub fn fit_realm(&self, realm: &mut String) {
         if self.has_strict_values {
             *realm = realm.to_ascii_lowercase().replace('.', "-");

@@ -1,4 +1,13 @@
-//! The hover text for a resource, a provider block, a gantrycd tag, an ignore comment or a name.
+//! Builds the Markdown that an editor shows on hover.
+//!
+//! Hovering over a resource shows its identity (the ID that matches it across stacks), what the
+//! next apply does to it, and which other stacks manage or use the same object. Provider blocks,
+//! gantrycd tags and ignore comments explain their effect on identities, while variables and other
+//! names show their value in each stack.
+//!
+//! [`hover`] is the entry point. The text is assembled by methods of `HoverPrinter`, which are
+//! spread over the submodules. One block can have many *rows* (resource instances), because of
+//! `count` and `for_each` or because several stacks call its module.
 
 mod configured_tags;
 mod known_parts;
@@ -39,12 +48,11 @@ use crate::report::uses::{end_name, locate_end};
 use crate::report::{RelatedRow, block_relations_elsewhere, related_to_block, used_by_block};
 use crate::setup::{environment_advice, is_lone_directory};
 
-/// A hover text.
+/// The contents of a hover, and the source range it applies to.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hover {
-    /// Markdown.
     pub markdown: String,
-    /// The text that it explains, in bytes of the file.
+    /// The byte range in the file that the hover describes.
     pub span: Span,
 }
 
@@ -57,10 +65,11 @@ impl Hover {
     }
 }
 
-/// Makes the URI that opens a location in the editor.
+/// Builds the URI that opens a location in the editor.
 pub type LinkBuilder<'a> = &'a dyn Fn(&Location) -> String;
 
-/// The hover at byte `offset` of a file. `editor` are the settings of the editor.
+/// Returns the hover at byte `offset` in a file, if there is one. `editor` holds the editor's
+/// settings.
 pub fn hover(
     snapshot: &Snapshot,
     editor: &Settings,
@@ -72,7 +81,8 @@ pub fn hover(
     let printer = HoverPrinter::new(snapshot, editor, path, link);
     let name = || printer.name(file, offset);
     let identity = || find_hover(&printer, editor, file, offset);
-    // The search for an identity plans all stacks that use the file, but a value needs no plan.
+    // Looking for an identity requires planning every stack that uses the file, whereas showing a
+    // value doesn't. Try the cheaper one first unless an identity is likely.
     let hover = if may_declare_identity(file, offset) {
         identity().or_else(name)
     } else {
@@ -81,7 +91,8 @@ pub fn hover(
     Some(hover?.with_generator(snapshot, path))
 }
 
-/// The result of [`hover`], if that shows only values. It needs neither plans nor claims.
+/// A fast path for [`hover`] that only handles plain values, and so doesn't need the stacks to be
+/// planned or compared. Returns `None` for any other kind of hover.
 pub fn value_hover(
     snapshot: &Snapshot,
     editor: &Settings,
@@ -95,7 +106,8 @@ pub fn value_hover(
     Some(hover.with_generator(snapshot, path))
 }
 
-/// Whether the text at the cursor may end up in a gantrycd tag, or belongs to a provider.
+/// Whether the code at the cursor may affect an identity: it is outside a module file (in a
+/// `.tfvars` file, for example), in a provider block, or in a block that mentions a gantrycd tag.
 fn may_declare_identity(file: &ConfigFile, offset: u32) -> bool {
     !is_module_file(&file.path)
         || file.block_at(offset).is_some_and(|block| {
@@ -103,6 +115,8 @@ fn may_declare_identity(file: &ConfigFile, offset: u32) -> bool {
         })
 }
 
+/// Builds the hovers that aren't about a name or value: those for settings, ignore comments,
+/// Terragrunt units, resources, providers and gantrycd tags.
 fn find_hover(
     printer: &HoverPrinter,
     editor: &Settings,
@@ -136,7 +150,7 @@ fn find_hover(
     if is_terragrunt_file && let Some(hover) = printer.units(file, offset) {
         return Some(hover);
     }
-    // compares the span first: it differs more often than the path
+    // Compare the span first, because it differs more often than the path.
     let touches = |location: &Location| location.span.touches(offset) && *location.path == *path;
     let is_at_cursor = |location: &Location| {
         touches(location)
@@ -201,7 +215,7 @@ fn find_hover(
     Some(Hover { markdown, span })
 }
 
-/// The keys and values of the gantrycd tags of some stacks.
+/// Lists the locations of the keys and values of all gantrycd tags in `stacks`.
 fn tag_locations<'a>(
     snapshot: &'a Snapshot,
     stacks: &[StackId],
@@ -219,7 +233,7 @@ fn tag_locations<'a>(
         .flat_map(|tag| tag.key.as_ref().into_iter().chain(tag.location()))
 }
 
-/// The diagnostic of the comment has the reason.
+/// The hover for an ignore comment that has no effect. The comment's diagnostic explains why.
 const ORDINARY_COMMENT: &str = "gantrycd treats this as an ordinary comment, so it has no effect.";
 
 const OUTSIDE_STACKS: &str = "No identity: this directory looks like a module or an example, and \
@@ -232,11 +246,13 @@ const COMMENT_AT_CALL: &str = "gantrycd-ls doesn't report duplicates in this mod
     apply destroys or renames the object. The module's resources keep their identities and \
     dependencies, because gantrycd itself only reads this comment on a resource.";
 
+/// The context for rendering one hover. Its methods return pieces of Markdown.
 struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
     link: LinkBuilder<'a>,
     states: StateSettings,
-    /// The last sentence about a missing part of an identity. Most instances would repeat it.
+    /// The most recent explanation of why an identity is unknown, kept so that it isn't repeated
+    /// for every instance.
     last_missing_part: RefCell<String>,
 }
 
@@ -283,7 +299,7 @@ impl<'a> HoverPrinter<'a> {
         )
     }
 
-    /// The stacks of other repositories that are related to a block.
+    /// Describes the stacks in other repositories that are related to a block.
     fn elsewhere(&self, file: &ConfigFile, block: &BlockHeader) -> Option<String> {
         let related = block_relations_elsewhere(self.snapshot, file, block);
         elsewhere::hover_text(&related, self.snapshot.index_outdated_by())
@@ -291,7 +307,7 @@ impl<'a> HoverPrinter<'a> {
 
     fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
         let mut rows = self.snapshot.rows_of(file, block.id);
-        // For a new resource, the comment says everything.
+        // If a new resource has an ignore comment, it is enough to say that it opts out.
         rows.retain(|row| !block.is_opted_out || !self.snapshot.row(*row).has_only_keys());
         if block.label().and_then(OutputSource::from_type).is_some() {
             return self.state_reader(file, block, &rows);
@@ -310,7 +326,8 @@ impl<'a> HoverPrinter<'a> {
         }
     }
 
-    /// A block without a row. `None` if its provider has no rules, and its name is unknown.
+    /// Describes a block that has no resource instances to show. Returns `None` if there is nothing
+    /// to say, as when its provider has no identity rules and its name is unknown.
     fn resource_without_row(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
         let Some(at) = self.snapshot.nodes_of_file(file).first() else {
             return match environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it)) {
@@ -362,7 +379,8 @@ impl<'a> HoverPrinter<'a> {
         Some(lines.join("  \n"))
     }
 
-    /// `a, b in stack x, c in stack y`: only the last row of a stack names it.
+    /// Formats related resources as a list of links. Each stack is named once, after its last
+    /// resource: `a, b in stack x, c in stack y`.
     fn row_links(&self, rows: &[&RelatedRow]) -> String {
         let links = rows.iter().enumerate().map(|(position, related)| {
             let end = &related.end;
@@ -394,7 +412,7 @@ impl<'a> HoverPrinter<'a> {
         self.markdown_link(name, self.snapshot.target_location(owner))
     }
 
-    /// The text, as a link if it has a location.
+    /// Formats `text` as a link to `location`, or leaves it as plain text if there is none.
     fn markdown_link(&self, text: String, location: Option<Location>) -> String {
         match location.map(|it| self.snapshot.written_location(it)) {
             Some(location) => markdown::link(&text, &(self.link)(&location)),
@@ -402,7 +420,8 @@ impl<'a> HoverPrinter<'a> {
         }
     }
 
-    /// A gantrycd tag outside of resource and provider blocks, for example in `locals`.
+    /// Describes a gantrycd tag that is defined outside resource and provider blocks, such as in
+    /// `locals`, and counts the resources that use it.
     fn shared_tag(
         &self,
         stacks: &[StackId],
@@ -478,7 +497,8 @@ fn stack_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     prose(&describe_stacks_up_to(MAX_NAMES, names))
 }
 
-/// The effect of an identity tag and a realm tag on `subject`.
+/// Describes the effect of an identity tag and a realm tag. `subject` is a phrase for the resources
+/// they apply to. If it starts with "every", the tags are treated as a provider's defaults.
 fn describe_tags(
     scheme: &'static TagScheme,
     identity: Option<&Tag>,

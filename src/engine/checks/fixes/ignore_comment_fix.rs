@@ -1,11 +1,14 @@
-//! Writes or removes the comment that opts a block out of its identity.
+//! Quick fixes that add or remove the ignore comment, which opts a resource out of having an
+//! identity (the ID that matches it with resources in other stacks).
 //!
 //! ```hcl
 //! # gantrycd:resource-identity: ignore=true
 //! resource "aws_s3_bucket" "logs" { bucket = "shop-logs" }
 //! ```
 //!
-//! The block is then no duplicate of the bucket in another stack. Its apply does not change.
+//! With the comment, this bucket is no longer reported as a duplicate of the one in another stack.
+//! What Terraform does on apply stays the same, so the comment isn't offered where it would hide a
+//! destructive change.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
@@ -19,7 +22,7 @@ use super::download_calls::calls_download;
 use super::{indent_before, opt_out, takes_declarations};
 use crate::model::{Finding, Fix};
 
-/// Adds an ignore comment to the block with the finding.
+/// Returns the fix, if there is one, that adds an ignore comment to the block containing `finding`.
 pub(crate) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let block = snapshot.block_at(&finding.location);
     block
@@ -28,9 +31,14 @@ pub(crate) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         .collect()
 }
 
-/// Adds an ignore comment above a block and above its other comments. `None` if the block is
-/// already ignored, if the file is not editable or is an override file, if the block does not
-/// start its line, or if the comment would hide harm.
+/// Builds a fix that inserts an ignore comment above a block, before any comments already there.
+///
+/// Returns `None` if:
+///
+/// - the block is already ignored, or the comment would have no effect on it
+/// - the file isn't editable, is an override file, or doesn't use native HCL syntax
+/// - other code precedes the block on its first line
+/// - the comment would hide a breaking change
 pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> {
     if !takes_declarations(block) || !opt_out::may_ignore(snapshot, block) {
         return None;
@@ -54,7 +62,7 @@ pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> 
     Some(Fix::replacing(title, insert_at, &comment))
 }
 
-/// The title of the fix. `None` for a block at which an ignore comment has no effect.
+/// Returns the fix's title, or `None` if an ignore comment has no effect on this kind of block.
 fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> {
     if let Some((mode, resource_type, name)) = block.resource() {
         let data = if mode == Mode::Data { "data." } else { "" };
@@ -70,7 +78,8 @@ fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> 
     })
 }
 
-/// Names a call: `module.app`, or the words for the source of a unit.
+/// Names a module call in a message: `module.app` for a `module` block, or "this unit's module" for
+/// a Terragrunt block.
 pub(crate) fn describe_call(call: &BlockRef) -> String {
     let header = call.block();
     match header.label() {
@@ -79,8 +88,8 @@ pub(crate) fn describe_call(call: &BlockRef) -> String {
     }
 }
 
-/// Removes an ignore comment. Other text in the same comment stays. A line that becomes empty is
-/// removed, too.
+/// Builds a fix that removes an ignore directive. Any other text in the same comment is kept, and
+/// the whole line is deleted if nothing else is left on it.
 pub(crate) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> {
     let file = snapshot.file(&location.path)?;
     let comments = file.syntax()?.comments_near(location.span.start);
@@ -103,7 +112,8 @@ pub(crate) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Op
     if is_only_markers(before) && after.trim().is_empty() && !before.contains("/*") {
         span = line_start..line_end;
     } else if !after.trim().is_empty() {
-        // Code follows: keep the space before the comment, and remove the one after it.
+        // More text follows on this line, so keep the space before the removed part and drop the
+        // space after it.
         span.end = line_end - after.trim_start_matches([' ', '\t']).len();
     } else if !before.trim().is_empty() {
         span.start = line_start + before.trim_end().len();

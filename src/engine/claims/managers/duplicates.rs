@@ -1,4 +1,5 @@
-//! Finds the objects that several resources manage, and the harm of each next apply.
+//! Detects objects that are managed by several resources, and works out what each stack's next
+//! apply would do to the others.
 //!
 //! ```hcl
 //! # account
@@ -8,12 +9,15 @@
 //! resource "aws_s3_bucket" "old" { bucket = "acme-logs" }
 //! ```
 //!
-//! Each of these resources is a claim on the bucket. While both states have it, each apply
-//! overwrites the settings of the other. If `legacy` deletes its block, its apply destroys the
-//! bucket of `account`.
+//! Each of these resource instances (*rows*) is a *claim* on the bucket, and together they form a
+//! duplicate. As long as the bucket is in both states, applying either stack overwrites the other's
+//! settings. If `legacy` deletes its block, its next apply destroys the bucket that `account` still
+//! needs. Such effects are called `Harm`.
 //!
-//! A duplicate can exist always, only until the next apply, or only after it. It keeps its claims
-//! apart from its conflicts, because `export` and the hover list them also without harm.
+//! Claims are *recorded* if they are in the state, and *planned* if they will exist after the next
+//! apply. A duplicate can therefore persist, end with the next apply, or begin with it. It stores
+//! its claims separately from its conflicts, because `export` and the hover list them even when
+//! they do no harm.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
@@ -32,7 +36,11 @@ use crate::model::{
 };
 
 impl Duplicate {
-    /// Returns the duplicate among `managers`, or else the one that `tentative` claims would cause.
+    /// Builds the duplicate formed by the claims on one object, if any.
+    ///
+    /// `tentative` claims come from stacks that may never be deployed. If `managers` already form a
+    /// duplicate, the group that includes tentative claims is attached as `extended`. Otherwise
+    /// that group is returned on its own.
     pub(crate) fn new(
         key: &ObjectKey,
         managers: &[Claimant],
@@ -76,8 +84,9 @@ impl Duplicate {
         })
     }
 
-    /// `None` if the claims never overlap, unless an apply destroys the object while another row
-    /// keeps or imports it.
+    /// Builds the duplicate among claims that aren't tentative. Returns `None` if the claims never
+    /// coexist, unless an apply destroys or renames the object while another resource keeps or
+    /// imports it.
     fn proven(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
         let mut group = Self::on_one_server(key, managers)?;
         let servers = managers.iter().map(Claimant::server);
@@ -88,7 +97,9 @@ impl Duplicate {
         Some(group)
     }
 
-    /// Keeps only the harm between claims that may be on one server.
+    /// Narrows the conflicts to claims that may be on the same server, since the same ID on two
+    /// servers (such as AWS and an S3-compatible service) means two objects. If no server has a
+    /// duplicate of its own, a single harmless conflict remains.
     fn separate(&mut self, managers: &[Claimant], servers: &BTreeSet<&Server>) {
         let parts: Vec<_> = servers
             .iter()
@@ -126,7 +137,7 @@ impl Duplicate {
             .sort_by_key(|conflict| Reverse(conflict.harm));
     }
 
-    /// Builds the duplicate on the assumption that all managers talk to one server.
+    /// Builds the duplicate, assuming that all `managers` use the same server.
     fn on_one_server(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
         if managers.len() < 2 {
             return None;
@@ -141,8 +152,8 @@ impl Duplicate {
             return None;
         }
         if causes.is_empty() && planned.len() > 1 {
-            // An import shows that the object exists. A stack with an unknown state may have it
-            // already.
+            // An import proves that the object already exists. A stack whose state is unknown may
+            // be the one that manages it, so don't blame that stack for creating it.
             let is_imported = recorded.is_empty() && !existing.is_empty();
             let mut newcomers = planned.clone();
             newcomers.retain(|it| {
@@ -154,7 +165,8 @@ impl Duplicate {
             );
         }
         causes.sort_by_key(|(_, harm)| Reverse(*harm));
-        // An object that one stack imports and another destroys has two claims between the applies.
+        // If one stack imports the object and another destroys it, the claims only coexist between
+        // the two applies. Treat that as `AfterApply`.
         let is_recorded = recorded.len() > 1;
         let timing = Timing::new(is_recorded, planned.len() > 1 || !is_recorded);
         let search = DuplicateSearch {
@@ -179,20 +191,23 @@ impl Duplicate {
     }
 }
 
-/// The claims on one object, from which its conflicts follow.
+/// The claims on one object, grouped as needed to derive its conflicts.
 struct DuplicateSearch<'a> {
     key: &'a ObjectKey,
     timing: Timing,
     recorded: &'a [Claimant<'a>],
     planned: &'a [Claimant<'a>],
-    /// The rows that have or import the existing object, and still need it after their next apply.
+    /// The claims that already manage or import the object, and still need it after their next
+    /// apply.
     keepers: Vec<Claimant<'a>>,
-    /// The rows whose next apply does more harm than to overwrite settings, the worst first.
+    /// The resource instances whose next apply does something worse than overwriting settings,
+    /// sorted worst first.
     causes: Vec<(RowRef, Harm)>,
 }
 
 impl DuplicateSearch<'_> {
-    /// Builds one conflict for each harm of the causes. The other claims can get a mutual one.
+    /// Builds one conflict for each kind of harm in `causes`. The remaining claims may form an
+    /// additional, mutual conflict.
     fn conflicts(&self) -> Vec<Conflict> {
         let blamed: HashSet<_> = self.causes.iter().map(|(row, _)| *row).collect();
         let is_blameless = |claim: &Claimant| !blamed.contains(&claim.row());
@@ -215,7 +230,8 @@ impl DuplicateSearch<'_> {
                 self.conflict(causes.iter().map(|it| it.0), Some(harm), consumers, claims)
             })
             .collect();
-        // A further stack that creates the object changes nothing for those that share it already.
+        // If yet another stack tries to create the object, the stacks that already share it still
+        // conflict with each other.
         let concerns_all = (self.causes.first())
             .is_some_and(|(_, harm)| harm.is_loss() || self.timing == Timing::AfterApply);
         let others: Vec<_> = claims.iter().copied().filter(is_blameless).collect();
@@ -233,7 +249,8 @@ impl DuplicateSearch<'_> {
     }
 
     fn is_unresolved(&self) -> bool {
-        // A row that leaves with an unknown action may destroy the object. That resolves nothing.
+        // A resource that drops its claim through an unknown action may destroy the object, which
+        // wouldn't resolve the duplicate.
         let may_destroy = self.recorded.iter().any(|claim| {
             claim.role.action == Action::Unknown
                 && !claim.object.timing.is_planned()
@@ -242,7 +259,8 @@ impl DuplicateSearch<'_> {
         self.planned.len() > 1 || may_destroy && !self.keepers.is_empty()
     }
 
-    /// Builds one conflict of the duplicate. If `consumers` is empty, all claims are harmed.
+    /// Builds one of the duplicate's conflicts. If `consumers` is empty, the claims in `all` are
+    /// the affected ones.
     fn conflict(
         &self,
         causes: impl Iterator<Item = RowRef>,
@@ -286,7 +304,8 @@ impl Claimants {
     }
 }
 
-/// The claims whose next apply takes the object away from another one of them, with that harm.
+/// Finds the claims whose next apply destroys or renames the object while another claim still needs
+/// it.
 fn find_losses(existing: &[Claimant]) -> Vec<(RowRef, Harm)> {
     let keepers: Vec<_> = existing
         .iter()
@@ -304,7 +323,8 @@ fn find_harm(claims: &[Claimant]) -> impl Iterator<Item = (RowRef, Harm)> {
         .filter_map(|claim| Some((claim.row(), claim.harm_for_managers()?)))
 }
 
-/// The managers that `is_included` selects, without those that may be one resource twice.
+/// Returns the claims selected by `is_included`, omitting any that may just be the same resource
+/// seen twice.
 fn distinct_claims<'a>(
     managers: &[Claimant<'a>],
     is_included: fn(&Claimant) -> bool,
@@ -326,10 +346,11 @@ fn distinct_claims<'a>(
     claims
 }
 
-/// Whether a resource that is in no state yet may be the other one.
+/// Whether `new`, a resource that isn't in any state yet, may actually be the same resource as
+/// `other`.
 fn may_repeat(new: &Claimant, other: &Claimant) -> bool {
     if other.stack.id == new.stack.id {
-        // The apply may move the recorded row to the new address, or destroy it.
+        // If its action is unknown, the apply may move `other` to the new address or destroy it.
         return other.role.action == Action::Unknown;
     }
     let claim = OtherClaim {
@@ -340,11 +361,12 @@ fn may_repeat(new: &Claimant, other: &Claimant) -> bool {
     new.stack.state.may_repeat(&other.stack.state, claim)
 }
 
-/// One claim for each address. A deposed and a current object at one address count once.
+/// Keeps one claim per resource address, so that a deposed and a current object at the same address
+/// aren't a duplicate.
 ///
-/// Of stacks that share a state, only one counts, because the others may have the same rows at
-/// renamed addresses. It is the one with the most addresses, and then the one that does the worst
-/// harm.
+/// If several stacks share a state, only one of them is kept, because the others may contain the
+/// same resources under renamed addresses. The stack with the most addresses wins, and ties go to
+/// one whose apply destroys or renames the object.
 fn dedup_by_address(mut claims: Vec<Claimant>) -> Vec<Claimant> {
     claims.sort_by_cached_key(|claim| {
         let is_deposed = claim.role.presence == StatePresence::Deposed;

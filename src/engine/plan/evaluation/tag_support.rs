@@ -1,11 +1,12 @@
-//! Knows which resource types take tags.
+//! Determines whether a resource type supports tags, and in which form.
 //!
-//! `aws_vpc` takes a map, `aws_autoscaling_group` takes `tag` blocks, and `aws_route` takes no
-//! tags. A gantrycd tag works only in a map. The evidence is the state, the schema of the installed
-//! provider, or a bundled table.
+//! `aws_vpc` takes a map, `aws_autoscaling_group` takes `tag` blocks, and `aws_route` takes no tags
+//! at all. The tags that declare a gantrycd identity or realm only work in a map. In order of
+//! preference, the evidence is a resource in the stack's state, the installed provider's schema, or
+//! a table bundled with the binary.
 //!
-//! Findings use this to give advice. The planner uses it to predict tags. A recorded identity never
-//! depends on it.
+//! Checks such as `untaggable-type` use this for their advice, and the planner uses it to predict
+//! tags. The identity of a resource that is already in the state never depends on it.
 
 use std::collections::HashSet;
 use std::sync::OnceLock;
@@ -19,7 +20,8 @@ use serde::Deserialize;
 
 use crate::model::{StackContext, TagObservation};
 
-/// The bundled table of a provider source. Each table has its provider version and its date.
+/// Returns the bundled table for a provider source, parsing it on first use. Each table records the
+/// provider version and date that it describes.
 fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
     static TABLES: [OnceLock<TagSupportTable>; CLOUDS.len()] =
         [const { OnceLock::new() }; CLOUDS.len()];
@@ -31,7 +33,7 @@ fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
     Some(table.get_or_init(|| serde_json::from_str(text).expect("the table ships with the build")))
 }
 
-/// The resource types of all supported providers.
+/// Lists the resource types in the bundled tables of all supported clouds.
 pub fn known_resource_types() -> impl Iterator<Item = &'static str> {
     let sources = CLOUDS.iter().filter_map(|it| it.public_source());
     let tables = sources.filter_map(|source| bundled_table(&source));
@@ -44,24 +46,25 @@ struct TagSupportTable {
     version: String,
     observed: String,
     resources: FxHashMap<String, TagSupportEntry>,
-    /// Data sources that find an object by its id and record its tags.
+    /// The data source types that look up an object by ID and record its tags.
     #[serde(default)]
     data_sources_with_tags: HashSet<String>,
 }
 
-/// The source of a fact about a resource type.
+/// Where our knowledge of a resource type's tag support comes from.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Evidence {
-    /// The address of a row with tags, or of a complete row without them.
+    /// The address of a resource instance in the state that either has tags, or is complete and has
+    /// none.
     Row(String),
-    /// Name and version of an installed provider.
+    /// The name and version of the installed provider whose schema was read.
     Schema(String),
-    /// A bundled table: name and version of its provider, and its date.
+    /// A bundled table, identified by its provider's name and version, and by its date.
     Bundled(String, String),
 }
 
 impl Evidence {
-    /// A short form for hovers: the bundled table is only named by its provider version.
+    /// Describes the evidence for a hover, shortening a bundled table to its provider and version.
     pub fn summary(&self) -> String {
         match self {
             Evidence::Bundled(provider, _) => provider.clone(),
@@ -85,8 +88,9 @@ impl std::fmt::Display for Evidence {
     }
 }
 
-/// How a resource type takes tags, if identity tags cannot work there, and the evidence. `None` if
-/// they work or nothing is known. `source` is the full provider source.
+/// If identity tags can't work on a resource type, returns the form of tags that it does support
+/// (if any) and the evidence. Returns `None` if they work or the type is unknown. `source` is the
+/// fully qualified provider source.
 pub fn missing_support(
     stack: &StackContext,
     resource_type: &str,
@@ -96,18 +100,21 @@ pub fn missing_support(
     (takes != TagSupport::Map).then(|| (takes, evidence.evidence()))
 }
 
-/// Whether a resource type takes a map of tags that reaches the state. `None` if nothing is known.
+/// Whether a resource type takes a map of tags that ends up in the state. Returns `None` if the
+/// type is unknown.
 pub fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
     let (takes, _) = known_support(stack, resource_type, source)?;
     Some(takes == TagSupport::Map)
 }
 
-/// Whether a new resource of a type gets an identity with its first apply, even without tags.
+/// Whether a new resource of this type will have an identity after its first apply, without
+/// declaring one in a tag.
 pub fn gets_identity(stack: &StackContext, resource_type: &str, source: &str) -> bool {
     let known = ResourceType::find(resource_type);
     let entry = bundled_table(source).and_then(|table| table.resources.get(resource_type));
     match IdSource::for_type(resource_type, Mode::Managed) {
-        // Only the state shows whether the tool is new enough to record one.
+        // Without a fallback attribute, only the state can show whether Terraform or OpenTofu is
+        // recent enough to record resource identities.
         id @ IdSource::TerraformIdentity(_) => {
             !id.attributes().is_empty()
                 || stack
@@ -121,7 +128,7 @@ pub fn gets_identity(stack: &StackContext, resource_type: &str, source: &str) ->
     }
 }
 
-/// Whether a data source type certainly records the tags of the object.
+/// Whether a data source type is known to record the tags of the object it reads.
 pub(crate) fn shows_tags(stack: &StackContext, data_type: &str, source: &str) -> bool {
     let rows = stack.records().map(|it| &it.row);
     let mut rows = rows
@@ -134,7 +141,7 @@ pub(crate) fn shows_tags(stack: &StackContext, data_type: &str, source: &str) ->
     }
 }
 
-/// How a resource type takes tags, and the evidence. `None` if nothing is known.
+/// Returns a resource type's tag support and the evidence for it, or `None` if the type is unknown.
 pub fn find_support(
     stack: &StackContext,
     resource_type: &str,
@@ -144,7 +151,7 @@ pub fn find_support(
     Some((takes, evidence.evidence()))
 }
 
-/// The evidence as a row, a schema or the bundled table.
+/// A borrowed form of [`Evidence`], which avoids formatting strings until they are needed.
 #[derive(Clone, Copy)]
 enum EvidenceRef<'a> {
     Record(&'a RecordedRow),
@@ -174,7 +181,7 @@ impl EvidenceRef<'_> {
     }
 }
 
-/// How a resource type takes tags, with the best evidence.
+/// Determines a resource type's tag support from the best available evidence.
 fn known_support<'a>(
     stack: &'a StackContext,
     resource_type: &str,
@@ -188,7 +195,8 @@ fn known_support<'a>(
         ))
     });
     match stack.observed_types.get(resource_type) {
-        // A row does not show whether `tags = null` is a map or a list.
+        // Prefer the schema or table here, because the state doesn't show whether a null `tags` is
+        // a map or a list.
         _ if matches!(without_rows, Some((TagSupport::Other, _)))
             && TagScheme::for_type(resource_type).all.is_none() =>
         {
@@ -198,7 +206,7 @@ fn known_support<'a>(
             Some((TagSupport::Map, EvidenceRef::Record(stack.record(*record)?)))
         }
         Some(TagObservation::NotTaken { record }) => {
-            // A row does not show `tag` blocks.
+            // The state doesn't reveal `tag` blocks, so take that detail from the schema or table.
             let takes = without_rows.map(|(takes, _)| takes);
             let takes = takes.filter(|takes| *takes != TagSupport::Map);
             Some((

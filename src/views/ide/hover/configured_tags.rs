@@ -1,5 +1,10 @@
-//! Shows a resource's realm or opt-out when no identity in the hover reflects it, so that writing a
-//! gantrycd tag always has a visible effect.
+//! Adds hover lines for gantrycd tags that the rest of the hover doesn't reflect, so that writing
+//! such a tag has a visible effect.
+//!
+//! A realm tag (which distinguishes objects with the same ID) normally appears as part of the
+//! resource's identity. If that identity isn't known yet, this module shows the configured realm
+//! instead. It also points out a realm or opt-out that has no effect because the type doesn't
+//! support tags.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +18,8 @@ use super::known_parts::MAX_CALLERS;
 use super::{HoverPrinter, code};
 
 impl HoverPrinter<'_> {
-    /// Lists the distinct tags of a block's instances that the rest of the hover doesn't show.
+    /// Describes the gantrycd tags on a block's instances that the rest of the hover doesn't show,
+    /// without repeating identical lines.
     pub(super) fn describe_pending_tags(
         &self,
         file: &ConfigFile,

@@ -1,4 +1,8 @@
-//! The hover of a resource without a known identity: the known part, the missing part, and one remedy.
+//! Builds the hover for a resource whose identity (such as its ARN) isn't known, typically because
+//! it hasn't been applied or its stack has no state.
+//!
+//! The hover shows what is known, such as "Queue `orders` in eu-west-1", explains what is missing,
+//! and suggests a command that may help.
 
 use gantrycd_base::text::{capitalize, join_names};
 use gantrycd_claims::RowRef;
@@ -12,13 +16,14 @@ use super::{HoverPrinter, code, prose, stack_phrase};
 use crate::report::{Markup, describe_missing_identity};
 use crate::setup::{Advisor, NextStep};
 
-/// A block without a row is evaluated for only the first callers of its module.
+/// The maximum number of uses of a module for which a block is evaluated in a hover.
 pub(super) const MAX_CALLERS: usize = 3;
 
 const STATUS_ADVICE: &str = "Run `gantrycd-ls status` to see how to fix that";
 
 impl HoverPrinter<'_> {
-    /// One line for each use of the module with a block.
+    /// Calls `describe` on a block for each use of its module, up to [`MAX_CALLERS`]. If the module
+    /// is used more than once, each line is prefixed with its stack.
     pub(super) fn describe_in_callers(
         &self,
         file: &ConfigFile,
@@ -41,8 +46,8 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// Describes a resource by its name alone. This is for a provider without identities, whose
-    /// types often have no known noun.
+    /// Describes a resource by its name alone. This is meant for providers without identities, for
+    /// whose types we often don't know a noun such as "queue".
     pub(super) fn describe_name(&self, stack: StackId, id: ResourceId) -> Option<String> {
         let known = find_known_parts(
             self.snapshot.stacks.plan(stack),
@@ -57,7 +62,8 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// ``Queue `orders` in eu-west-1.``, followed by the reason why its identity is unknown.
+    /// Describes what is known about a resource, as in ``Queue `orders` in eu-west-1.``, and then
+    /// why its identity is unknown. The reason is omitted if it repeats the previous one.
     pub(super) fn describe_known_parts(
         &self,
         stack: StackId,
@@ -89,8 +95,8 @@ impl HoverPrinter<'_> {
         })
     }
 
-    /// Why no state has a resource. `None` if a fetch is the remedy, because only the server knows whether
-    /// it can offer that.
+    /// Explains why a resource isn't in any known state. Returns `None` if fetching the state is
+    /// the next step, because only the language server knows whether it can offer that.
     pub(super) fn describe_absence(&self, stack: StackId) -> Option<String> {
         let stack = self.snapshot.stacks.lazy(stack);
         let name = stack_phrase(&stack.name);
@@ -99,7 +105,8 @@ impl HoverPrinter<'_> {
         }
         let step = match Advisor::quick(self.snapshot, self.states.clone()).next_step(stack) {
             Some(NextStep::Refresh | NextStep::RefreshWorkspaces) => return None,
-            // The search for backend files is too slow for a hover, and `init` says if it finds none.
+            // Searching for backend files is too slow for a hover, so just suggest `init`, which
+            // reports if it finds none.
             Some(NextStep::Import) if stack.backend.as_ref().is_some_and(|it| it.takes_files()) => {
                 NextStep::Init
             }
@@ -123,7 +130,8 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// `` `orders` in eu-west-1``. `None` if no part of a name is known.
+/// Formats the known names and region, as in `` `orders` in eu-west-1``. Returns `None` if no part
+/// of a name is known.
 fn format_names(known: &KnownParts) -> Option<String> {
     if known.names.is_empty() {
         return None;

@@ -1,4 +1,8 @@
-//! The hover for a name in the code: it finds the block or the value that the name stands for.
+//! Builds the hover for a name in the code, by working out what it refers to.
+//!
+//! A reference such as `aws_s3_bucket.logs.arn` shows the same hover as the resource's block. A
+//! module call lists its instances and the objects they manage. Variables, locals and outputs are
+//! handed off to the sibling modules `values` and `outputs`.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +21,8 @@ use crate::report::{BlockObjects, used_by_rows};
 use super::units::claiming_rows;
 use super::{Hover, HoverPrinter, stack_phrase};
 
-/// The objects of a module call are listed for at most this many module nodes, which need a plan.
+/// The maximum number of uses of the enclosing module for which a module call's objects are listed.
+/// Each one requires planning its stack.
 const MAX_NODES: usize = 16;
 
 impl HoverPrinter<'_> {
@@ -31,7 +36,8 @@ impl HoverPrinter<'_> {
         })
     }
 
-    /// The result of [`Self::name`] for a variable, a local or the name of an argument.
+    /// Like [`Self::name`], but limited to cases that don't require planning: variables, locals,
+    /// `each`, `count` and argument names.
     pub(super) fn plain_value(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
         let body = read_body(file);
         let block = file.block_at(offset)?;
@@ -42,7 +48,8 @@ impl HoverPrinter<'_> {
         let is_plain = match path.reference_names().as_deref() {
             _ if !path.expression.span.touches(offset) => true,
             Some([("var" | "local" | "each" | "count", _), names @ ..]) => {
-                // A further name can select an output of another stack.
+                // A longer reference such as `local.network.vpc_id` may select another stack's
+                // output.
                 let mut stacks = self.snapshot.stacks_of(file).into_iter();
                 names.len() == 1
                     || !stacks.any(|id| self.snapshot.stacks.lazy(id).has_state_readers())
@@ -70,7 +77,8 @@ impl HoverPrinter<'_> {
         })
     }
 
-    /// A reference to a resource, a module call or a dependency.
+    /// Builds the hover for a reference to a resource, data source, module call or Terragrunt
+    /// dependency.
     fn reference(&self, file: &ConfigFile, path: &SyntaxPath, offset: u32) -> Option<Hover> {
         if ArgumentKind::at(path) == ArgumentKind::Names {
             return None;
@@ -106,7 +114,7 @@ impl HoverPrinter<'_> {
         self.resource(&block.file, &block.block())
     }
 
-    /// The instances of a call, and the objects in them.
+    /// Describes a module call's instances and the objects they manage.
     fn module_call(&self, file: &ConfigFile, name: &str) -> Option<String> {
         let nodes = self.snapshot.nodes_of_file(file);
         self.snapshot
@@ -159,8 +167,9 @@ impl HoverPrinter<'_> {
         join_paragraphs([Some(lines.join("  \n")), objects])
     }
 
-    /// Lists `known`, the rows of a call or a unit that have an identity. The relations of all its objects
-    /// follow, as its lenses count them.
+    /// Describes the objects of a module call or Terragrunt unit. Lists `known`, the resource
+    /// instances that have an identity, and then the relationships of all `objects`, matching the
+    /// counts in the code lenses.
     pub(super) fn describe_objects(
         &self,
         known: &[RowRef],
@@ -176,7 +185,7 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// Joins paragraphs with empty lines. Returns `None` if there is no paragraph.
+/// Joins the paragraphs that are present with blank lines, or returns `None` if there are none.
 pub(super) fn join_paragraphs(
     paragraphs: impl IntoIterator<Item = Option<String>>,
 ) -> Option<String> {

@@ -1,4 +1,8 @@
-//! The hover for both ends of an output: its block, and the stacks that read it.
+//! Builds the hovers at both ends of an output that is shared between stacks.
+//!
+//! An `output` block shows its value and the stacks that read it. At the other end, a reference
+//! such as `data.terraform_remote_state.network.outputs.vpc_id`, or a Terragrunt `dependency`
+//! block, links to the upstream stack (the *owner*) and describes its outputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,11 +21,12 @@ use crate::report::{Markup, ResourceReport};
 use super::names::join_paragraphs;
 use super::{Hover, HoverPrinter, stack_phrase};
 
-/// In characters. A longer description is cut.
+/// The length, in characters, at which an output's description is truncated.
 const MAX_DESCRIPTION: usize = 300;
 
 impl HoverPrinter<'_> {
-    /// The value and the readers of an `output` block in `body`.
+    /// Describes an `output` block: which stacks read it, and its value. `body` is the body of the
+    /// file that contains the block.
     pub(super) fn output(
         &self,
         file: &ConfigFile,
@@ -44,14 +49,16 @@ impl HoverPrinter<'_> {
         join_paragraphs([readers, self.elsewhere(file, block), value])
     }
 
-    /// The name of an output of another stack, or the word `outputs` before it.
+    /// Builds the hover for a reference to another stack's output, if the cursor is on the output's
+    /// name or on the `outputs` before it.
     pub(super) fn output_read(
         &self,
         file: &ConfigFile,
         path: &SyntaxPath,
         offset: u32,
     ) -> Option<Hover> {
-        // The search plans all stacks that use the file, so it is not worth it for `var.NAME`.
+        // Finding output references requires planning every stack that uses the file, which isn't
+        // worth it for a short reference such as `var.NAME`.
         let names = path.reference_names().filter(|names| names.len() <= 2);
         if names.is_some() || !path.expression.span.touches(offset) {
             return None;
@@ -77,7 +84,8 @@ impl HoverPrinter<'_> {
         })
     }
 
-    /// The units that a `dependency` block leads to, with the outputs that are read from them.
+    /// Describes the Terragrunt units that a `dependency` block points to, and the outputs that are
+    /// read from them.
     pub(super) fn dependency(&self, file: &ConfigFile, label: &str) -> Option<String> {
         let mut owners: BTreeMap<StackId, BTreeSet<&str>> = BTreeMap::new();
         for (_, unit) in self.snapshot.units_reading(&file.path) {
@@ -115,7 +123,8 @@ impl HoverPrinter<'_> {
         (!owners.is_empty()).then(|| join_names(paragraphs, "\n\n"))
     }
 
-    /// The name, the description and the objects of an output. `suffix` follows the name.
+    /// Describes an output of stack `owner`: its name, its description and the resources it refers
+    /// to. `suffix` is inserted after the name.
     fn describe_output(&self, owner: StackId, name: &str, suffix: &str) -> String {
         let stack = self.snapshot.stacks.lazy(owner);
         let block = stack.module().and_then(|module| module.outputs.get(name));

@@ -1,4 +1,9 @@
-//! The lines of a hover that name related resources in other stacks.
+//! Words the hover lines that describe how a resource relates to those in other stacks.
+//!
+//! Another resource may manage the same object, use it, or be used by it. It may also *overlap*
+//! with the hovered one, by competing for a slot (such as a bucket's only policy), a list or a
+//! parent object. Each line says whether the relationship begins or ends with the next apply,
+//! except for overlaps, which explain the conflict instead.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +17,8 @@ use crate::report::markdown::{code, prose};
 use crate::report::{RelatedRow, RowRelation, group_by_phrase};
 
 impl HoverPrinter<'_> {
-    /// One line for each way in which other resources relate to the hovered rows `own`.
+    /// Describes the resources related to the hovered instances `own`, grouped into lines by the
+    /// kind of relationship.
     pub(super) fn describe_related(
         &self,
         own: &[RowRef],
@@ -29,7 +35,7 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// A sentence about `rows`, which all have the same relation and timing.
+    /// Builds one sentence about `rows`, which must all have the same relation and timing.
     fn describe_relation(&self, own: &[RowRef], rows: &[&RelatedRow]) -> String {
         let first = rows[0];
         let (phrase, links) = (first.phrase(), self.row_links(rows));
@@ -50,7 +56,7 @@ impl HoverPrinter<'_> {
         capitalize(&sentence)
     }
 
-    /// One line for each reason why `rows` overlap with the hovered rows.
+    /// Describes how `rows` conflict with the hovered instances `own`, with one line per reason.
     fn describe_conflicts(&self, own: &[RowRef], rows: &[&RelatedRow]) -> Vec<String> {
         let mut by_reason: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for related in rows {
@@ -115,7 +121,8 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// Says which attributes link two resources. Returns `None` unless one of them uses the other.
+/// Says which attributes link two resources, as in "through its `subnet_id`". Returns `None` unless
+/// one of the resources uses the other.
 pub(super) fn describe_attributes(related: &RelatedRow) -> Option<String> {
     match &related.attributes[..] {
         [] => return None,

@@ -1,4 +1,9 @@
-//! The hover text of resources with rows.
+//! Builds the main part of a resource's hover from its *rows*: the resource instances that are in
+//! the state or that the next apply will create.
+//!
+//! A single instance is described in full: its identity and where that came from, what the next
+//! apply changes, related resources in other stacks, and the state it was found in. Several
+//! instances, from `count`, `for_each` or a shared module, are shown as a shorter list.
 
 use std::collections::HashSet;
 
@@ -22,10 +27,11 @@ use crate::report::{
 
 use super::{HoverPrinter, stack_phrase};
 
-/// Why a resource has no identity if gantrycd has no rule for its type or provider.
+/// The reason shown when gantrycd has no identity rule for a resource's type or provider.
 pub(super) const NO_ID_RULE: &str = "this type has no usable ID";
 
 impl HoverPrinter<'_> {
+    /// Builds the full hover for a single resource instance.
     pub(super) fn row(&self, at: RowRef) -> String {
         let stack = self.snapshot.stack(at);
         let report = ResourceReport::new(self.snapshot, at);
@@ -69,7 +75,8 @@ impl HoverPrinter<'_> {
         lines.join("  \n")
     }
 
-    /// The identity in the state, or what its absence means for the comparison.
+    /// Describes a resource instance's identity in the state or, if it has none, whether it is
+    /// still compared with other stacks.
     fn describe_recorded(&self, report: &ResourceReport) -> String {
         let is_managed = self.snapshot.address(report.row).mode == Mode::Managed;
         let is_compared = is_managed && self.is_compared_by_arguments(Some(report.row));
@@ -77,7 +84,7 @@ impl HoverPrinter<'_> {
             IdentityStatus::NoIdentity(NoIdentity::UnsupportedProvider) if is_managed => {
                 NO_ID_RULE.to_owned()
             }
-            // The details only matter if they keep the resource from being compared.
+            // Omit the details, which only matter if they keep the resource from being compared.
             IdentityStatus::NoIdentity(
                 NoIdentity::UnanchoredArn(_)
                 | NoIdentity::UnanchoredId(_)
@@ -101,7 +108,8 @@ impl HoverPrinter<'_> {
         self.describe_comparison(Some(report.row), &reason) + "."
     }
 
-    /// Says whether a resource that has no identity for `reason` is still compared.
+    /// Says whether a resource without an identity is still compared by its arguments. `reason`
+    /// explains why it has no identity.
     pub(super) fn describe_comparison(&self, row: Option<RowRef>, reason: &str) -> String {
         if self.is_compared_by_arguments(row) {
             format!("compared with other stacks by its arguments, because {reason}")
@@ -166,7 +174,7 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// Where the id and the realm come from.
+    /// Explains where an identity's ID and realm come from.
     fn describe_identity_source(&self, at: RowRef, identity: &Identity) -> String {
         let address = self.snapshot.address(at);
         let scheme = TagScheme::for_type(&address.resource_type);
@@ -200,7 +208,8 @@ impl HoverPrinter<'_> {
         format!("{id}. Its realm is {}{source}.", code(realm))
     }
 
-    /// Where the configuration has the realm that a row got from its default tags.
+    /// Locates `realm` in the provider's default tags. Returns `None` if the configuration doesn't
+    /// set that same realm there.
     fn default_realm_location(&self, at: RowRef, realm: &Realm) -> Option<Location> {
         let config = self.snapshot.stack(at).row_config(at.row)?;
         let tag = &config.provider.default_tags.realm;
@@ -226,8 +235,8 @@ impl HoverPrinter<'_> {
         Some(format!("The {link} doesn't apply to this resource type"))
     }
 
-    /// Builds the lines for a data source that reads an object which no stack owns. Other rows get
-    /// none.
+    /// For a data source that reads an object no known stack manages, says so and lists objects
+    /// with the same ID in other realms. Returns no lines for other resource instances.
     fn missing_owner_lines(&self, report: &ResourceReport) -> Vec<String> {
         let mut lines = Vec::new();
         let status = report.planned.unwrap_or(report.recorded);
@@ -244,7 +253,7 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// Several rows. Neovim cannot draw a table.
+    /// Formats several resource instances as a bulleted list, because Neovim can't render a table.
     pub(super) fn list_rows(&self, rows: &[RowRef]) -> String {
         let has_one_stack = rows.iter().all(|row| row.stack == rows[0].stack);
         let names_claimants = are_instances(rows);
@@ -255,7 +264,8 @@ impl HoverPrinter<'_> {
                 name += &format!(" in {}", stack_phrase(row.stack.name()));
             }
             let mut lines = vec![name];
-            // A state that was not read may have the resource.
+            // Only say that the resource isn't in the state if that is certain. It may be in a
+            // state that wasn't read.
             if self.snapshot.knows_all_rows(row.stack)
                 || !matches!(report.recorded, IdentityStatus::NotInState)
             {
@@ -275,9 +285,9 @@ impl HoverPrinter<'_> {
         format!("- {}", join_names(items, "\n- "))
     }
 
-    /// Several rows, and then the rows that are related to any of them.
+    /// Lists several resource instances, followed by the resources related to them.
     pub(super) fn list(&self, rows: &[RowRef]) -> String {
-        // Only the first rows are shown, and a duplicate must be among them.
+        // The list is truncated, so put duplicates first to make sure that they are shown.
         let mut rows = rows.to_vec();
         rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
         let list = self.list_rows(&rows);
@@ -292,7 +302,8 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// Whether a stack has several of the rows. Each row then names the other managers of its object.
+/// Whether any stack contains more than one of `rows`. In that case, duplicates are listed under
+/// each instance instead of once at the end.
 fn are_instances(rows: &[RowRef]) -> bool {
     let mut stacks = HashSet::new();
     rows.iter().any(|row| !stacks.insert(row.stack))

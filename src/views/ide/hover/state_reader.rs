@@ -1,4 +1,8 @@
-//! The hover for a data source that reads the state of another stack.
+//! Builds the hover for a data source that reads another stack's state, such as
+//! `terraform_remote_state` or `tfe_outputs`.
+//!
+//! The hover links to the upstream stacks (the *owners* of that state). If no owner can be found,
+//! it explains why, since the dependency would otherwise go unchecked without the user noticing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,11 +16,13 @@ use crate::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
 
 use super::{HoverPrinter, stack_list};
 
-/// The block is evaluated again for at most this many of the module nodes that have it.
+/// The maximum number of uses of the enclosing module in which the block is reevaluated to explain
+/// a missing owner.
 const MAX_NODES: usize = 16;
 
 impl HoverPrinter<'_> {
-    /// Names the owners, and says for each stack why an instance has none.
+    /// Names the upstream stacks that a data source reads from, and explains why any of its
+    /// instances can't be linked to one.
     pub(super) fn state_reader(
         &self,
         file: &ConfigFile,
@@ -43,7 +49,8 @@ impl HoverPrinter<'_> {
         (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))
     }
 
-    /// The names of the stacks for each reason.
+    /// Finds the reasons why a data source can't be linked to an upstream stack, each with the
+    /// names of the stacks it applies to.
     fn missing_owners(
         &self,
         file: &ConfigFile,

@@ -1,4 +1,8 @@
-//! The hover text for the block that stands for some Terragrunt units: their objects and their readers.
+//! Builds the hover for a Terragrunt block that represents one or more units, such as a `terraform`
+//! or `unit` block.
+//!
+//! A unit's resources are usually declared in a module elsewhere, so this is where users can see
+//! which objects the unit manages and which other stacks depend on it.
 
 use gantrycd_base::text::{capitalize, count_noun, join_names};
 use gantrycd_claims::RowRef;
@@ -22,7 +26,7 @@ impl HoverPrinter<'_> {
                 .units_reading(&file.path)
                 .map(|it| it.0)
                 .collect::<Vec<_>>(),
-            // These have a hover of their own.
+            // `dependency` blocks have their own hover.
             "dependency" => return None,
             _ => self.snapshot.units_of_block(file, &block),
         };
@@ -44,7 +48,8 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// The rows that manage an object now, or after the next apply.
+/// Lists the managed resource instances in a stack that have an identity, either now or after the
+/// next apply.
 pub(super) fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
     let rows = stack.rows.unpack_all().iter_enumerated();
     let claiming = rows.filter(|(_, row)| row.recorded_claim().or(row.predicted_claim()).is_some());

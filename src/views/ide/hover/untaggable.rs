@@ -1,4 +1,8 @@
-//! The hover text of a gantrycd tag on a type that takes no tags.
+//! Builds the hover for a gantrycd identity or realm tag on a resource type that doesn't take a map
+//! of tags, such as `aws_autoscaling_group`.
+//!
+//! The hover says that the tag has no effect and cites the evidence. It gives no advice, because
+//! the editor shows the `untaggable-type` finding alongside it.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::StackId;
@@ -9,9 +13,9 @@ use crate::report::markdown::prose;
 
 use super::Hover;
 
-/// Explains that a tag has no effect on the type of its resource. Returns `None` if no tag is at
-/// the cursor, or if it may have an effect in one of the stacks. The editor shows the finding
-/// beside this text, and only that gives advice.
+/// Explains that the tag at the cursor has no effect on its resource type. Returns `None` if the
+/// cursor isn't on a gantrycd tag, if the resource has an ignore comment, or if the tag may have an
+/// effect in any of `stacks`.
 pub(super) fn hover(
     snapshot: &Snapshot,
     stacks: &[StackId],

@@ -1,4 +1,8 @@
-//! The hover for a variable, a local, an argument or `each`: its value in each stack.
+//! Builds the hover that shows the value of a variable, local, argument or `each` reference.
+//!
+//! A module can be used by several stacks with different inputs, so the expression is evaluated in
+//! each of them. This file decides which expression the cursor refers to, where to evaluate it and
+//! whether it is a secret that must stay hidden. `ValueReport` does the evaluation and formatting.
 
 use gantrycd_analysis::ModuleNodeRef;
 use gantrycd_base::files::file_name;
@@ -19,18 +23,19 @@ use crate::report::{Markup, ValueReport};
 use super::names::join_paragraphs;
 use super::{Hover, HoverPrinter};
 
-/// The expression that the cursor asks about.
+/// The expression whose value the hover shows.
 struct HoveredValue<'a> {
     path: SyntaxPath<'a>,
-    /// The reference, or the names of the argument and its keys.
+    /// The hover's title: the reference as written, or the argument's name followed by any nested
+    /// keys, as in `tags.team`.
     subject: String,
-    /// The text at the cursor.
+    /// The source range under the cursor that the hover applies to.
     span: Span,
 }
 
 impl HoverPrinter<'_> {
-    /// Builds the hover with the value of an argument or a reference. `path` is the innermost
-    /// expression at byte `offset`.
+    /// Builds the hover that shows the value of an argument or reference. `path` leads to the
+    /// innermost expression at byte `offset`.
     pub(super) fn value(&self, file: &ConfigFile, path: &SyntaxPath, offset: u32) -> Option<Hover> {
         let hovered = HoveredValue::at_name(path, offset)
             .or_else(|| HoveredValue::at_reference(file, path))?;
@@ -66,7 +71,8 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// The effective value of the variable `name` in each stack that may take values from `file`.
+    /// Describes the effective value of variable `name` in each stack that may take values from the
+    /// variable file `file`.
     fn input(&self, file: &ConfigFile, name: &str) -> Option<String> {
         let stacks = self.snapshot.stacks.iter_lazy().filter(|stack| {
             stack.module().is_some_and(|it| it.variables.contains(name))
@@ -116,7 +122,8 @@ impl HoverPrinter<'_> {
         path: &SyntaxPath,
     ) -> Option<String> {
         let nodes = self.nodes_using(file);
-        // An override file can replace a local.
+        // Evaluate the local by name instead of this expression, because an override file may
+        // replace it.
         if path.keywords() == ["locals"] && subject == format!("local.{}", path.attribute.name.text)
         {
             return self.print_values(&ValueReport::for_reference(self.snapshot, subject, &nodes));
@@ -156,7 +163,8 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// The argument or the nested block of another file that replaces this one in all stacks.
+    /// Locates the argument or nested block in another file that overrides the one at `path`.
+    /// Returns `None` unless it is overridden in every stack.
     fn find_override(&self, file: &ConfigFile, path: &SyntaxPath) -> Option<Location> {
         let name = &path.attribute.name.text;
         let locate = |argument: Argument| Location::new(&argument.file.path, argument.value.span);
@@ -182,7 +190,8 @@ impl HoverPrinter<'_> {
         replacements.collect::<Option<Vec<_>>>()?.pop()
     }
 
-    /// The mark of the output or of the called module's variable that gets the value of an argument.
+    /// Returns the sensitivity of whatever receives an argument's value: the enclosing output, or
+    /// the called module's variable.
     fn receiver_mark(&self, at: ModuleNodeRef, path: &SyntaxPath) -> Option<Marks> {
         let stack = self.snapshot.stacks.lazy(at.stack);
         let label = &path.blocks.first()?.labels.first()?.text;
@@ -197,7 +206,8 @@ impl HoverPrinter<'_> {
         receiver.map(MergedBlock::secret_mark)
     }
 
-    /// The nodes of all modules that have a file or a link to it, sorted.
+    /// Lists every use of a module that contains `file`, directly or through a symbolic link. The
+    /// result is sorted and deduplicated.
     fn nodes_using(&self, file: &ConfigFile) -> Vec<ModuleNodeRef> {
         let mut nodes: Vec<_> = self.snapshot.nodes_of_linked_file(file).copied().collect();
         nodes.sort_unstable();
@@ -212,7 +222,7 @@ impl HoverPrinter<'_> {
 }
 
 impl<'a> HoveredValue<'a> {
-    /// The value of the argument or of the key at byte `offset`.
+    /// If `offset` is on an argument's name or an object key, selects the value assigned to it.
     fn at_name(path: &SyntaxPath<'a>, offset: u32) -> Option<Self> {
         let (mut path, mut span) = (path.clone(), path.attribute.name.span);
         if !span.touches(offset) {
@@ -246,7 +256,8 @@ impl<'a> HoveredValue<'a> {
         })
     }
 
-    /// The reference at the cursor, up to the name that the cursor is on.
+    /// Selects the reference under the cursor, up to the hovered segment. For example, hovering
+    /// over `b` in `local.a.b.c` selects `local.a.b`.
     fn at_reference(file: &ConfigFile, path: &SyntaxPath<'a>) -> Option<Self> {
         let mut path = path.clone();
         if path.expression.children().is_empty() {
@@ -265,8 +276,8 @@ impl<'a> HoveredValue<'a> {
     }
 }
 
-/// Whether the code around an expression says that it is a secret: `sensitive(…)`, or the `value`
-/// beside `name = "DB_PASSWORD"`.
+/// Whether an expression's surroundings mark it as a secret: it is inside `sensitive(…)`, or is the
+/// `value` next to something like `name = "DB_PASSWORD"`.
 fn is_in_secret(path: &SyntaxPath) -> bool {
     let names_secret =
         |name: &Expression| name.literal().is_some_and(|(text, _)| holds_secret(text));
@@ -303,8 +314,9 @@ fn is_in_secret(path: &SyntaxPath) -> bool {
     })
 }
 
-/// The first names of the references in an expression. `None` if it depends on a `for` or a splat
-/// around it, so that it has no single value.
+/// Lists the root names of the references in an expression, such as `var` and `each`. Returns
+/// `None` if the expression depends on an enclosing `for` expression or splat, and so has no single
+/// value.
 fn list_outer_variables<'a>(path: &SyntaxPath<'a>) -> Option<Vec<&'a str>> {
     let own = path.expression.span;
     let argument = path.attribute.value.span;

@@ -78,11 +78,14 @@ pub(crate) const CHECK: Check = Check {
 const CONSEQUENCE: &str =
     "resources with this realm have no identity, so they aren't checked for duplicates";
 
-/// Whether gantrycd reads a realm tag.
+/// Whether a realm tag is used to determine an identity, which decides whether and how an invalid
+/// value is reported.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum RealmUse {
+    /// The tag is irrelevant, for example because the resource opts out or doesn't support tags.
     Unread,
-    /// An unknown value may opt out, or keep the tag out of the state.
+    /// The tag may be irrelevant, because an unknown value could opt the resource out or keep the
+    /// tag out of the state.
     Unknown,
     Read,
 }
@@ -116,7 +119,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         finding.address = configured.row.map(|row| stack.address(row).to_string());
         findings.report_for_resources(finding, 1);
     }
-    // Also report providers without resources.
+    // Check the providers' default tags separately, in case no resource uses them.
     for provider in &stack.provider_configs {
         let realm_use = || provider_realm_use(snapshot, stack, provider);
         let tag = &provider.default_tags.realm;
@@ -131,6 +134,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     literals::mark_overridable(snapshot, stack, findings);
 }
 
+/// Checks the values that a stack's realm tags could take but currently don't, such as the other
+/// branch of a conditional.
 fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindings) {
     let resources = stack
         .resource_configs
@@ -154,10 +159,11 @@ fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindin
             provider_realm_use(snapshot, stack, provider),
         )
     });
-    // Many resources share one map of tags.
+    // Many resources share the same tag map, so check each tag only once.
     let mut seen = HashSet::new();
     for (tag, scheme, realm_use) in own.chain(defaults) {
-        // `sensitive-declaration` reports a sensitive tag, without its text.
+        // Leave sensitive tags to `sensitive-declaration`, which reports them without revealing the
+        // value.
         let realm_use = match tag.value {
             ResolvedTagValue::Sensitive => RealmUse::Unread,
             _ => realm_use,
@@ -172,8 +178,9 @@ fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindin
     }
 }
 
-/// The finding for a malformed realm tag that gantrycd may read. Marks the tag as harmless if
-/// gantrycd does not read it.
+/// Returns a finding if a realm tag is malformed and may be used. If the tag is sensitive, or
+/// malformed but unused, marks it as harmless instead, which overrides a finding from the
+/// single-file check.
 fn check_tag(
     tag: &Tag,
     scheme: &TagScheme,
@@ -182,7 +189,7 @@ fn check_tag(
 ) -> Option<Finding> {
     let origin = tag.origin()?;
     if matches!(tag.value, ResolvedTagValue::Sensitive) {
-        // `sensitive-declaration` reports it.
+        // The `sensitive-declaration` check reports this case.
         findings.mark_harmless(origin.location.clone());
         return None;
     }
@@ -196,7 +203,8 @@ fn check_tag(
         finding.fix_data = FixData::PassedRealm;
     }
     if owning_directory(&origin.location.path).is_some() {
-        // A workflow passes the realm: show that line of the workflow, and the tag.
+        // The realm is written in a GitHub workflow or settings file, so also point to the workflow
+        // line that passes it in and to the tag that receives it.
         let mut steps = origin.references().map(|step| &step.location);
         if let Some(line) = steps.find(|location| is_workflow(&location.path)) {
             finding = finding.with_related("this workflow passes the realm", line.clone());
@@ -208,17 +216,18 @@ fn check_tag(
     Some(finding)
 }
 
-/// A realm that gantrycd refuses.
+/// An invalid realm, and what is wrong with it.
 struct MalformedRealm {
-    /// The realm, or a refused character of an unknown one.
+    /// The realm itself or, if it is only partly known, the first invalid character in its known
+    /// parts.
     text: String,
     title: String,
     error: RealmError,
 }
 
 impl MalformedRealm {
-    /// Finds the error in a realm. `realm` is `None` if the value is unknown, and then only its
-    /// known parts are checked.
+    /// Validates a realm and returns the problem, if any. Pass `None` for an unknown value, in
+    /// which case only its known parts are checked.
     fn find(scheme: &TagScheme, realm: Option<&str>, origin: &ValueOrigin) -> Option<Self> {
         let text = match realm {
             Some(realm) => realm.to_owned(),
@@ -234,7 +243,7 @@ impl MalformedRealm {
         let error = scheme.parse_realm(&text).err()?;
         let title = match realm {
             None => "The realm is malformed, whatever its unknown parts are".to_owned(),
-            // A computed realm does not appear literally in the text.
+            // The value is computed, so the user won't see it spelled out in the source.
             Some(_) if origin.is_computed => {
                 format!("The realm evaluates to {text:?}, which is malformed")
             }
@@ -244,7 +253,8 @@ impl MalformedRealm {
     }
 }
 
-/// The problem with the realm of a resource block, in the first stack that has one.
+/// Describes what is wrong with a resource block's realm, using the first stack in which it is
+/// malformed.
 pub fn describe_malformed_realm(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -265,7 +275,7 @@ pub fn describe_malformed_realm(
     })
 }
 
-/// Builds the finding for a malformed realm. Returns `None` if gantrycd does not read the realm.
+/// Builds the finding for a malformed realm, or returns `None` if the realm isn't used.
 fn finding(
     scheme: &TagScheme,
     MalformedRealm { text, title, error }: &MalformedRealm,
@@ -304,7 +314,8 @@ fn describe_valid_realms(scheme: &TagScheme) -> &'static str {
 fn resource_realm_use(snapshot: &Snapshot, stack: &Stack, configured: &ResourceConfig) -> RealmUse {
     let resource = stack.resource(configured.resource_id);
     let block = resource.base().block();
-    // Files that Terragrunt adds cannot make a realm valid.
+    // Look up the provider in the files that were read. Any files that Terragrunt adds can't make
+    // the realm valid.
     let module = stack.node_module(configured.resource_id.module_node);
     let provider = module.provider_of(resource);
     let source = provider.and_then(|it| module.provider_source_in_read_files(&it.name));
@@ -339,13 +350,15 @@ fn realm_use_by_tags(identity: &Tag, ignored: &IgnoredTags) -> RealmUse {
     }
 }
 
-/// The strictest spelling that the realm at a location must suit.
+/// Returns the strictest tag scheme that the realm at `location` has to satisfy. One value can feed
+/// several providers, and Google labels allow fewer characters than tags.
 fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static TagScheme> {
     let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
     let schemes =
         stacks.filter_map(|stack| realm_schemes(snapshot.stacks.plan(stack)).get(location));
     let strictest = schemes.copied().max_by_key(|it| it.has_strict_values);
-    // If no stack evaluates the realm, the keys in its block or variable decide.
+    // If no stack evaluates the realm, infer the scheme from the realm keys that appear in the
+    // enclosing block or top-level argument.
     strictest.or_else(|| {
         let file = snapshot.file(&location.path)?;
         let span = match file.block_at(location.span.start) {
@@ -366,13 +379,14 @@ fn realm_schemes(stack: &Stack) -> &HashMap<Location, &'static TagScheme> {
         let mut realms: Vec<_> = tag_keys::sections(stack)
             .filter_map(|(tags, scheme, _)| Some((tags.realm.origin()?.location.clone(), scheme)))
             .collect();
-        // The last entry for a location wins.
+        // Sort strict schemes last, because the last entry for a location wins.
         realms.sort_by_key(|(_, scheme)| scheme.has_strict_values);
         realms.into_iter().collect()
     })
 }
 
-/// Offers the most similar realm that is in use, and a valid realm made from the text.
+/// Offers up to two replacements: the most similar realm already in use, and a sanitized version of
+/// the value (or of the stack's name, if the value is empty).
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     if finding.fix_data == FixData::WithoutFix {
         return None;
@@ -387,7 +401,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
         source.text()[..range.start].ends_with('"') && source.text()[range.end..].starts_with('"');
     let is_yaml_word = file.yaml().is_some() && written.lines().count() == 1;
     let scheme = strictest_scheme(snapshot, location)?;
-    // A computed realm, or one in a heredoc, cannot be replaced as a whole.
+    // A computed realm or a heredoc can't simply be replaced with a new string.
     if !is_empty && (!(is_quoted || is_yaml_word) || written.contains(['$', '%', '\\'])) {
         return Some(
             templates::fix(snapshot, scheme, location)

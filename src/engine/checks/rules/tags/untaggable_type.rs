@@ -60,13 +60,15 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = snapshot.stacks.plan(stack_id);
-    // A block can have thousands of instances: check their rows once.
+    // A block can have thousands of instances, so work out only once per block whether they all
+    // lack an identity anyway.
     let mut refusals: FxHashMap<ResourceId, Option<NoIdentity>> = FxHashMap::default();
     for configured in &stack.resource_configs {
         let keys = configured
             .written_tags()
             .filter_map(|(key, tag)| Some((key, tag.key.as_ref()?)));
-        // Correcting the spelling wouldn't help here. A shared map may still be useful elsewhere.
+        // Report misspelled keys too, since correcting the spelling wouldn't help on this type.
+        // Skip keys defined outside the block, because a shared map may be useful elsewhere.
         let misspelled = configured
             .own_tags
             .unrecognized_keys
@@ -142,8 +144,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     fixes.flatten().collect()
 }
 
-/// Deletes an argument that Terraform refuses. Offers an ignore comment, unless all resources of
-/// the block lack an identity.
+/// Builds the fixes for a resource block: deleting the tags argument if Terraform would reject it,
+/// and adding an ignore comment unless none of the block's instances has an identity anyway.
 fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     let (_, resource_type, name) = block.resource()?;
     let rows = snapshot.rows_of(&block.file, block.id());
@@ -168,8 +170,8 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     Some([delete].into_iter().chain(ignore).collect())
 }
 
-/// Whether the type of a block has no tags in any stack. Stacks can have different versions of a
-/// provider.
+/// Whether a block's resource type lacks tags in every stack that uses the block. The stacks can
+/// differ because they may use different provider versions.
 fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> bool {
     let mut supports = snapshot.nodes_of_linked_file(&block.file).map(|at| {
         let module = &snapshot.module_node(*at).module;
@@ -184,7 +186,8 @@ fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> boo
     supports.all(|support| matches!(support, Some((TagSupport::None, _))))
 }
 
-/// Deletes an argument from `ignore_changes`, where Terraform refuses it too.
+/// Removes the argument `name` from a block's `ignore_changes`, where Terraform would also reject
+/// it.
 fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
     let source = block.file.source();
     let body = block.body();
@@ -209,7 +212,7 @@ fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
     })
 }
 
-/// Deletes an argument with the blank lines before it. `None` for JSON.
+/// Deletes an argument along with the whitespace before it. Returns `None` for JSON files.
 fn delete_argument(block: &BlockRef, name: &str) -> Option<Edit> {
     let source = block.file.syntax()?.source();
     let body = block.body();

@@ -1,4 +1,5 @@
-//! Finds malformed realms in the branches that the known values do not select.
+//! Finds malformed realms in branches that aren't currently selected. A realm is a tag value that
+//! distinguishes objects with the same ID, and only certain characters are allowed in it.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
@@ -6,7 +7,7 @@
 //! }
 //! ```
 //!
-//! A realm cannot contain a space, so this is a mistake also while `local` is false or unknown.
+//! A realm can't contain a space, so this is reported even while `var.local` is false or unknown.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::TagScheme;
@@ -20,13 +21,14 @@ use super::templates::find_module;
 use super::{MalformedRealm, RealmUse, finding};
 use crate::model::{Finding, FixData, StackFindings};
 
-/// The parts that can become the value of an expression. Without a choice, it is the expression
-/// itself.
+/// Lists the alternatives that an expression can evaluate to: both branches of a conditional, or a
+/// `coalesce`, `try` or `lookup` call and its fallback. Any other expression is its own only
+/// branch.
 pub(super) fn list_branches(expression: &Expression) -> Vec<&Expression> {
     let parts = match &expression.kind {
         ExpressionKind::Parenthesis(inner) => return list_branches(inner),
         ExpressionKind::Conditional(parts) => &parts[1..],
-        // JSON has each expression in a template.
+        // In JSON syntax, expressions are wrapped in a template, as in `"${…}"`.
         ExpressionKind::Template(template) => match &template.parts[..] {
             [TemplatePart::Interpolation(inner)] => return list_branches(inner),
             _ => return vec![expression],
@@ -42,7 +44,7 @@ pub(super) fn list_branches(expression: &Expression) -> Vec<&Expression> {
     parts.iter().flat_map(list_branches).collect()
 }
 
-/// The finding for a branch that is a quoted text.
+/// Returns a finding if `branch` is a string that isn't a valid realm.
 pub(super) fn check_branch(
     file: &ConfigFile,
     scheme: &TagScheme,
@@ -52,7 +54,7 @@ pub(super) fn check_branch(
         return None;
     }
     let value = constant(branch, &file.path);
-    // An empty text often stands for "no realm", and another condition then leaves the tag out.
+    // An empty string often means "no realm", with another condition omitting the tag in that case.
     if value.as_text() == Some("") {
         return None;
     }
@@ -64,7 +66,8 @@ pub(super) fn check_branch(
     finding(scheme, &realm, origin, RealmUse::Unknown)
 }
 
-/// Reports the other branches of a tag that a stack has evaluated.
+/// Reports malformed realms in a tag's branches, except for the branch that the stack evaluated,
+/// which the caller handles.
 pub(super) fn check_tag(
     snapshot: &Snapshot,
     tag: &Tag,
@@ -86,7 +89,7 @@ fn find_in_tag(snapshot: &Snapshot, tag: &Tag, scheme: &TagScheme) -> Option<Vec
     let key = tag.key.as_ref()?;
     let origin = tag.origin().map(|origin| &origin.location);
     let file = snapshot.file(&key.path)?;
-    // A key can also be the value of another entry.
+    // The same span can also be the value of another entry, so make sure that it is the key.
     let found = file
         .entry_at(key.span)
         .filter(|found| found.entry().key.span() == key.span)?;
@@ -94,7 +97,8 @@ fn find_in_tag(snapshot: &Snapshot, tag: &Tag, scheme: &TagScheme) -> Option<Vec
     match branches[..] {
         [only] if only.literal().is_some() => None,
         [only] => {
-            // A choice with an unknown condition has no origin.
+            // A conditional with an unknown condition has no origin, so follow the reference to its
+            // local value instead.
             let origin = origin
                 .cloned()
                 .or_else(|| locate_local(snapshot, file, only))?;
@@ -109,7 +113,8 @@ fn find_in_tag(snapshot: &Snapshot, tag: &Tag, scheme: &TagScheme) -> Option<Vec
     }
 }
 
-/// The value of the local that an expression refers to.
+/// Locates the definition of the local value that `expression` refers to, if it has the form
+/// `local.NAME`.
 fn locate_local(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -125,7 +130,8 @@ fn locate_local(
     Some(Location::new(&local.file.path, local.value.span))
 }
 
-/// Checks the choice in a local or an input that passes its value on to the tag.
+/// Checks the branches of the expression that a tag's value originates from, such as a local value
+/// or a module input.
 fn find_at_origin(
     snapshot: &Snapshot,
     origin: &Location,
@@ -145,7 +151,8 @@ fn find_at_origin(
     let findings = branches
         .into_iter()
         .filter_map(|branch| check_branch(file, scheme, branch));
-    // The text may also be a name, and no plan shows the harm of changing this branch.
+    // Don't offer a fix. The string may also be used as a name, and no plan would reveal the impact
+    // of changing an unselected branch.
     Some(
         findings
             .map(|finding| Finding {

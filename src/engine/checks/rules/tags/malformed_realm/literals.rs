@@ -1,6 +1,8 @@
-//! Finds malformed realms in one file alone, for tags that no stack evaluates: those of an unused
-//! module, of a resource with `count = 0`, of a file for `-var-file`, or for a module that is not
-//! installed.
+//! Finds malformed realms by looking at a single file. A realm is a tag value that distinguishes
+//! objects with the same ID, and only certain characters are allowed in it.
+//!
+//! This catches tags that no stack evaluates: those in an unused module, on a resource with
+//! `count = 0`, in a file meant for `-var-file`, or passed to a module that isn't installed.
 //!
 //! ```hcl
 //! module "queue" {
@@ -9,7 +11,8 @@
 //! }
 //! ```
 //!
-//! No known resource gets these tags, but the text alone shows the `/`, which no realm may have.
+//! No known resource receives these tags, but the source alone shows that the realm contains an
+//! invalid `/`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
@@ -25,7 +28,8 @@ use super::branches::{check_branch, list_branches};
 use super::{MalformedRealm, RealmUse, finding};
 use crate::model::{Finding, StackFindings};
 
-/// Checks each call of `merge`, and each argument or key whose name ends in `tags` or `labels`.
+/// Checks the realms in a file's likely tag maps: `merge` calls, and arguments or keys whose names
+/// end in `tags` or `labels`.
 pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let mut findings = Vec::new();
     if !file.mentions_gantrycd() {
@@ -38,7 +42,7 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
         if has_root_variables(snapshot, file) {
             check_body(file, scheme, &file.top_level(), &mut findings);
         }
-        // Other text in a Terragrunt file counts only if it reaches a unit.
+        // Blocks in a Terragrunt file only matter if their values reach a unit.
         if snapshot.is_terragrunt_file(&file.path) {
             continue;
         }
@@ -53,12 +57,15 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
     findings
 }
 
-/// Whether the arguments outside of blocks set variables, and no known file overrides them.
+/// Whether a file's top-level arguments set variables that may go unevaluated. This applies to a
+/// variable file that no stack is known to load, and to a Terragrunt unit that can't be fully
+/// evaluated.
 fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     let path = &*file.path;
     let name = file_name(&file.path);
     if is_variables_file(name) {
-        // A stack evaluates the files that it certainly reads, in their order.
+        // Skip files that a stack is known to load. The stack evaluates those itself, in order of
+        // precedence.
         let is_automatic =
             is_loaded_automatically(path) && !snapshot.nodes_of_file(file).is_empty();
         return !is_automatic && snapshot.stacks_passed(path).next().is_none();
@@ -68,12 +75,12 @@ fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
         .any(|(_, unit)| *unit.location.path == *path && unit.gap.is_some())
 }
 
-/// Marks the realms of modules with override files as harmless. There, one file alone does not
-/// tell which code counts.
+/// Cancels the single-file findings in modules that contain override files, where one file alone
+/// doesn't show which code takes effect.
 pub(super) fn mark_overridable(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindings) {
     for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
         let files = &node.module.files;
-        // override files are last
+        // Override files are sorted last.
         if files
             .last()
             .is_some_and(|file| is_override(file_name(&file.path)))
@@ -85,8 +92,8 @@ pub(super) fn mark_overridable(snapshot: &Snapshot, stack: &Stack, findings: &mu
     }
 }
 
-/// Whether the tags in a block may end up on a resource. The tags of a data source are only a
-/// filter, and the default of a variable can be replaced.
+/// Whether the tags in a block may end up on a resource. Data sources are excluded because their
+/// tags are only filters, and variables because their defaults can be overridden.
 fn may_set_tags(snapshot: &Snapshot, block: &BlockHeader) -> bool {
     match (block.keyword, block.labels.first()) {
         ("resource" | "provider", Some(label)) => {
@@ -109,7 +116,7 @@ fn check_body(file: &ConfigFile, scheme: &TagScheme, body: &Body, findings: &mut
     }
 }
 
-/// Finds the maps whose names show that they are tags, also inside of objects and lists.
+/// Collects the values whose names suggest a tag map, including those nested in objects and lists.
 fn find_tags<'a>(
     scheme: &TagScheme,
     name: &str,
@@ -128,7 +135,7 @@ fn find_tags<'a>(
     }
 }
 
-/// Finds the calls of `merge`, except those whose result is merged again.
+/// Collects `merge` calls, except those that are direct arguments of another `merge`.
 fn find_merges<'a>(expression: &'a Expression, is_merged: bool, calls: &mut Vec<&'a Expression>) {
     let is_merge = expression.call_of("merge").is_some();
     if is_merge && !is_merged {
@@ -150,7 +157,7 @@ fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Vec<Fin
             continue;
         }
         findings.extend(check_value(scheme, &value));
-        // If a key occurs twice, the last entry counts.
+        // If a key occurs twice, the last entry wins.
         let realm = branch.entries().iter().rfind(|entry| {
             entry
                 .key
@@ -167,7 +174,8 @@ fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Vec<Fin
             .flat_map(|call| call.arguments.iter().rev())
         {
             findings.extend(check_map(file, scheme, part));
-            // This part may always replace the realm of those before it.
+            // Later arguments of `merge` win. Unless one of this argument's branches is known to
+            // lack a realm, the earlier arguments may never take effect.
             if !list_branches(part)
                 .iter()
                 .any(|map| lacks_realm(scheme, &constant(map, &file.path)))

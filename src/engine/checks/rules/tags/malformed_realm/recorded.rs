@@ -1,11 +1,13 @@
-//! Reports a malformed realm that only the state reveals.
+//! Reports a malformed realm that is only visible in the state. A realm is a tag value that
+//! distinguishes objects with the same ID, and only certain characters are allowed in it.
 //!
 //! ```hcl
 //! # Applied with TF_VAR_realm=feature/login
 //! tags = { "gantrycd:resource-identity-realm" = var.realm }
 //! ```
 //!
-//! The configuration looks fine, but the resource has no identity and drops out of every comparison.
+//! The configuration looks fine, but the invalid `/` leaves the resource without an identity, so it
+//! isn't checked for duplicates.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::{Declaration, NoIdentity};
@@ -14,13 +16,14 @@ use gantrycd_plan::{IdentityAfter, PlanReason, ResolvedTagValue, ResourceConfig,
 use super::{CHECK, CONSEQUENCE, describe_valid_realms};
 use crate::model::{Finding, FixData, Severity};
 
-/// Reports the realm recorded for a resource, unless the next apply certainly replaces it.
+/// Reports a malformed realm in a resource's state, provided that the configured value is unknown
+/// or relies on variable defaults, so that the next apply may not correct it.
 pub(super) fn check(
     snapshot: &Snapshot,
     stack: &Stack,
     configured: &ResourceConfig,
 ) -> Option<Finding> {
-    // The outline avoids unpacking every state a second time.
+    // Ask the stack's outline first, to avoid unpacking every state a second time.
     if !snapshot.stacks.lazy(stack.id).outline.has_malformed_realms {
         return None;
     }
@@ -36,7 +39,8 @@ pub(super) fn check(
         return None;
     }
     let tag = configured.realm_tag();
-    // An error must not block the very change that fixes the realm.
+    // Only emit a note if the configuration may already correct the realm, so that an error doesn't
+    // block the fix itself.
     let severity = match tag.value {
         ResolvedTagValue::Unknown(_) if calls_function(snapshot, tag) => Severity::Information,
         ResolvedTagValue::Unknown(_) => CHECK.severity,
@@ -69,7 +73,8 @@ pub(super) fn check(
     Some(finding)
 }
 
-/// Whether an unknown value passes through a function such as `replace`, which may make it valid.
+/// Whether a tag's expression appears to call a function such as `replace`, which could make an
+/// unknown value valid. Any opening parenthesis is taken for a call.
 fn calls_function(snapshot: &Snapshot, tag: &Tag) -> bool {
     tag.origin().is_some_and(|origin| {
         let source = snapshot.source(&origin.location.path);

@@ -1,4 +1,6 @@
-//! Corrects the written parts of a computed realm.
+//! Builds the quick fix for a malformed realm that is computed by a template or function call. A
+//! realm is a tag value that distinguishes objects with the same ID, and only certain characters
+//! are allowed in it.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
@@ -6,7 +8,8 @@
 //! }
 //! ```
 //!
-//! This realm is malformed for each value of `who`, and the fix replaces only the `/`.
+//! This realm is malformed whatever the value of `var.who`, so the fix replaces just the `/` with
+//! `-`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
@@ -18,14 +21,16 @@ use gantrycd_language::syntax::{Call, Expression, ExpressionKind, TemplatePart, 
 use crate::fixes::realm_fix::{computed_realm_fix, realm_tags};
 use crate::model::{Edit, Fix};
 
-/// A character that each value of an expression has, but no realm.
+/// A character that isn't allowed in a realm, but appears in every value that an expression can
+/// produce.
 struct RefusedCharacter {
     character: char,
-    /// `None` if it is written as an escape, or in a heredoc.
+    /// Where the character is written. `None` if it can't be edited in place, as in a heredoc or a
+    /// string with escape sequences.
     location: Option<Location>,
 }
 
-/// The refused characters of the expression at a location.
+/// Finds the invalid characters in the literal parts of the expression at `location`.
 fn find_refused(
     snapshot: &Snapshot,
     scheme: &TagScheme,
@@ -51,7 +56,7 @@ pub(super) fn is_refused(scheme: &TagScheme, character: char) -> bool {
 
 struct Search<'a> {
     scheme: &'a TagScheme,
-    /// Whether the search is in the argument of `lower`.
+    /// Whether the search is inside a call to `lower`, where uppercase letters are harmless.
     is_lowercased: bool,
     found: Vec<RefusedCharacter>,
 }
@@ -99,7 +104,7 @@ impl Search<'_> {
         }
     }
 
-    /// Adds the texts between verbs such as `%s` and `%03d`.
+    /// Searches the literal text of a format string, skipping verbs such as `%s` and `%03d`.
     fn visit_format(&mut self, file: &ConfigFile, format: &Expression) {
         let Some((text, span)) = format.literal() else {
             return;
@@ -142,8 +147,9 @@ impl Search<'_> {
     }
 }
 
-/// Corrects the refused characters of an expression. If some come from elsewhere, the tag replaces
-/// them.
+/// Builds a fix for the computed realm at `location`. Invalid characters are corrected in place
+/// where possible. If some come from elsewhere, such as a variable, the fix wraps the tag's value
+/// in `replace` instead.
 pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) -> Option<Fix> {
     let refused = find_refused(snapshot, scheme, location);
     let tags = realm_tags(snapshot, &location.path);
@@ -158,7 +164,7 @@ pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) 
             continue;
         };
         let corrected: String = realm.chars().map(|it| correct(scheme, it)).collect();
-        // No other character helps if the realm is empty or too long.
+        // Replacing characters doesn't help if the realm is empty or too long.
         scheme.parse_realm(&corrected).ok()?;
         is_explained &= realm.chars().filter(|it| is_refused(scheme, *it)).count() == refused.len();
     }
@@ -179,9 +185,9 @@ fn correct(scheme: &TagScheme, character: char) -> char {
         .unwrap_or('-')
 }
 
-/// The module that has the locals of a file.
+/// Returns the module in which a file's `local.*` references are resolved.
 pub(super) fn find_module<'a>(snapshot: &'a Snapshot, file: &ConfigFile) -> Option<&'a Module> {
-    // The locals of Terragrunt are not those of the module beside it.
+    // A Terragrunt file has its own locals, separate from the module in the same directory.
     if snapshot.is_terragrunt_file(&file.path) {
         return None;
     }
