@@ -8,7 +8,7 @@ use std::iter::zip;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_checks::{Finding, Severity};
 use gantrycd_claims::{Harm, all_links};
-use gantrycd_identity::replacement::{Trait, ValueDigest};
+use gantrycd_identity::replacement::{ArgumentTrait, ValueDigest};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::state::OutputShape;
 use gantrycd_plan::assumed::applied_configuration;
@@ -334,7 +334,7 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
             let is_known =
                 !own.contains(&ValueDigest::Unknown) && !recorded.contains(&ValueDigest::Unknown);
             // The state of a value of any type also has the names of its types.
-            let is_complete = argument.has(Trait::Dynamic) || covers(&own, &recorded);
+            let is_complete = argument.has(ArgumentTrait::Dynamic) || covers(&own, &recorded);
             if is_known && !(covers(&recorded, &own) && is_complete) {
                 wrong.push(format!(
                     "{address}.{} is {recorded:?}, not {own:?}",

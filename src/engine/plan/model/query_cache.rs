@@ -47,6 +47,6 @@ impl QueryCache {
 
 impl fmt::Debug for QueryCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Answers").finish_non_exhaustive()
+        f.debug_struct("QueryCache").finish_non_exhaustive()
     }
 }

@@ -1,8 +1,8 @@
-use gantrycd_plan::Answers;
+use gantrycd_plan::QueryCache;
 
 #[test]
 fn each_type_is_computed_once_and_may_need_another() {
-    let query_cache = Answers::default();
+    let query_cache = QueryCache::default();
     assert_eq!(query_cache.get::<u32>(), None);
     let outer = query_cache.get_or_init(|| query_cache.get_or_init(|| 7_u32).to_string());
     assert_eq!(outer, "7");
