@@ -93,9 +93,9 @@ pub fn bare_resource(
         let _ = write!(
             block,
             "\n  {long} = jsonencode({{\n    Version = \"2012-10-17\"\n    Statement = [{{\n      \
-             Action   = [\"sts:AssumeRole\"]\n      Effect   = \"Allow\"\n      \
-             Resource = [\"arn:aws:s3:::{name}/*\", \"arn:aws:kms:${{var.region}}:${{local.account_id}}:key/*\"]\n    \
-             }}]\n  }})\n"
+             Action   = [\"sts:AssumeRole\"]\n      Effect   = \"Allow\"\n      Resource = \
+             [\"arn:aws:s3:::{name}/*\", \
+             \"arn:aws:kms:${{var.region}}:${{local.account_id}}:key/*\"]\n    }}]\n  }})\n"
         );
     }
     if !kind.list.is_empty() {
@@ -120,8 +120,9 @@ pub fn call(stack: &Stack, label: &str, module: &str, name: &str, repeat: Repeat
     let name = repeat.name(&stack.template(name));
     let tags = own_tags(&name, Declares::Nothing);
     format!(
-        "module \"{label}\" {{\n{repeated}  source = \"../../../{modules}/{module}\"\n\n  \
-         name = \"{name}\"\n  tags = {tags}\n\n  region     = var.region\n  account_id = local.account_id\n}}\n\n"
+        "module \"{label}\" {{\n{repeated}  source = \"../../../{modules}/{module}\"\n\n  name = \
+         \"{name}\"\n  tags = {tags}\n\n  region     = var.region\n  account_id = \
+         local.account_id\n}}\n\n"
     )
 }
 
@@ -141,15 +142,16 @@ pub fn filler(random: &mut Random, number: usize, room: usize) -> String {
             random.hex(14)
         ),
         _ => format!(
-            "data \"aws_iam_policy_document\" \"at_{number}\" {{\n  statement {{\n    \
-             sid       = \"Read{number}\"\n    actions   = [\"s3:GetObject\", \"s3:ListBucket\"]\n    \
+            "data \"aws_iam_policy_document\" \"at_{number}\" {{\n  statement {{\n    sid       = \
+             \"Read{number}\"\n    actions   = [\"s3:GetObject\", \"s3:ListBucket\"]\n    \
              resources = [\"arn:aws:s3:::${{local.team}}-{number}/*\"]\n  }}\n}}\n\n"
         ),
     }
 }
 
-pub const VERSIONS: &str = "terraform {\n  required_version = \">= 1.9\"\n\n  required_providers {\n    \
-    aws = {\n      source  = \"hashicorp/aws\"\n      version = \"~> 6.0\"\n    }\n  }\n}\n";
+pub const VERSIONS: &str = "terraform {\n  required_version = \">= 1.9\"\n\n  required_providers \
+                            {\n    aws = {\n      source  = \"hashicorp/aws\"\n      version = \
+                            \"~> 6.0\"\n    }\n  }\n}\n";
 
 pub fn providers(stack: &Stack) -> String {
     let endpoints = match stack.realm {
@@ -168,11 +170,11 @@ pub fn locals(stack: &Stack) -> String {
     });
     format!(
         "locals {{\n  name       = \"{}\"\n  account_id = \"{}\"\n  team       = \"{}\"\n\n  \
-         labels = merge(var.extra_tags, {{\n    Owner = local.team\n  }})\n\n  \
-         default_tags = {{\n    Environment = var.environment\n    Team        = local.team\n{realm}  }}\n}}\n\n\
-         variable \"region\" {{\n  type    = string\n  default = \"eu-west-1\"\n}}\n\n\
-         variable \"environment\" {{\n  type    = string\n  default = \"{}\"\n}}\n\n\
-         variable \"extra_tags\" {{\n  type    = map(string)\n  default = {{}}\n}}\n",
+         labels = merge(var.extra_tags, {{\n    Owner = local.team\n  }})\n\n  default_tags = \
+         {{\n    Environment = var.environment\n    Team        = local.team\n{realm}  }}\n}}\n\n\
+         variable \"region\" {{\n  type    = string\n  default = \"eu-west-1\"\n}}\n\nvariable \
+         \"environment\" {{\n  type    = string\n  default = \"{}\"\n}}\n\nvariable \"extra_tags\" \
+         {{\n  type    = map(string)\n  default = {{}}\n}}\n",
         stack.prefix,
         stack.account,
         stack.team,

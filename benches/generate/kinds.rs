@@ -58,8 +58,9 @@ pub const KINDS: [Kind; 24] = [
     kind("aws_sns_topic", "arn:aws:sns:eu-west-1:{account}:{name}", true, None),
 ];
 const BUCKET_NAME: &[(&str, &str)] = &[("bucket", "{name}")];
-const INGRESS: &str = "ingress {\n    protocol    = \"tcp\"\n    from_port   = 443\n    to_port     = 443\n    \
-    cidr_blocks = [\"10.0.0.0/16\", \"10.1.0.0/16\"]\n  }";
+const INGRESS: &str = "ingress {\n    protocol    = \"tcp\"\n    from_port   = 443\n    \
+                       to_port     = 443\n    cidr_blocks = [\"10.0.0.0/16\", \"10.1.0.0/16\"]\n  \
+                       }";
 const ROUTE: &str = "route {\n    cidr_block = \"0.0.0.0/0\"\n    gateway_id = \"local\"\n  }";
 pub const BUCKET: &Kind = &KINDS[2];
 pub const ROLE: &Kind = &KINDS[0];
@@ -111,15 +112,18 @@ impl Kind {
 }
 
 /// Names of other attributes. Only the names and their number are realistic.
-const ATTRIBUTES: &str = "acceleration_status access_logs allocated_storage auto_minor_version_upgrade \
-    availability_zones backup_window bucket_prefix ca_cert_identifier capacity_rebalance cors_rule \
-    create_date default_cooldown delay_seconds deletion_protection description ebs_optimized \
-    enable_http2 enabled_metrics expected_bucket_owner fifo_queue force_destroy \
-    health_check_grace_period hosted_zone_id idle_timeout instance_market_options ip_address_type \
-    kms_master_key_id lifecycle_rule load_balancers logging max_size metadata_options \
-    mixed_instances_policy name_prefix network_interfaces object_lock_enabled owner_id path \
-    permissions_boundary placement_group receive_wait_time_seconds region revoke_rules_on_delete \
-    service_linked_role_arn skip_destroy timeouts vpc_id website_endpoint";
+const ATTRIBUTES: &str = "acceleration_status access_logs allocated_storage \
+                          auto_minor_version_upgrade availability_zones backup_window \
+                          bucket_prefix ca_cert_identifier capacity_rebalance cors_rule \
+                          create_date default_cooldown delay_seconds deletion_protection \
+                          description ebs_optimized enable_http2 enabled_metrics \
+                          expected_bucket_owner fifo_queue force_destroy health_check_grace_period \
+                          hosted_zone_id idle_timeout instance_market_options ip_address_type \
+                          kms_master_key_id lifecycle_rule load_balancers logging max_size \
+                          metadata_options mixed_instances_policy name_prefix network_interfaces \
+                          object_lock_enabled owner_id path permissions_boundary placement_group \
+                          receive_wait_time_seconds region revoke_rules_on_delete \
+                          service_linked_role_arn skip_destroy timeouts vpc_id website_endpoint";
 
 pub fn attributes() -> impl Iterator<Item = &'static str> {
     ATTRIBUTES.split_ascii_whitespace()

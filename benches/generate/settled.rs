@@ -27,8 +27,8 @@ pub fn calls_module(stack: usize) -> bool {
 
 pub(super) fn write_module(root: &Path) -> io::Result<()> {
     fs::create_dir_all(root.join(MODULE).with_file_name(""))?;
-    let text = "variable \"name\" {}\n\nresource \"aws_sns_topic\" \"this\" {\n  name = \"${var.name}-alerts\"\n  \
-                tags = { Module = \"shared\" }\n}\n";
+    let text = "variable \"name\" {}\n\nresource \"aws_sns_topic\" \"this\" {\n  name = \
+                \"${var.name}-alerts\"\n  tags = { Module = \"shared\" }\n}\n";
     fs::write(root.join(MODULE), text)
 }
 
@@ -57,7 +57,9 @@ impl Writer {
         if is_emulator(index) {
             return;
         }
-        let mut text = "resource \"aws_sns_topic\" \"own\" {\n  name         = \"${local.name}-own\"\n  display_name = \"Before\"\n}\n\n".to_owned();
+        let mut text = "resource \"aws_sns_topic\" \"own\" {\n  name         = \
+                        \"${local.name}-own\"\n  display_name = \"Before\"\n}\n\n"
+            .to_owned();
         self.row(managed("aws_sns_topic", "own", topic(&self.stack, "own")));
         if OWNERS.contains(&index) {
             text += &self.offers();
@@ -74,7 +76,8 @@ impl Writer {
             text += &self.reads(&owner);
         }
         if calls_module(index) {
-            text += "module \"alerts\" {\n  source = \"../../../modules/alerts\"\n  name   = local.name\n}\n\n";
+            text += "module \"alerts\" {\n  source = \"../../../modules/alerts\"\n  name   = \
+                     local.name\n}\n\n";
             let mut row = managed("aws_sns_topic", "this", topic(&self.stack, "alerts"));
             row.module = Some("module.alerts".into());
             self.row(row);
@@ -98,8 +101,9 @@ impl Writer {
             json!({ "value": "80,443", "type": "string" }),
         );
         TOPIC.to_owned()
-            + "resource \"aws_ssm_parameter\" \"zones\" {\n  name  = \"/${local.name}/zones\"\n  type  = \"String\"\n  \
-               value = \"a,b\"\n}\n\noutput \"ports\" {\n  value = \"80,443\"\n}\n\n"
+            + "resource \"aws_ssm_parameter\" \"zones\" {\n  name  = \"/${local.name}/zones\"\n  \
+               type  = \"String\"\n  value = \"a,b\"\n}\n\noutput \"ports\" {\n  value = \
+               \"80,443\"\n}\n\n"
     }
 
     fn reads(&mut self, owner: &Stack) -> String {
@@ -117,8 +121,9 @@ impl Writer {
             let directory = Stack::new(number).directory;
             text += &format!(
                 "data \"terraform_remote_state\" \"s{number}\" {{\n  backend = \"local\"\n  \
-                 config  = {{ path = \"../../../{directory}/terraform.tfstate\" }}\n}}\n\n\
-                 locals {{\n  port_{number} = split(\",\", data.terraform_remote_state.s{number}.outputs.ports)[1]\n}}\n\n"
+                 config  = {{ path = \"../../../{directory}/terraform.tfstate\" }}\n}}\n\nlocals \
+                 {{\n  port_{number} = split(\",\", \
+                 data.terraform_remote_state.s{number}.outputs.ports)[1]\n}}\n\n"
             );
         }
         text

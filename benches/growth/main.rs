@@ -82,7 +82,8 @@ fn main() -> io::Result<ExitCode> {
         if is_met { "" } else { "  MISSED" }
     };
     println!(
-        "{} and {} times each; the ratios must be at most {MAX_RATIO}, or {MAX_RATIO_WITH_SHARED_FILE} with one YAML file",
+        "{} and {} times each; the ratios must be at most {MAX_RATIO}, or \
+         {MAX_RATIO_WITH_SHARED_FILE} with one YAML file",
         options.size,
         10 * options.size
     );

@@ -86,7 +86,8 @@ pub fn read_and_publish_at_once(database: &Database) {
         format!("{own}|{own}|{own_rows}\n{shared}|{shared}|{CLAIMS_PER_STACK}")
     );
     println!(
-        "{READERS} readers and {PUBLISHERS} publishers: {look_ups} look-ups and {} publications in {:.0?}, no row lost",
+        "{READERS} readers and {PUBLISHERS} publishers: {look_ups} look-ups and {} publications in \
+         {:.0?}, no row lost",
         2 * ROUNDS * PUBLISHERS,
         start.elapsed()
     );

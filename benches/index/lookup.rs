@@ -108,7 +108,8 @@ pub fn compare_with_psql(database: &Database) -> bool {
     let (own, other) = (median(&mut ours), median(&mut theirs));
     let ratio = own.div_duration_f64(other);
     println!(
-        "{KEYS} keys in {} round trip: median {own:.0?}, slowest {:.0?}; psql {other:.0?}; ratio {ratio:.2}",
+        "{KEYS} keys in {} round trip: median {own:.0?}, slowest {:.0?}; psql {other:.0?}; ratio \
+         {ratio:.2}",
         proxy.round_trips(),
         ours[RUNS - 1],
     );

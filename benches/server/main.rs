@@ -71,8 +71,8 @@ fn main() -> std::io::Result<()> {
 const SHARED_MODULE: &str = "modules/v0/queue/main.tf";
 
 /// A block whose diagnostics change with each letter at `|`.
-const BLOCK: &str = "\n\nresource \"aws_sqs_queue\" \"typed\" {\n  name = \"typed\"\n\n  tags = {\n    \
-    \"gantrycd:resource-identity-realm\" = \"a b|\"\n  }\n}\n";
+const BLOCK: &str = "\n\nresource \"aws_sqs_queue\" \"typed\" {\n  name = \"typed\"\n\n  tags = \
+                     {\n    \"gantrycd:resource-identity-realm\" = \"a b|\"\n  }\n}\n";
 
 /// A block that has a syntax error until a bracket is typed at `|`.
 const OPEN_LIST: &str = "\nlocals {\n  peer = [1,|\n}\n";

@@ -70,7 +70,8 @@ fn with_readers<T>(
     };
     let backend = |key: &str| {
         format!(
-            "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{key}\"\n  }}\n}}\n"
+            "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{key}\"\n  \
+             }}\n}}\n"
         )
     };
     write("modules/queue", "main.tf", MODULE)?;

@@ -65,7 +65,9 @@ pub fn measure(editor: &mut TestEditor, root: &Path, column: &mut Column) {
 
 /// Measures completion of the keys and values of tags.
 fn completions(editor: &mut TestEditor, file: &str, column: &mut Column) {
-    const TYPED: &str = "\nresource \"aws_sqs_queue\" \"typed\" {\n  tags = {\n                             \"gantrycd:resource-identity-realm\" = \"\"\n    \"gan\" = 1\n  }\n}\n";
+    const TYPED: &str = "\nresource \"aws_sqs_queue\" \"typed\" {\n  tags = \
+                         {\n                             \"gantrycd:resource-identity-realm\" = \
+                         \"\"\n    \"gan\" = 1\n  }\n}\n";
     let end = editor.text(file).len();
     editor.replace_bytes(file, end..end, TYPED);
     for (what, before) in [("realms", "realm\" = \""), ("keys", "\"gan")] {

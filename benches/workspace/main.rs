@@ -118,7 +118,8 @@ fn print_runs(rounds: &[Vec<Run>], cat: Duration) {
         let [plans, steps, megabytes] = ["plans", "evaluation steps", "peak memory"]
             .map(|it| read_stat(&output.stderr, it).unwrap_or(f64::NAN));
         println!(
-            "  {time:>9.2?}  {name}: {ratio:.1} × cat, {plans} plans, {steps} steps, {megabytes:.0} MB"
+            "  {time:>9.2?}  {name}: {ratio:.1} × cat, {plans} plans, {steps} steps, \
+             {megabytes:.0} MB"
         );
     }
 }

@@ -149,7 +149,8 @@ fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: 
         match compare_with_nearest_base(loaded) {
             Ok(found) => compared = found,
             Err(reason) => print_message(format!(
-                "warning: the cached state may be stale, and couldn't be compared with Git: {reason}"
+                "warning: the cached state may be stale, and couldn't be compared with Git: \
+                 {reason}"
             )),
         }
     }

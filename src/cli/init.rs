@@ -36,7 +36,8 @@ enum InitError {
     )]
     Unreadable,
     #[error(
-        "a repository below this directory has its own {WORKSPACE_FILE}. Run `gantrycd-ls init` in each repository"
+        "a repository below this directory has its own {WORKSPACE_FILE}. Run `gantrycd-ls init` in \
+         each repository"
     )]
     NestedSettings,
     #[error(

@@ -283,7 +283,8 @@ fn export_is_readable_text_by_default() {
         "live/legacy",
         "  aws_s3_bucket.customer_uploads  arn:aws:s3:::example-shop-uploads-eu-west-1",
         "  aws_cloudwatch_log_group.audit  no identity: an ignore comment opts this resource out",
-        "  aws_sqs_queue.orders  arn:aws:sqs:eu-west-1:000000000000:orders in realm localstack-alice",
+        "  aws_sqs_queue.orders  arn:aws:sqs:eu-west-1:000000000000:orders in realm \
+         localstack-alice",
         "duplicate arn:aws:s3:::example-shop-uploads-eu-west-1: `aws_s3_bucket.uploads` in stack \
          `live/account`, `aws_s3_bucket.customer_uploads` in stack `live/legacy`",
         "`data.aws_acm_certificate.wildcard` in stack `live/web` reads \

@@ -110,8 +110,8 @@ fn write_block(
         };
     }
     Some(format!(
-        "provider \"{provider}\" {{\nalias = \"{label}\"\n{settings}\n}}\n\
-         resource \"{resource_type}\" \"{label}\" {{\nprovider = {provider}.{label}\n{arguments}}}\n"
+        "provider \"{provider}\" {{\nalias = \"{label}\"\n{settings}\n}}\nresource \
+         \"{resource_type}\" \"{label}\" {{\nprovider = {provider}.{label}\n{arguments}}}\n"
     ))
 }
 

@@ -107,7 +107,8 @@ pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &Case
     let fixture = Fixture::noisy(&case.files);
     let snapshot = fixture.snapshot();
     for stack in list_plain_stacks(&snapshot) {
-        let blocks = "variable \"unrelated\" {}\nresource \"terraform_data\" \"added\" {\n  input = var.unrelated\n}\n";
+        let blocks = "variable \"unrelated\" {}\nresource \"terraform_data\" \"added\" {\n  input \
+                      = var.unrelated\n}\n";
         fs::write(stack.directory.join("zz_added.tf"), blocks).unwrap();
         fs::write(
             stack.directory.join("unrelated.auto.tfvars"),

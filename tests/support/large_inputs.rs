@@ -243,8 +243,8 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     beyond("5,000 defaults of 5,000 texts", ELEMENTS, || {
         let (texts, objects) = ("1,".repeat(5000), "{},".repeat(5000));
         let variable = format!(
-            "variable \"v\" {{\n  type = list(object({{ a = optional(list(string), [{texts}]) }}))\n  \
-             default = [{objects}]\n}}\n"
+            "variable \"v\" {{\n  type = list(object({{ a = optional(list(string), [{texts}]) \
+             }}))\n  default = [{objects}]\n}}\n"
         );
         stack("var.v[0].a[0]", &variable, Vec::new())
     }),
@@ -300,8 +300,8 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         "500,000 elements in all values of one stack",
         || {
             let call = "module \"m\" {\n  source = \"../m\"\n  count = 1000\n}\n";
-            let locals = "locals {\n  a = range(100)\n  b = [local.a, local.a, local.a, local.a]\n  \
-                c = local.b\n  d = local.c\n}\n";
+            let locals = "locals {\n  a = range(100)\n  b = [local.a, local.a, local.a, \
+                          local.a]\n  c = local.b\n  d = local.c\n}\n";
             let module = bucket("b", "", "\"r${length(local.d[1])}\"") + locals;
             stack("\"fine\"", call, vec![file("m/main.tf", module)])
         },

@@ -78,7 +78,8 @@ impl<'a> Checkout<'a> {
 
     pub(super) fn require_settings(&self) -> Result<SettingsFile, String> {
         self.read_settings()?.ok_or(format!(
-            "the repository has no {HCL_SETTINGS}. Create it with `gantrycd-ls github export --write`."
+            "the repository has no {HCL_SETTINGS}. Create it with `gantrycd-ls github export \
+             --write`."
         ))
     }
 

@@ -10,22 +10,24 @@ use gantrycd_base::text::secrets::is_secret_name;
 const ARGUMENTS: &[(&str, &str)] = &[
     (
         "azurerm",
-        "access_key ado_pipeline_service_connection_id ado_service_connection_id client_certificate \
-         client_certificate_password client_certificate_path client_id client_id_file_path \
-         client_secret client_secret_file_path container_name customer_provided_key \
-         encryption_scope endpoint environment key lookup_blob_endpoint metadata_host msi_endpoint \
-         oidc_request_token oidc_request_url oidc_token oidc_token_file_path resource_group_name \
-         sas_token snapshot storage_account_name subscription_id tenant_id timeout_seconds \
-         use_aks_workload_identity use_azuread_auth use_cli use_microsoft_graph use_msi use_oidc",
+        "access_key ado_pipeline_service_connection_id ado_service_connection_id \
+         client_certificate client_certificate_password client_certificate_path client_id \
+         client_id_file_path client_secret client_secret_file_path container_name \
+         customer_provided_key encryption_scope endpoint environment key lookup_blob_endpoint \
+         metadata_host msi_endpoint oidc_request_token oidc_request_url oidc_token \
+         oidc_token_file_path resource_group_name sas_token snapshot storage_account_name \
+         subscription_id tenant_id timeout_seconds use_aks_workload_identity use_azuread_auth \
+         use_cli use_microsoft_graph use_msi use_oidc",
     ),
     (
         "consul",
-        "access_token address ca_file cert_file datacenter gzip http_auth key_file lock path scheme",
+        "access_token address ca_file cert_file datacenter gzip http_auth key_file lock path \
+         scheme",
     ),
     (
         "cos",
-        "accelerate acl assume_role bucket cam_role_name domain encrypt endpoint key prefix profile \
-         region secret_id secret_key security_token shared_credentials_dir",
+        "accelerate acl assume_role bucket cam_role_name domain encrypt endpoint key prefix \
+         profile region secret_id secret_key security_token shared_credentials_dir",
     ),
     (
         "gcs",

@@ -226,7 +226,8 @@ mod tests {
                 FailureKind::NotInitialised,
             ),
             (
-                "Error: error configuring S3 Backend: no valid credential sources for S3 Backend found.",
+                "Error: error configuring S3 Backend: no valid credential sources for S3 Backend \
+                 found.",
                 FailureKind::NoCredentials,
             ),
             (

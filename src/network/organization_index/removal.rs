@@ -7,8 +7,8 @@ use tokio_postgres::types::Type;
 use super::{IndexConnection, IndexError, PublishSource};
 
 /// The stacks that a checkout may prune: those of its instance, and not from a newer commit.
-const PRUNABLE: &str = "repository_id in (select id from gantrycd_index.repository where name = $1) \
-                        and instance = $2 and commit_at <= $3";
+const PRUNABLE: &str = "repository_id in (select id from gantrycd_index.repository where name = \
+                        $1) and instance = $2 and commit_at <= $3";
 
 /// Removes the names that other repositories have for older versions of this repository's states.
 const REMOVE_OLD_NAMES: &str = "

@@ -15,8 +15,8 @@ const MAX_TOOLTIP_LINES: usize = 12;
 /// Renders the graph with owners to the left of their readers.
 pub(super) fn render(graph: &Graph) -> String {
     let mut out = String::from(
-        "digraph stacks {\n  rankdir=RL\n  node [shape=box, style=rounded, fontname=\"sans-serif\"]\n  \
-         edge [fontname=\"sans-serif\", fontsize=10]\n",
+        "digraph stacks {\n  rankdir=RL\n  node [shape=box, style=rounded, \
+         fontname=\"sans-serif\"]\n  edge [fontname=\"sans-serif\", fontsize=10]\n",
     );
     let cycle_style =
         |cycle: Option<usize>| cycle.map_or("", |_| ", color=\"#c2410c\", penwidth=2");

@@ -239,8 +239,8 @@ const ORDINARY_COMMENT: &str = "gantrycd treats this as an ordinary comment, so 
 const OUTSIDE_STACKS: &str = "No identity: this directory looks like a module or an example, and \
     no stack calls it. If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.";
 
-const LONE_DIRECTORY: &str = "Only this directory is being checked. To compare it with other stacks, \
-    open their parent folder in your editor.";
+const LONE_DIRECTORY: &str = "Only this directory is being checked. To compare it with other \
+                              stacks, open their parent folder in your editor.";
 
 const COMMENT_AT_CALL: &str = "gantrycd-ls doesn't report duplicates in this module, unless an \
     apply destroys or renames the object. The module's resources keep their identities and \

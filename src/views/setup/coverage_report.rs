@@ -308,7 +308,8 @@ fn describe_size(gap: &Gap) -> String {
             let resources = count_noun(count, "resource");
             let verb = if count == 1 { "needs" } else { "need" };
             return format!(
-                "At least {resources} {verb} state to be compared, and there is no state for {stacks}"
+                "At least {resources} {verb} state to be compared, and there is no state for \
+                 {stacks}"
             );
         }
         GapReason::NoState => (IN, format!("{stacks} without state")),

@@ -17,9 +17,10 @@ use super::{Proposal, atlantis};
 /// The arguments that decide the address of a state. Those for the login of a pipeline would not
 /// work on another machine.
 const ADDRESS_ARGUMENTS: &str = "address bucket config_context config_context_cluster conn_str \
-    container_name datacenter domain endpoint endpoints environment host hostname key metadata_host \
-    namespace organization path prefix schema_name secret_suffix storage_account_name \
-    storage_custom_endpoint table_name workspace_key_prefix";
+                                 container_name datacenter domain endpoint endpoints environment \
+                                 host hostname key metadata_host namespace organization path \
+                                 prefix schema_name secret_suffix storage_account_name \
+                                 storage_custom_endpoint table_name workspace_key_prefix";
 
 /// `refresh` needs these to reach a state. An unknown one is left out.
 const ACCESS_ARGUMENTS: &str = "region resource_group_name subscription_id use_azuread_auth";

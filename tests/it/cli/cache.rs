@@ -365,7 +365,8 @@ fn table_state() -> String {
 #[test]
 fn a_stack_that_loses_data_is_planned_only_after_its_edit() {
     let workspace = Workspace::new();
-    let code = "variable \"key\" {}\nresource \"aws_dynamodb_table\" \"t\" {\n  name = \"t\"\n  hash_key = var.key\n}\n";
+    let code = "variable \"key\" {}\nresource \"aws_dynamodb_table\" \"t\" {\n  name = \"t\"\n  \
+                hash_key = var.key\n}\n";
     workspace.write("b/main.tf", code);
     workspace.write("b/terraform.tfvars", "key = \"other\"\n");
     workspace.write("b/terraform.tfstate", &table_state());
@@ -407,7 +408,8 @@ fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
 #[test]
 fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
     let workspace = Workspace::new();
-    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  for_each = fileset(\"names\", \"**\")\n  bucket = basename(each.key)\n}\n";
+    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  for_each = fileset(\"names\", \"**\")\n  \
+                  bucket = basename(each.key)\n}\n";
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     workspace.write("a/bucket.tf", bucket);
     workspace.write(
@@ -428,7 +430,8 @@ fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
 #[test]
 fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
     let workspace = Workspace::new();
-    let code = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = local.realm }\n}\nlocals {\n  realm = \"a/b\"\n}\n";
+    let code = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
+                local.realm }\n}\nlocals {\n  realm = \"a/b\"\n}\n";
     workspace.write("c/main.tf", code);
     wait_until_cacheable();
     let first = workspace.check_json();
@@ -458,7 +461,8 @@ fn a_new_resource_is_compared_with_a_lost_one_only_after_an_edit() {
     wait_until_cacheable();
     for (label, name, is_move) in [("new", "other", false), ("t", "t", true)] {
         let table = format!(
-            "resource \"aws_dynamodb_table\" {label:?} {{\n  name = {name:?}\n  hash_key = \"id\"\n}}\n"
+            "resource \"aws_dynamodb_table\" {label:?} {{\n  name = {name:?}\n  hash_key = \"id\"\n\
+             }}\n"
         );
         workspace.write("c/main.tf", &table);
         let report = String::from_utf8(workspace.check_json().stdout).unwrap();

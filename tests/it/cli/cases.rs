@@ -182,7 +182,8 @@ fn export_contains_only_recorded_resources() {
     }] });
     write("owner/terraform.tfstate", &state.to_string());
     let data = format!(
-        "terraform {{\n  backend \"s3\" {{}}\n}}\ndata \"aws_sqs_queue\" \"q\" {{\n  arn = \"{arn}\"\n}}\n"
+        "terraform {{\n  backend \"s3\" {{}}\n}}\ndata \"aws_sqs_queue\" \"q\" {{\n  arn = \
+         \"{arn}\"\n}}\n"
     );
     write("reader/main.tf", &data);
     let export: Value = serde_json::from_slice(&export(directory.path())).unwrap();

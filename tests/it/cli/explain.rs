@@ -467,7 +467,8 @@ fn the_text_gives_the_reason() {
                 "         tags       gantrycd:resource-identity = \"r/1\"   <- takes effect",
                 "         tags_all   gantrycd:resource-identity-realm = \"blue\"   <- takes effect",
                 "       => it is identified by the ID in its tag, in realm blue",
-                "       not reached: terraform-identity, foreign-arn, other-catalog, arn-attribute, queue-url,",
+                "       not reached: terraform-identity, foreign-arn, other-catalog, \
+                 arn-attribute, queue-url,",
             ][..],
         ),
         (
@@ -476,7 +477,8 @@ fn the_text_gives_the_reason() {
                 "  identity   none: an ignore comment opts this resource out",
                 "  declared   a/main.tf:9:1",
                 "         comment    gantrycd:resource-identity: ignore=true, a/main.tf:8:3",
-                "       => no identity: an ignore comment opts this resource out (opted-out-by-comment)",
+                "       => no identity: an ignore comment opts this resource out \
+                 (opted-out-by-comment)",
             ],
         ),
         (
@@ -739,11 +741,13 @@ fn shared() -> Example {
     example.write("gantrycd.hcl", "");
     example.write(
         "m/main.tf",
-        "variable \"realm\" {}\n\nresource \"aws_s3_bucket\" \"b\" {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
+        "variable \"realm\" {}\n\nresource \"aws_s3_bucket\" \"b\" {\n  tags = { \
+         \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
     );
     example.write(
         "a/main.tf",
-        "module \"m\" {\n  source   = \"../m\"\n  for_each = toset([\"x\", \"y\"])\n  realm    = each.key\n}\n\nresource \"aws_sqs_queue\" \"q\" {\n  count = 12\n}\n",
+        "module \"m\" {\n  source   = \"../m\"\n  for_each = toset([\"x\", \"y\"])\n  realm    = \
+         each.key\n}\n\nresource \"aws_sqs_queue\" \"q\" {\n  count = 12\n}\n",
     );
     let bucket =
         |name: &str| json!({ "arn": format!("arn:aws:s3:::{name}"), "tags": {}, "tags_all": {} });
@@ -993,7 +997,8 @@ resource "oracle_x" "x" {}
                 "  state      this stack has no state",
                 not_known,
                 "                   from an unknown provider block",
-                "    after apply    unknown: its identity depends on a provider configuration that is unknown",
+                "    after apply    unknown: its identity depends on a provider configuration that \
+                 is unknown",
             ][..],
         ),
         (

@@ -374,8 +374,8 @@ fn the_hover_names_a_provider_that_is_missing_from_the_state() {
 
 #[test]
 fn init_gives_no_two_directories_the_same_cloud_workspace() {
-    let code = "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { tags = [\"shop\"] }\n  }\n}\n\
-                variable \"size\" {}\n";
+    let code = "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { tags = \
+                [\"shop\"] }\n  }\n}\nvariable \"size\" {}\n";
     for directories in [&["a"][..], &["a", "b"]] {
         let workspace = with_copies(directories, code);
         for directory in directories {

@@ -241,14 +241,20 @@ fn all_kinds_of_safe_fixes_are_applied() {
     let example = Example::empty();
     example.write(
         "main.tf",
-        format!("{NEAR_MISS}{VPC}resource \"aws_vpc\" \"w\" {{\n  tags = {{ \"gantrycd:resource-identity\" = null }}\n}}\nresource \"aws_vpc\" \"x\" {{\n  tags = {{ \"gantrycd:resource-identity-relam\" = \"r\" }}\n}}\n"),
+        format!(
+            "{NEAR_MISS}{VPC}resource \"aws_vpc\" \"w\" {{\n  tags = {{ \
+             \"gantrycd:resource-identity\" = null }}\n}}\nresource \"aws_vpc\" \"x\" {{\n  tags = \
+             {{ \"gantrycd:resource-identity-relam\" = \"r\" }}\n}}\n"
+        ),
     );
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
     assert_eq!(
         example.read("main.tf"),
         format!(
-            "{WELL_FORMED}{VPC}resource \"aws_vpc\" \"w\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"null\" }}\n}}\nresource \"aws_vpc\" \"x\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"r\" }}\n}}\n"
+            "{WELL_FORMED}{VPC}resource \"aws_vpc\" \"w\" {{\n  tags = {{ \
+             \"gantrycd:resource-identity\" = \"null\" }}\n}}\nresource \"aws_vpc\" \"x\" {{\n  \
+             tags = {{ \"gantrycd:resource-identity-realm\" = \"r\" }}\n}}\n"
         )
     );
 }

@@ -314,8 +314,8 @@ fn unread_formats_are_named_and_no_stack_fails_the_gate() {
     workspace.write("main.tfdeploy.hcl", "deployment \"prod\" {}\n");
     workspace.write("a/inputs.tm.hcl", "input \"vpc_id\" {}\n");
     assert_eq!(reasons(&workspace), ["unread-format"]);
-    let gap = "More resources may be in files that gantrycd-ls does not read (Terraform Stacks and `input` \
-               blocks of Terramate)";
+    let gap = "More resources may be in files that gantrycd-ls does not read (Terraform Stacks and \
+               `input` blocks of Terramate)";
     assert!(run(workspace.root(), &["status"]).err.contains(gap));
     let checked = run(workspace.root(), &["check", "--require-states"]);
     assert!(

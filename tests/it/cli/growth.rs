@@ -128,7 +128,8 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
         let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [resource] });
         example.write(&format!("{stack}/terraform.tfstate"), state.to_string());
         let mut text = format!(
-            "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset({keys:?})\n  bucket = each.key\n}}\n"
+            "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset({keys:?})\n  bucket = \
+             each.key\n}}\n"
         );
         if stack == "a" {
             text.extend(keys.iter().map(|key| more(key)));

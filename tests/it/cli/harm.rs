@@ -106,7 +106,8 @@ fn without_outputs(name: &str) -> Example {
     let workspace = Example::with_remote_state();
     workspace.remove("live/account/outputs.tf");
     let heredoc = format!(
-        "locals {{\n  text = <<-EOT\n    ${{data.terraform_remote_state.account.outputs.{name}}}\n  EOT\n}}\n"
+        "locals {{\n  text = <<-EOT\n    \
+         ${{data.terraform_remote_state.account.outputs.{name}}}\n  EOT\n}}\n"
     );
     workspace.write(
         "live/web/remote.tf",

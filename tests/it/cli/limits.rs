@@ -118,8 +118,9 @@ fn an_instance_beyond_a_limit_is_not_destroyed() {
 #[test]
 fn a_cycle_is_no_limit() {
     let example = named("fileset of 1,100 files");
-    let block = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"${aws_s3_bucket.b.bucket}${aws_s3_bucket.b.bucket}\"\n  \
-                 tags = { \"gantrycd:resource-identity-realm\" = aws_s3_bucket.b.bucket }\n}\n";
+    let block = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \
+                 \"${aws_s3_bucket.b.bucket}${aws_s3_bucket.b.bucket}\"\n  tags = { \
+                 \"gantrycd:resource-identity-realm\" = aws_s3_bucket.b.bucket }\n}\n";
     example.write("c/main.tf", block);
     assert_eq!(messages(&findings(&example), "analysis-limit"), [""; 0]);
 }
@@ -131,10 +132,10 @@ fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
     let example = named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
     let blocks = format!(
-        "locals {{\n  all = {{\n{entries}last = \"a/b\"\n}}\n}}\n\
-         resource \"aws_vpc\" \"v\" {{\n  for_each = local.all\n  name = lookup(local.all, each.key, \"\")\n}}\n\
-         resource \"aws_subnet\" \"s\" {{\n  for_each = local.all\n  \
-         tags = {{ \"gantrycd:resource-identity-realm\" = aws_vpc.v[each.key].name }}\n}}\n"
+        "locals {{\n  all = {{\n{entries}last = \"a/b\"\n}}\n}}\nresource \"aws_vpc\" \"v\" {{\n  \
+         for_each = local.all\n  name = lookup(local.all, each.key, \"\")\n}}\nresource \
+         \"aws_subnet\" \"s\" {{\n  for_each = local.all\n  tags = {{ \
+         \"gantrycd:resource-identity-realm\" = aws_vpc.v[each.key].name }}\n}}\n"
     );
     example.write("c/main.tf", blocks);
     let findings = findings(&example);

@@ -23,8 +23,10 @@ fn identities(state: &str) -> Vec<String> {
 #[test]
 fn states_of_opentofu_with_and_without_terraform_identities() {
     let expected = [
-        "aws_network_acl_rule.all aws:123456789012:eu-west-1:egress=false&network_acl_id=acl-14f510550a4d9aa12&protocol=-1&rule_number=7",
-        "aws_route.out aws:123456789012:eu-west-1:destination_cidr_block=0.0.0.0/0&route_table_id=rtb-79e6b2007825c8180",
+        "aws_network_acl_rule.all \
+         aws:123456789012:eu-west-1:egress=false&network_acl_id=acl-14f510550a4d9aa12&protocol=-1&rule_number=7",
+        "aws_route.out \
+         aws:123456789012:eu-west-1:destination_cidr_block=0.0.0.0/0&route_table_id=rtb-79e6b2007825c8180",
         "aws_s3_bucket_notification.logs aws:123456789012:eu-west-1:bucket=acme-logs",
         "aws_s3_bucket_public_access_block.hidden unanchored-identity",
     ];

@@ -68,10 +68,9 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
     assert_eq!(
         step,
         "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)\n\
-         Another step (no credentials needed): add this to gantrycd.hcl, filling in your account IDs \
-         (adds about 4 resources to the comparison)\n  \
-         stack \"dev/*\" { scopes = { aws = \"ID_OF_ST_DEV\" } }\n  \
-         stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
+         Another step (no credentials needed): add this to gantrycd.hcl, filling in your account \
+         IDs (adds about 4 resources to the comparison)\n  stack \"dev/*\" { scopes = { aws = \
+         \"ID_OF_ST_DEV\" } }\n  stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
     );
     assert_eq!(paste(&workspace, &step), [5, 0]);
     assert_eq!(
@@ -105,7 +104,8 @@ fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
         workspace.write(&path, text.replace("{ region = \"eu-west-1\" }", "{}"));
     }
     let step = find_step(&workspace);
-    let advice = "Another step (no credentials needed): add this to gantrycd.hcl, filling in your account IDs\n";
+    let advice = "Another step (no credentials needed): add this to gantrycd.hcl, filling in your \
+                  account IDs\n";
     assert!(step.contains(advice), "{step}");
     assert_eq!(paste(&workspace, &step), [1, 0]);
     let advice = "set the `region` that you deploy to in the provider block \
@@ -165,8 +165,8 @@ fn units_are_asked_for_their_environment_but_for_no_secret() {
     let workspace = Example::empty();
     workspace.write(
         "a/terragrunt.hcl",
-        "remote_state {\n  backend = \"s3\"\n  config = { bucket = get_env(\"ENV\"), key = \"a\" }\n}\n\
-         inputs = { token = get_env(\"API_TOKEN\") }\n",
+        "remote_state {\n  backend = \"s3\"\n  config = { bucket = get_env(\"ENV\"), key = \"a\" \
+         }\n}\ninputs = { token = get_env(\"API_TOKEN\") }\n",
     );
     workspace.write(
         "a/main.tf",

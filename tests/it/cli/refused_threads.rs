@@ -8,7 +8,8 @@ use std::process::{Command, Output, Stdio};
 use gantrycd_support::example::Example;
 use serde_json::json;
 
-const MALFORMED: &str = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\n";
+const MALFORMED: &str = "resource \"aws_vpc\" \"v\" {\n  tags = { \
+                         \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\n";
 
 /// The binary with at most `count` threads. The limit does not hold for root, so root takes a user
 /// without other processes. Any other user has too many already.

@@ -59,9 +59,9 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     assert_eq!(
         checked.out,
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n\
-         No resource could be compared, so duplicates between stacks may go unnoticed.\n  \
-         At least 1 resource needs state to be compared, and there is no state for 1 stack (`a`)\n  \
-         More resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars)\n\
+         No resource could be compared, so duplicates between stacks may go unnoticed.\n  At least \
+         1 resource needs state to be compared, and there is no state for 1 stack (`a`)\n  More \
+         resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars)\n\
          Next step: run `git-crypt unlock`\n"
     );
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");

@@ -229,9 +229,9 @@ fn shared_backend_files_do_not_prove_two_environments() {
 
     for name in ["blog", "shop"] {
         let workflow = format!(
-            "on: push\njobs:\n  apply:\n    steps:\n      - working-directory: services/scanner\n        \
-             run: |\n          terraform init -backend-config=../../backends/{name}.s3.tfbackend\n          \
-             terraform apply\n"
+            "on: push\njobs:\n  apply:\n    steps:\n      - working-directory: \
+             services/scanner\n        run: |\n          terraform init \
+             -backend-config=../../backends/{name}.s3.tfbackend\n          terraform apply\n"
         );
         assert_eq!(codes_with(""), "");
         workspace.write(&format!(".github/workflows/{name}.yml"), workflow);

@@ -95,7 +95,8 @@ fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
     symlink("/proc/self/environ", workspace.path("b/environment")).unwrap();
     workspace.write(
         "b/vpc.tf",
-        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = file(\"environment\") }\n}\n",
+        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
+         file(\"environment\") }\n}\n",
     );
     let mut check = binary(workspace.root(), &["check"]);
     let done = check
@@ -238,9 +239,9 @@ fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
         workspace.write("a/passed.conf", "");
         workspace.write(&format!("a/{file}"), text);
         let code = format!(
-            "terraform {{\n  backend \"s3\" {{}}\n}}\nvariable \"realm\" {{}}\nvariable \"word\" {{}}\n\
-             resource \"aws_vpc\" \"v\" {{\n  \
-             tags = {{ \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
+            "terraform {{\n  backend \"s3\" {{}}\n}}\nvariable \"realm\" {{}}\nvariable \"word\" \
+             {{}}\nresource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" \
+             = {realm} }}\n}}\n"
         );
         workspace.write("a/main.tf", code);
         let report = run(workspace.root(), &["check", "--details"]).out;

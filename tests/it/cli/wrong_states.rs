@@ -238,8 +238,9 @@ fn the_query_of_an_address_is_stored_nowhere() {
         let text = format!("terraform {{\n  backend \"http\" {{ {address} }}\n}}\n{TOPIC}");
         stacks.0.write("a/main.tf", text);
         let reader = format!(
-            "data \"terraform_remote_state\" \"a\" {{\n  backend = \"http\"\n  config = {{ {address} }}\n}}\n\
-             output \"o\" {{ value = data.terraform_remote_state.a.outputs.missing }}\n"
+            "data \"terraform_remote_state\" \"a\" {{\n  backend = \"http\"\n  config = {{ \
+             {address} }}\n}}\noutput \"o\" {{ value = \
+             data.terraform_remote_state.a.outputs.missing }}\n"
         );
         stacks.0.write("b/reader.tf", reader);
     };

@@ -200,7 +200,8 @@ fn only_managed_scopes_cost_requests() {
 
 #[test]
 fn a_small_plan_gets_no_rules_with_default_values() {
-    let file = "environments: [{ name: a, wait_timer: 0, reviewers: [], deployment_branch_policy: protected }]";
+    let file = "environments: [{ name: a, wait_timer: 0, reviewers: [], deployment_branch_policy: \
+                protected }]";
     let sandbox = Sandbox::new(YAML, file);
     sandbox.github().has_small_plan = true;
     sandbox.converge("");

@@ -67,8 +67,9 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = editor.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "It can't be compared by ID yet, because a value in its ID is generated at apply time, \
-         is sensitive, or couldn't be parsed or evaluated.  \nStack `a` has no state: run `gantrycd-ls init`"
+        "It can't be compared by ID yet, because a value in its ID is generated at apply time, is \
+         sensitive, or couldn't be parsed or evaluated.  \nStack `a` has no state: run \
+         `gantrycd-ls init`"
     );
 
     let result = refresh(&mut editor, json!({ "stacks": "all" }));

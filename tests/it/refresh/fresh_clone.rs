@@ -93,7 +93,8 @@ resource "terraform_data" "d" {}
 fn world_with_backend(kind: &str, key: &str) -> World {
     let world = World::new(&["a"]);
     let text = format!(
-        "terraform {{\n  backend \"{kind}\" {{\n    bucket = \"b\"\n    prefix = \"p\"\n    key = {key}\n  }}\n}}\n"
+        "terraform {{\n  backend \"{kind}\" {{\n    bucket = \"b\"\n    prefix = \"p\"\n    key = \
+         {key}\n  }}\n}}\n"
     );
     world.workspace.write("a/main.tf", text);
     world

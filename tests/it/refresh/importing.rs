@@ -209,7 +209,8 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
 #[test]
 fn a_renamed_stack_is_no_duplicate_of_its_old_name() {
     let world = World::new(&[]);
-    let main = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" { bucket = \"shop\" }\n";
+    let main = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" { bucket = \
+                \"shop\" }\n";
     world.workspace.write("old/main.tf", main);
     let state = bucket("arn:aws:s3:::shop", 1).to_string();
     assert_eq!(import_from_a_pipe(&world, "old", &state).code, Some(0));

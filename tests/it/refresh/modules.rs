@@ -44,7 +44,8 @@ impl Shop {
         let repositories = outside.path("git").display().to_string();
         let git = format!(
             "[user]\nname = test\nemail = test@example.test\n[url \"file://{repositories}/\"]\n\
-             insteadOf = https://github.com/acme/\ninsteadOf = https://me:{SECRET}@github.com/acme/\n"
+             insteadOf = https://github.com/acme/\ninsteadOf = \
+             https://me:{SECRET}@github.com/acme/\n"
         );
         outside.write(".gitconfig", git);
         for directory in ["served", "tmp"] {

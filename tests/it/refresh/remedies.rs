@@ -481,9 +481,9 @@ fn give_values(user: &mut User) {
     state["outputs"] = json!({ "ids": { "value": { "old": 1, "kept": 1 } } });
     let host = &user.bucket.0.host;
     let reader = format!(
-        "data \"terraform_remote_state\" \"a\" {{\nbackend = \"s3\"\n\
-         config = {{ bucket = \"states\", key = \"a\", endpoints = {{ s3 = \"http://{host}\" }} }}\n}}\n\
-         output \"id\" {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}\n"
+        "data \"terraform_remote_state\" \"a\" {{\nbackend = \"s3\"\nconfig = {{ bucket = \
+         \"states\", key = \"a\", endpoints = {{ s3 = \"http://{host}\" }} }}\n}}\noutput \"id\" \
+         {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}\n"
     );
     open_user(
         user,

@@ -185,9 +185,9 @@ fn with_fake(version: &str, script: &str) -> World {
     let state = world.outside.path("states/a.json");
     let script = script.replace("STATE", state.to_str().unwrap());
     let fake = format!(
-        "#!/bin/sh\n[ \"$1\" = --version ] && exec echo 'terragrunt version {version}'\n\
-         [ \"$1\" = run ] && exec echo '* default'\n\
-         [ \"$1 $2 $TG_NON_INTERACTIVE $TG_BACKEND_BOOTSTRAP\" = 'state pull true false' ] || exit 9\n{script}\n"
+        "#!/bin/sh\n[ \"$1\" = --version ] && exec echo 'terragrunt version {version}'\n[ \"$1\" = \
+         run ] && exec echo '* default'\n[ \"$1 $2 $TG_NON_INTERACTIVE $TG_BACKEND_BOOTSTRAP\" = \
+         'state pull true false' ] || exit 9\n{script}\n"
     );
     world.outside.write("bin/terragrunt", fake);
     fs::set_permissions(

@@ -271,8 +271,10 @@ fn lenses_show_readers_duplicates_and_owners() {
     assert_eq!(
         lenses(&mut editor, &example, OWNER),
         [
-            "0:0-0:36: read and used by live/web -> live/web/data.tf 7:0-7:32, live/web/loadbalancer.tf 36:0-36:35",
-            "6:0-6:41: read and used by live/web -> live/web/data.tf 1:0-1:37, live/web/loadbalancer.tf 23:0-23:34",
+            "0:0-0:36: read and used by live/web -> live/web/data.tf 7:0-7:32, \
+             live/web/loadbalancer.tf 36:0-36:35",
+            "6:0-6:41: read and used by live/web -> live/web/data.tf 1:0-1:37, \
+             live/web/loadbalancer.tf 23:0-23:34",
         ]
     );
     assert_eq!(

@@ -125,7 +125,8 @@ fn the_status_and_the_tree_name_the_harm_first() {
          (`aws_s3_bucket.customer_uploads` was deleted)"
     );
 
-    let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = \
+                  false\n  }\n}\n";
     editor.edit(LEGACY, &[([3, 0, 3, 0], forget)]);
     assert_eq!(editor.status().get("harm"), None);
     assert_eq!(request_tree(&mut editor, None)[0]["kind"], "duplicates");

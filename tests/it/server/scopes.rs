@@ -81,7 +81,8 @@ fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
         workspace.write("a/main.tf", format!("{QUEUE}{PROVIDER}"));
         workspace.write("b/main.tf", PROVIDER);
         let (mut editor, note) = type_block(&workspace, QUEUE);
-        let expected = "b/main.tf:1 information unknown-scope: This queue has the same name as one in stack `a`\n";
+        let expected = "b/main.tf:1 information unknown-scope: This queue has the same name as one \
+                        in stack `a`\n";
         assert!(note.starts_with(expected), "{note}");
 
         let actions = editor.code_actions("b/main.tf", [0, 3, 0, 3], None);

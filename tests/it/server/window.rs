@@ -121,8 +121,9 @@ fn a_rename_reaches_the_reader_in_another_repository() {
     parent.write(OWNER, "output \"topic\" {\n  value = 1\n}\n");
     parent.write(
         USER,
-        "data \"terraform_remote_state\" \"s\" {\n  backend = \"s3\"\n  config = { bucket = \"states\", key = \"events\" }\n}\n\
-         output \"o\" {\n  value = data.terraform_remote_state.s.outputs.topic\n}\n",
+        "data \"terraform_remote_state\" \"s\" {\n  backend = \"s3\"\n  config = { bucket = \
+         \"states\", key = \"events\" }\n}\noutput \"o\" {\n  value = \
+         data.terraform_remote_state.s.outputs.topic\n}\n",
     );
     let params = json!({
         "textDocument": { "uri": uri(&parent.path(OWNER)) },

@@ -17,9 +17,9 @@ fn fresh_clone() -> Example {
         ("other", "two"),
     ] {
         let setup = format!(
-            "terraform {{\n  backend \"s3\" {{\n    bucket = {bucket:?}\n    key = {stack:?}\n  }}\n}}\n\
-             provider \"aws\" {{\n  region = \"eu-west-1\"\n}}\n\
-             resource \"aws_sns_topic\" \"t\" {{\n  name = {:?}\n}}\n",
+            "terraform {{\n  backend \"s3\" {{\n    bucket = {bucket:?}\n    key = {stack:?}\n  \
+             }}\n}}\nprovider \"aws\" {{\n  region = \"eu-west-1\"\n}}\nresource \"aws_sns_topic\" \
+             \"t\" {{\n  name = {:?}\n}}\n",
             stack.replace('/', "-")
         );
         clone.write(&format!("{stack}/setup.tf"), setup);
@@ -210,13 +210,21 @@ fn the_hover_shows_no_secret_and_no_document() {
         "m/main.tf",
         queue("jobs-${var.customer}") + "variable \"customer\" { sensitive = true }\n",
     );
-    clone.write("live/b/main.tf", "variable \"customer\" {}\nvariable \"cdn_token\" {}\nmodule \"m\" {\n  source = \"../../m\"\n  customer = var.customer\n}\n");
+    clone.write(
+        "live/b/main.tf",
+        "variable \"customer\" {}\nvariable \"cdn_token\" {}\nmodule \"m\" {\n  source = \
+         \"../../m\"\n  customer = var.customer\n}\n",
+    );
     clone.write(
         "live/b/terraform.tfvars",
         "customer = \"plumtree\"\ncdn_token = \"plumtree2\"\n",
     );
     clone.write("live/b/queue.tf", queue("jobs-${var.cdn_token}"));
-    clone.write("live/b/policy.tf", "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop\"\n  policy = jsonencode({ Referer = var.customer })\n}\n");
+    clone.write(
+        "live/b/policy.tf",
+        "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop\"\n  policy = jsonencode({ \
+         Referer = var.customer })\n}\n",
+    );
     let mut editor = TestEditor::start(clone.root());
     for (file, has_name) in [
         ("m/main.tf", true),

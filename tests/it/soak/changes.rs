@@ -8,7 +8,8 @@ use crate::soak::script::{Script, is_state};
 
 const SETTINGS: [&str; 6] = [
     "checks {\n  duplicate-identity = \"off\"\n}\n",
-    "checks {\n  duplicate-identity = { severity = \"warning\", exclude = [\"live/media/**\"] }\n}\n",
+    "checks {\n  duplicate-identity = { severity = \"warning\", exclude = [\"live/media/**\"] }\n\
+     }\n",
     "checks {\n  no-such-check = \"hint\"\n",
     "variables = { realm = \"c d\" }\n",
     "stack \"live/billing/service-000\" {\n  variables = { realm = \"é f\" }\n}\n",

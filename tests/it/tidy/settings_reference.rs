@@ -152,9 +152,9 @@ fn configuration() -> Value {
             "type": "string",
             "default": "",
             "scope": "machine-overridable",
-            "markdownDescription": "Path to the `gantrycd-ls` binary. By default, the extension uses \
-                its bundled server, or looks for one on the `PATH`. Untrusted workspaces can't \
-                override this setting.",
+            "markdownDescription": "Path to the `gantrycd-ls` binary. By default, the extension \
+                                    uses its bundled server, or looks for one on the `PATH`. \
+                                    Untrusted workspaces can't override this setting.",
         },
         "gantrycd.trace.server": {
             "type": "string",
@@ -250,23 +250,18 @@ fn page() -> String {
     let members = members.map(|(name, value)| format!("  \"gantrycd.{name}\": {value}"));
     let editor = Vec::from_iter(members).join(",\n");
     format!(
-        "# Settings\n\n\
-         <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`. -->\n\n\
-         The optional file `gantrycd.hcl` at [the root](../guide/repository.md#the-root) configures the editor \
-         and the command line. Below the root, only that of a nested repository is read.\n\n\
-         ```hcl\n{FILE_EXAMPLE}```\n\n\
-         Values must be constant. A mistake is reported and ignored, and so is a block with a syntax \
-         error. The rest of the file still counts.\n\n\
-         {head}{in_file}\n\
-         ## In an editor\n\n\
-         An editor can also set `checks`, `variables` and `states`, except for `states.external`. Its \
-         settings win over the file, key by key, except over those of a `stack` block. In the \
-         `settings.json` of VS Code:\n\n\
-         ```json\n{{\n{editor}\n}}\n```\n\n\
-         The plugin for Neovim takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. \
-         Without the plugin, use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.\n\n\
-         Only an editor can set these keys, so that a repository cannot make the server run \
-         programs:\n\n\
+        "# Settings\n\n<!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test it \
+         settings_reference`. -->\n\nThe optional file `gantrycd.hcl` at [the \
+         root](../guide/repository.md#the-root) configures the editor and the command line. Below \
+         the root, only that of a nested repository is read.\n\n```hcl\n{FILE_EXAMPLE}```\n\n\
+         Values must be constant. A mistake is reported and ignored, and so is a block with a \
+         syntax error. The rest of the file still counts.\n\n{head}{in_file}\n## In an editor\n\n\
+         An editor can also set `checks`, `variables` and `states`, except for `states.external`. \
+         Its settings win over the file, key by key, except over those of a `stack` block. In the \
+         `settings.json` of VS Code:\n\n```json\n{{\n{editor}\n}}\n```\n\nThe plugin for Neovim \
+         takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. Without the plugin, \
+         use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.\n\nOnly an editor can set \
+         these keys, so that a repository cannot make the server run programs:\n\n\
          {head}{only_in_editor}",
     )
 }

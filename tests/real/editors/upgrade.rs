@@ -37,8 +37,8 @@ impl Upgrade {
         );
         for stack in ["orders", "billing"] {
             let setup = format!(
-                "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{stack}\"\n  }}\n}}\n\
-                 provider \"aws\" {{ region = \"eu-west-1\" }}\n"
+                "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \
+                 \"{stack}\"\n  }}\n}}\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n"
             );
             workspace.write(&format!("{stack}/setup.tf"), setup);
         }

@@ -231,7 +231,8 @@ impl WorkingDay {
     fn end_the_duplicate_in_a_terminal(&self, screen: &mut impl Screen) {
         let billing = self.own.path("live/billing");
         self.cloud.run(&billing, &["init"]);
-        let removed = "removed {\n  from = aws_sns_topic.oncall\n  lifecycle {\n    destroy = false\n  }\n}\n";
+        let removed = "removed {\n  from = aws_sns_topic.oncall\n  lifecycle {\n    destroy = \
+                       false\n  }\n}\n";
         self.own.write("live/billing/paging.tf", removed);
         self.cloud.apply(&billing);
         // With the old state, the next apply would now destroy the topic.
@@ -306,7 +307,8 @@ impl Gate {
                 .lock()
                 .extend(head.lines().next().map(String::from));
             if has_expired.load(Ordering::SeqCst) {
-                let error = "<Error><Code>ExpiredToken</Code><Message>The provided token has expired.</Message></Error>";
+                let error = "<Error><Code>ExpiredToken</Code><Message>The provided token has \
+                             expired.</Message></Error>";
                 // OpenTofu first asks STS, whose errors have another form.
                 let body = if head.starts_with("POST") {
                     format!("<ErrorResponse>{error}</ErrorResponse>")

@@ -53,7 +53,11 @@ fn init_can_run_again_and_prints_the_same_schema() {
 fn an_auditor_lists_stacks_and_duplicates() {
     let (index, events, _) = Index::with_two_repositories();
     let web = with_topic("web", "sales");
-    web.write("gantrycd.hcl", "index {\n  hidden = true\n  links = \"https://git.example/{relative}?at={commit}#{line}\"\n}\n");
+    web.write(
+        "gantrycd.hcl",
+        "index {\n  hidden = true\n  links = \
+         \"https://git.example/{relative}?at={commit}#{line}\"\n}\n",
+    );
     index.publish(&web, &["--instance", "blue"]);
     index.sql("update stack set published_at = now() - interval '3 days'");
     let audit = |command| {
@@ -64,10 +68,10 @@ fn an_auditor_lists_stacks_and_duplicates() {
     let status = audit("status");
     assert_eq!(
         status.split_once(": ").unwrap().1,
-        "version 2, 4 stacks in 3 repositories\n\n\
-         github.com/acme/events\n  live/alerts  published 3 days ago\n  live/sales   published 3 days ago\n\n\
-         github.com/acme/orders\n  live/orders  published 3 days ago\n\n\
-         github.com/acme/web (hidden)\n  live/web (blue)  published 3 days ago\n"
+        "version 2, 4 stacks in 3 repositories\n\ngithub.com/acme/events\n  live/alerts  published \
+         3 days ago\n  live/sales   published 3 days ago\n\ngithub.com/acme/orders\n  live/orders  \
+         published 3 days ago\n\ngithub.com/acme/web (hidden)\n  live/web (blue)  published 3 days \
+         ago\n"
     );
     let expected = format!(
         "{} (aws_sns_topic, no realm)\n  \

@@ -178,8 +178,8 @@ fn a_look_up_is_one_round_trip_unless_its_answer_is_too_long() {
     };
     assert_eq!((row_counts(), proxy.round_trips()), (vec![1; 2000], 1));
     index.sql(
-        "insert into resource_index select identity_key, stack_id, n, line, type, cloud_identity_id, \
-         null, address from resource_index, generate_series(1, 10) n",
+        "insert into resource_index select identity_key, stack_id, n, line, type, \
+         cloud_identity_id, null, address from resource_index, generate_series(1, 10) n",
     );
     assert_eq!((row_counts(), proxy.round_trips()), (vec![11; 2000], 4));
 }

@@ -252,9 +252,9 @@ fn a_pooler_in_transaction_mode_works() {
     let index = Index::new();
     let (postgres, port) = (&index.postgres, free_port());
     let settings = format!(
-        "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
-         unix_socket_dir =\nauth_type = trust\nauth_file = users.txt\npool_mode = transaction\n\
-         server_reset_query = discard all\nserver_reset_query_always = 1\n",
+        "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
+         listen_port = {port}\nunix_socket_dir =\nauth_type = trust\nauth_file = users.txt\n\
+         pool_mode = transaction\nserver_reset_query = discard all\nserver_reset_query_always = 1\n",
         postgres.port
     );
     fs::write(postgres.path("pgbouncer.ini"), settings).unwrap();

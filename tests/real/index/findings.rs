@@ -348,7 +348,8 @@ fn a_list_and_its_child_both_get_a_finding() {
     let index = Index::new();
     let grant = |kind: &str, argument: &str| {
         format!(
-            "resource \"google_project_iam_{kind}\" \"sql\" {{\n  project = \"shop\"\n  role = \"roles/sql\"\n  {argument}\n}}\n"
+            "resource \"google_project_iam_{kind}\" \"sql\" {{\n  project = \"shop\"\n  role = \
+             \"roles/sql\"\n  {argument}\n}}\n"
         )
     };
     let binding = |members: &str| grant("binding", &format!("members = [{members}]"));

@@ -65,8 +65,9 @@ impl Organization {
     /// Publishes before and after `lose_input`.
     #[track_caller]
     fn assert_kept(&self, lose_input: impl Fn(&Repository), reason: &str) {
-        let rows = "select distinct address, identity_key, details, path, line from visible_resource \
-                    where stack = 'live/web' and details like '%reads%' order by 1, 2";
+        let rows = "select distinct address, identity_key, details, path, line from \
+                    visible_resource where stack = 'live/web' and details like '%reads%' order by \
+                    1, 2";
         let output = self.index.publish(&self.web, &[]);
         assert!(!output.contains("Kept"), "{output}");
         let before = self.index.sql(rows);

@@ -244,7 +244,10 @@ fn a_state_without_a_lineage_is_not_another_state() {
         store_state(&web, "live/web", "live/web");
         set_age(&web, 60 * minutes_ago);
         let outcome = web.run(&index.url("publisher"), &["publish"]);
-        let id = index.sql("select split_part(cloud_identity_id, ':', 6) from resource_index where address <> 'backend'");
+        let id = index.sql(
+            "select split_part(cloud_identity_id, ':', 6) from resource_index where address <> \
+             'backend'",
+        );
         format!("{} {id}", outcome.stdout.split_whitespace().nth(1).unwrap())
     };
     assert_eq!(publish(Some("one"), "a", 9), "published a");

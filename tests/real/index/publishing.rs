@@ -179,7 +179,8 @@ fn no_value_of_a_state_is_published() {
     let addresses = "select string_agg(distinct address, ' ') from visible_resource";
     assert_eq!(
         index.sql(addresses),
-        "aws_s3_bucket_notification.n aws_s3_bucket_notification.n.bucket aws_sns_topic.a backend output.password"
+        "aws_s3_bucket_notification.n aws_s3_bucket_notification.n.bucket aws_sns_topic.a backend \
+         output.password"
     );
     assert!(
         !index
@@ -199,13 +200,13 @@ fn the_published_format_stays_the_same() {
         &[],
     );
     let documented = "select bool_and(identity_key = encode(substr(sha256(convert_to(type, 'UTF8') \
-                      || '\\x0000' || convert_to(cloud_identity_id, 'UTF8')), 1, 16), 'hex')::uuid) \
-                      from resource_index";
+                      || '\\x0000' || convert_to(cloud_identity_id, 'UTF8')), 1, 16), \
+                      'hex')::uuid) from resource_index";
     assert_eq!(index.sql(documented), "t");
     let rows = index.sql(
-        "select stack, stack_key, state_key from visible_resource where stack = 'live/sales' limit 1; \
-         select address, identity_key, details from visible_resource where stack <> 'live/alerts' \
-         order by stack, address, identity_key",
+        "select stack, stack_key, state_key from visible_resource where stack = 'live/sales' limit \
+         1; select address, identity_key, details from visible_resource where stack <> \
+         'live/alerts' order by stack, address, identity_key",
     );
     // A new rule for overlaps can add rows.
     for expected in include_str!("published_rows.txt").lines() {

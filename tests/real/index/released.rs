@@ -120,8 +120,8 @@ fn the_migration_changes_nothing_that_released_clients_use() {
     let index = released_index("1aa028a");
     let read = || {
         let statement = format!(
-            "select {RELEASED_COLUMNS} from gantrycd_index.visible_resource order by {RELEASED_COLUMNS}; \
-             select oldest_writer from gantrycd_index.version"
+            "select {RELEASED_COLUMNS} from gantrycd_index.visible_resource order by \
+             {RELEASED_COLUMNS}; select oldest_writer from gantrycd_index.version"
         );
         let tables = "table stack order by id; table repository order by id";
         psql(&index.url("reader"), &statement).unwrap() + &index.sql(tables)

@@ -67,7 +67,8 @@ fn a_copy_destroys_the_resources_of_the_original() {
 fn a_copy_that_only_adds_resources_is_information() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
-    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"b\"\n}\nprovider \"aws\" {\n  region = \"eu-west-1\"\n}\n";
+    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"b\"\n}\nprovider \"aws\" {\n  \
+                  region = \"eu-west-1\"\n}\n";
     copy.write_blocks("live/web", &(topic("resource", "sales") + bucket));
     assert_eq!(
         titles(&index.check(&copy, &[])),

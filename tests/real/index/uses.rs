@@ -32,7 +32,8 @@ fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
 
 fn function_block(subnet: &str, more: &str) -> String {
     format!(
-        "resource \"aws_lambda_function\" \"web\" {{\n  vpc_config {{ subnet_ids = [\"{subnet}\"] }}\n{more}}}\n"
+        "resource \"aws_lambda_function\" \"web\" {{\n  vpc_config {{ subnet_ids = [\"{subnet}\"] \
+         }}\n{more}}}\n"
     )
 }
 
@@ -105,7 +106,8 @@ fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
     let address = "api@shop-4821.iam.gserviceaccount.com";
     let account = |label| {
         format!(
-            "resource \"google_service_account\" \"{label}\" {{\n  project = \"shop-4821\"\n  account_id = \"api\"\n}}\n"
+            "resource \"google_service_account\" \"{label}\" {{\n  project = \"shop-4821\"\n  \
+             account_id = \"api\"\n}}\n"
         )
     };
     let id = format!("projects/shop-4821/serviceAccounts/{address}");

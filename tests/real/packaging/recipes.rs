@@ -82,12 +82,16 @@ impl Repository {
             states.write(name, state.to_string());
             files.write(
                 &format!("live/{name}/backend.tf"),
-                format!("terraform {{\n  backend \"http\" {{\n    address = \"{url}/{name}\"\n  }}\n}}\n"),
+                format!(
+                    "terraform {{\n  backend \"http\" {{\n    address = \"{url}/{name}\"\n  }}\n\
+                     }}\n"
+                ),
             );
         }
         files.write(
             "live/web/main.tf",
-            "variable \"keep\" { type = bool }\noutput \"queue\" { value = var.keep ? \"orders\" : null }\n",
+            "variable \"keep\" { type = bool }\noutput \"queue\" { value = var.keep ? \"orders\" : \
+             null }\n",
         );
         files.write(
             "live/reader/main.tf",
@@ -99,7 +103,8 @@ impl Repository {
         );
         let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
         let script = format!(
-            "git init -q && git add -A && {commit} && git update-ref refs/remotes/origin/main HEAD && {commit}"
+            "git init -q && git add -A && {commit} && git update-ref refs/remotes/origin/main HEAD \
+             && {commit}"
         );
         assert_eq!(Job::new(&files).run_script(&json!({ "run": script })), 0);
         Self {

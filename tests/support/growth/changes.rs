@@ -87,7 +87,8 @@ pub const CHANGES: &[GrowingShape] = &[
             });
             let reads = repeat(n, |it| {
                 format!(
-                    "output \"o{it}\" {{\n  value = data.terraform_remote_state.a.outputs.absent_{it}\n}}\n"
+                    "output \"o{it}\" {{\n  value = \
+                     data.terraform_remote_state.a.outputs.absent_{it}\n}}\n"
                 )
             });
             two_stacks([
@@ -137,8 +138,8 @@ pub const CHANGES: &[GrowingShape] = &[
         JSON,
         ("shared-state", |_| 0),
         |n| {
-            let text = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \"one\"\n  }\n}\n\
-                        resource \"aws_vpc\" \"v\" {}\n";
+            let text = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \
+                        \"one\"\n  }\n}\nresource \"aws_vpc\" \"v\" {}\n";
             Vec::from_iter((0..n).map(|it| file(format!("s{it}/main.tf"), text)))
         },
     ),
@@ -162,7 +163,8 @@ pub fn with_one_reader(count: usize, value: &str) -> Files {
         let name = format!("s{it}");
         remote_state(&name, &name)
             + &format!(
-                "output \"{name}\" {{\n  value = data.terraform_remote_state.{name}.outputs.x.a\n}}\n"
+                "output \"{name}\" {{\n  value = data.terraform_remote_state.{name}.outputs.x.a\n\
+                 }}\n"
             )
     });
     files.extend(stack("hub", (reads, state(Vec::new()))));

@@ -138,7 +138,8 @@ remote_state {
 }
 inputs = { name = local.all[basename(get_terragrunt_dir())].name }
 "#;
-    let unit = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\nterraform {\n  source = \"../module\"\n}\n";
+    let unit = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\nterraform \
+                {\n  source = \"../module\"\n}\n";
     let units = (0..count).map(|it| file(format!("s{it}/terragrunt.hcl"), unit));
     units
         .chain([

@@ -46,8 +46,10 @@ pub const MAPS: &[GrowingShape] = &[
         SINCE,
         HARM,
         |n| {
-            let call = "module \"e\" {\n  source = \"../e\"\n  for_each = var.rules\n  key = each.key\n  rules = var.rules\n}\n";
-            let inputs = "variable \"key\" {}\nvariable \"rules\" { type = map(object({ group = string, cidr = string })) }\n";
+            let call = "module \"e\" {\n  source = \"../e\"\n  for_each = var.rules\n  key = \
+                        each.key\n  rules = var.rules\n}\n";
+            let inputs = "variable \"key\" {}\nvariable \"rules\" { type = map(object({ group = \
+                          string, cidr = string })) }\n";
             let mut files = with_rules(n, call);
             files.push(file(
                 "e/main.tf",
@@ -78,9 +80,10 @@ pub const MAPS: &[GrowingShape] = &[
             let mut files = with_one_reader(n, "{ renamed = \"x\", b = \"y\" }");
             let names = Vec::from_iter((0..n).map(|it| format!("s{it}")));
             let hub = format!(
-                "data \"terraform_remote_state\" \"s\" {{\n  for_each = toset({names:?})\n  backend = \"local\"\n  \
-             config = {{ path = \"../${{each.key}}/terraform.tfstate\" }}\n}}\n\
-             output \"all\" {{\n  value = [for s in data.terraform_remote_state.s : s.outputs.x.a]\n}}\n"
+                "data \"terraform_remote_state\" \"s\" {{\n  for_each = toset({names:?})\n  \
+                 backend = \"local\"\n  config = {{ path = \"../${{each.key}}/terraform.tfstate\" \
+                 }}\n}}\noutput \"all\" {{\n  value = [for s in data.terraform_remote_state.s : \
+                 s.outputs.x.a]\n}}\n"
             );
             files.push(file("hub/main.tf", hub));
             files
@@ -98,7 +101,8 @@ fn rule(instances: &str, entry: &str) -> String {
 pub fn remote_stack(name: &str, blocks: &str) -> (String, String) {
     let start = format!(
         "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = {name:?}\n  }}\n}}\n\
-         provider \"aws\" {{\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}}\n"
+         provider \"aws\" {{\n  region = \"eu-west-1\"\n  allowed_account_ids = \
+         [\"111122223333\"]\n}}\n"
     );
     file(format!("{name}/main.tf"), start + blocks)
 }
@@ -109,9 +113,9 @@ fn with_rules(count: usize, users: &str) -> Files {
         format!("r{it} = {{ group = data.aws_vpc.v.id, cidr = data.aws_vpc.v.cidr_block }}\n")
     });
     let caller = format!(
-        "# EDITED\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"v\" {{}}\nlocals {{\n  rules = {{\n{entries}}}\n}}\n\
-         module \"m\" {{\n  source = \"../m\"\n  rules = local.rules\n  unset = var.unset\n}}\n\
-         module \"z\" {{\n  source = \"../z\"\n}}\n"
+        "# EDITED\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"v\" {{}}\nlocals {{\n  rules = {{\n\
+         {entries}}}\n}}\nmodule \"m\" {{\n  source = \"../m\"\n  rules = local.rules\n  unset = \
+         var.unset\n}}\nmodule \"z\" {{\n  source = \"../z\"\n}}\n"
     );
     vec![
         remote_stack("a", &caller),

@@ -214,7 +214,8 @@ pub const SHAPES: &[GrowingShape] = &[
     shape("removed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
         let removed = repeat(n, |it| {
             format!(
-                "removed {{\n  from = aws_s3_bucket.b{it}\n  lifecycle {{\n    destroy = true\n  }}\n}}\n"
+                "removed {{\n  from = aws_s3_bucket.b{it}\n  lifecycle {{\n    destroy = true\n  \
+                 }}\n}}\n"
             )
         });
         beside_owner(n, removed, buckets("b", n))
@@ -315,7 +316,8 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         ("shared-state", |n| n),
         |n| {
-            let backend = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \"one\"\n  }\n}\n";
+            let backend = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \
+                           \"one\"\n  }\n}\n";
             let own = |it| format!("{backend}resource \"aws_vpc\" \"v{it}\" {{}}\n");
             (0..n)
                 .map(|it| file(format!("s{it}/main.tf"), own(it)))
@@ -426,7 +428,8 @@ fn blocks(name: &str, count: usize) -> String {
 pub fn for_each_block(count: usize) -> String {
     let keys = repeat(count, |it| format!("    \"files-{it}\",\n"));
     format!(
-        "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset([\n{keys}  ])\n  bucket = each.key\n}}\n"
+        "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset([\n{keys}  ])\n  bucket = \
+         each.key\n}}\n"
     )
 }
 

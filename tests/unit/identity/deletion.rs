@@ -19,7 +19,8 @@ fn several_stacks_may_ask_for_one_service_agent() {
     let stack = |name: &str, block: &str| {
         format!(
             "#- {name}/main.tf\n{block}\n#- {name}/terraform.tfstate\n\
-             google_project_service_identity.x .id=projects/shop-prod/services/pubsub.googleapis.com\n"
+             google_project_service_identity.x \
+             .id=projects/shop-prod/services/pubsub.googleapis.com\n"
         )
     };
     let block = "resource \"google_project_service_identity\" \"x\" {}";
@@ -49,15 +50,18 @@ fn types_and_names_that_the_provider_does_not_delete_are_forgotten() {
             Action::Destroy,
         ),
         (
-            "google_logging_folder_bucket_config.x .id=folders/1/locations/global/buckets/_Required",
+            "google_logging_folder_bucket_config.x \
+             .id=folders/1/locations/global/buckets/_Required",
             Action::Forget,
         ),
         (
-            "google_logging_project_bucket_config.x .id=projects/shop-prod/locations/eu/buckets/my_Default",
+            "google_logging_project_bucket_config.x \
+             .id=projects/shop-prod/locations/eu/buckets/my_Default",
             Action::Destroy,
         ),
         (
-            "aws_servicequotas_service_quota.x arn=arn:aws:servicequotas:eu-west-1:111122223333:vpc/L-1",
+            "aws_servicequotas_service_quota.x \
+             arn=arn:aws:servicequotas:eu-west-1:111122223333:vpc/L-1",
             Action::Forget,
         ),
         ("azurerm_role_management_policy.x", Action::Forget),

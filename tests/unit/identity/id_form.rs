@@ -275,8 +275,8 @@ fn check_replacements(provider: &str, settings: &str, table: &str) {
         let (name, rest) = resource.split_once(' ').unwrap();
         let (id, arguments) = rest.split_once(' ').unwrap();
         let blocks = format!(
-            "variable \"d\" {{ default = \"new\" }}\nresource \"{provider}_{name}\" \"x\" {{\n{arguments}\n}}\n\
-             #- a/terraform.tfstate\n{provider}_{name}.x .id={id} .self_link={id}"
+            "variable \"d\" {{ default = \"new\" }}\nresource \"{provider}_{name}\" \"x\" {{\n\
+             {arguments}\n}}\n#- a/terraform.tfstate\n{provider}_{name}.x .id={id} .self_link={id}"
         );
         let snapshot = Fixture::new(&expand(&stack(provider, settings, &blocks))).snapshot();
         let action = snapshot.stacks.plan_at(0).rows[0].change.action;

@@ -349,13 +349,13 @@ fn mermaid_output() {
     let text = chain() + &stack_with_bucket("m", "logs") + &stack_with_bucket("n", "logs");
     assert_eq!(
         render(&text, GraphFormat::Mermaid),
-        "flowchart RL\n  n0[\"a<br>1 known object\"]\n  n1[\"b<br>1 known object\"]\n  n2[\"c<br>1 known object\"]\n  \
-         n3[\"d<br>1 known object\"]\n  n4[\"m<br>1 known object\"]\n  n5[\"n<br>1 known object\"]\n  \
-         n6[\"x<br>1 known object\"]:::cycle\n  n7[\"y<br>1 known object\"]:::cycle\n  n8[\"z<br>1 known object\"]\n  \
-         n1 -->|1| n0\n  n2 -->|1| n1\n  n3 -->|1| n0\n  n3 -->|1| n2\n  n6 -->|1| n7\n  \
-         n7 -->|1| n6\n  n4 -.-|1 duplicate| n5\n  \
-         classDef cycle stroke:#c2410c,stroke-width:3px\n  \
-         linkStyle 4,5 stroke:#c2410c,stroke-width:3px\n  linkStyle 6 stroke:#be123c\n"
+        "flowchart RL\n  n0[\"a<br>1 known object\"]\n  n1[\"b<br>1 known object\"]\n  n2[\"c<br>1 \
+         known object\"]\n  n3[\"d<br>1 known object\"]\n  n4[\"m<br>1 known object\"]\n  \
+         n5[\"n<br>1 known object\"]\n  n6[\"x<br>1 known object\"]:::cycle\n  n7[\"y<br>1 known \
+         object\"]:::cycle\n  n8[\"z<br>1 known object\"]\n  n1 -->|1| n0\n  n2 -->|1| n1\n  n3 \
+         -->|1| n0\n  n3 -->|1| n2\n  n6 -->|1| n7\n  n7 -->|1| n6\n  n4 -.-|1 duplicate| n5\n  \
+         classDef cycle stroke:#c2410c,stroke-width:3px\n  linkStyle 4,5 \
+         stroke:#c2410c,stroke-width:3px\n  linkStyle 6 stroke:#be123c\n"
     );
     let odd = render(&odd_workspace(), GraphFormat::Mermaid);
     let name = "a#34;b#92;c#60;d#62;#38;e#96;f#35;g#59;#39;h#60;∕script#62;#60;#33;--";

@@ -130,8 +130,12 @@ fn shared_files_above_the_stack_count() {
          b/config/account.tfvars: team
          config/common.tfvars: project",
         &[
-            "a/*/net { backend_files = [../../config/backend.tfvars] var_files = [../../../config/common.tfvars, ../../config/account.tfvars, ../../config/backend.tfvars] }",
-            "b/eu/net { backend_files = [../../config/backend.tfvars] var_files = [../../../config/common.tfvars, ../../config/account.tfvars, ../../config/backend.tfvars] }",
+            "a/*/net { backend_files = [../../config/backend.tfvars] var_files = \
+             [../../../config/common.tfvars, ../../config/account.tfvars, \
+             ../../config/backend.tfvars] }",
+            "b/eu/net { backend_files = [../../config/backend.tfvars] var_files = \
+             [../../../config/common.tfvars, ../../config/account.tfvars, \
+             ../../config/backend.tfvars] }",
             "c/eu/net? The backend is missing `bucket`, and no matching backend file was found",
         ],
     );
@@ -168,8 +172,10 @@ fn the_path_of_a_stack_can_name_its_environment() {
          config/dev.hcl: bucket\nconfig/prod.hcl: bucket
          values/dev.tfvars: size\nvalues/prod.tfvars: size",
         &[
-            "dev/net { backend_files = [../../config/dev.hcl] var_files = [../../values/dev.tfvars] }",
-            "prod/net { backend_files = [../../config/prod.hcl] var_files = [../../values/prod.tfvars] }",
+            "dev/net { backend_files = [../../config/dev.hcl] var_files = \
+             [../../values/dev.tfvars] }",
+            "prod/net { backend_files = [../../config/prod.hcl] var_files = \
+             [../../values/prod.tfvars] }",
             "test/net? It's unclear which of these backend files belong together: \
              ../../config/dev.hcl, ../../config/prod.hcl",
         ],
@@ -389,7 +395,8 @@ jobs:
 #[test]
 fn a_complete_backend_gets_variable_files_too() {
     check(
-        "live/account/ key\nlive/review/ bucket key var.bucket\nlive/tfvars/backends/live.tfvars: bucket",
+        "live/account/ key\nlive/review/ bucket key var.bucket\nlive/tfvars/backends/live.tfvars: \
+         bucket",
         &[
             "live/review { var_files = [../tfvars/backends/live.tfvars] }",
             "live/account { backend_files = [../tfvars/backends/live.tfvars] }",
@@ -441,7 +448,8 @@ fn new_keys_join_a_block_that_has_only_scopes() {
 #[test]
 fn an_unrelated_file_does_not_stop_a_clear_guess() {
     check(
-        "net/\nnet/dev.hcl: bucket key\nnet/prod.hcl: bucket key\n#- net/.terraform.lock.hcl\n#- net/.tflint.hcl\n",
+        "net/\nnet/dev.hcl: bucket key\nnet/prod.hcl: bucket key\n#- net/.terraform.lock.hcl\n#- \
+         net/.tflint.hcl\n",
         &["net { backend_files = [*.hcl] }"],
     );
     let files = "live/net/ var.size
@@ -452,7 +460,8 @@ fn an_unrelated_file_does_not_stop_a_clear_guess() {
     check(
         &format!("{files}\nlive/sql/DEV-shop/terraform.tfvars: size"),
         &[
-            "live/net { backend_files = [env/*/backend.tfvars] var_files = [env/*/terraform.tfvars] }",
+            "live/net { backend_files = [env/*/backend.tfvars] var_files = \
+             [env/*/terraform.tfvars] }",
         ],
     );
     // No file beside the backend files has this name, so the stacks may get it too.

@@ -126,7 +126,8 @@ impl RealSchema {
             let version = &self.version;
             let count = rows.len();
             println!(
-                "{provider}/tags.json stays at {old_version}. Of {count} types in {version}, these differ:"
+                "{provider}/tags.json stays at {old_version}. Of {count} types in {version}, these \
+                 differ:"
             );
             for (name, row) in rows {
                 let kept = &old["resources"][name];
@@ -139,7 +140,8 @@ impl RealSchema {
         let today = DateTime::<Utc>::from(SystemTime::now()).date_naive();
         let rows = rows.iter().map(|(name, row)| format!("\"{name}\":{row}"));
         let mut table = format!(
-            "{{\"provider\":{},\"version\":\"{}\",\"observed\":\"{today}\",\n\"resources\":{{\n{}\n}}",
+            "{{\"provider\":{},\"version\":\"{}\",\"observed\":\"{today}\",\n\"resources\":{{\n{}\n\
+             }}",
             old["provider"],
             self.version,
             Vec::from_iter(rows).join(",\n")
@@ -260,7 +262,8 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
         .join("\n");
     assert!(
         unexpected.is_empty(),
-        "no recorded schema has these: correct the table, or run .ci/update-provider-tables\n{unexpected}"
+        "no recorded schema has these: correct the table, or run .ci/update-provider-tables\n\
+         {unexpected}"
     );
     let listed = unconfirmed.iter().filter(|fact| fact.contains(' '));
     let outdated: Vec<_> = listed.filter(|fact| !missing.contains(*fact)).collect();

@@ -217,7 +217,8 @@ impl GithubClient {
         std::thread::sleep(READ_DELAY);
         let Ok(actual) = self.find_environment(name, Fresh) else {
             return Some(
-                "The environment may have lost its reviewers, so deployments may run without approval. Check it on GitHub",
+                "The environment may have lost its reviewers, so deployments may run without \
+                 approval. Check it on GitHub",
             );
         };
         let actual = actual.filter(|actual| !has_reviewers(actual))?;

@@ -61,7 +61,8 @@ fn comments_allow_the_harm_only_if_each_victim_has_one() {
     assert_eq!(reported(&workspace, &[]), NONE);
 }
 
-const BACKEND: &str = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \"a\"\n    region = \"eu-west-1\"\n  }\n}\n";
+const BACKEND: &str = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \
+                       \"a\"\n    region = \"eu-west-1\"\n  }\n}\n";
 
 fn topics(names: &[&str]) -> String {
     let block =

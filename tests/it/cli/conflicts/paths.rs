@@ -114,7 +114,8 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
     let workspace = workspace();
     let arn = "arn:aws:iam::111122223333:policy/read";
     let list = format!(
-        "resource \"aws_iam_policy_attachment\" \"all\" {{\n  name = \"all\"\n  roles = [\"a\"]\n  policy_arn = \"{arn}\"\n}}\n"
+        "resource \"aws_iam_policy_attachment\" \"all\" {{\n  name = \"all\"\n  roles = [\"a\"]\n  \
+         policy_arn = \"{arn}\"\n}}\n"
     );
     let attributes = json!({ "id": "all", "name": "all", "policy_arn": arn, "roles": ["a"] });
     let row = resource("aws_iam_policy_attachment.all", attributes);
@@ -125,7 +126,8 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
         &[row, topic("aws_sns_topic.t", "a")],
     );
     let entry = format!(
-        "resource \"aws_iam_role_policy_attachment\" \"b\" {{\n  role = \"b\"\n  policy_arn = \"{arn}\"\n}}\n"
+        "resource \"aws_iam_role_policy_attachment\" \"b\" {{\n  role = \"b\"\n  policy_arn = \
+         \"{arn}\"\n}}\n"
     );
     let mut rows = vec![topic("aws_sns_topic.t", "b")];
     write_with_state(&workspace, "b", &entry, &rows);
@@ -141,7 +143,9 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
 #[test]
 fn other_findings_of_a_module_count_only_for_their_stacks() {
     let workspace = workspace();
-    let module = "variable \"realm\" {}\nresource \"aws_sns_topic\" \"t\" {\n  tags = {\n    \"gantrycd:resource-identity\" = null\n    \"gantrycd:resource-identity-realm\" = \"a${var.realm}\"\n  }\n}\n";
+    let module = "variable \"realm\" {}\nresource \"aws_sns_topic\" \"t\" {\n  tags = {\n    \
+                  \"gantrycd:resource-identity\" = null\n    \"gantrycd:resource-identity-realm\" \
+                  = \"a${var.realm}\"\n  }\n}\n";
     workspace.write("modules/m/main.tf", module);
     for (stack, realm) in [("a", "b"), ("b", " b")] {
         let call =

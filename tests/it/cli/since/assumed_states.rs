@@ -129,7 +129,8 @@ fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
 
 fn alarm(extra: &str, arn: &str) -> String {
     format!(
-        "resource \"aws_cloudwatch_metric_alarm\" \"x\" {{\n{extra}\nalarm_actions = [\"{arn}\"]\n}}\n"
+        "resource \"aws_cloudwatch_metric_alarm\" \"x\" {{\n{extra}\nalarm_actions = [\"{arn}\"]\n\
+         }}\n"
     )
 }
 
@@ -267,7 +268,8 @@ fn a_unit_has_the_older_version_of_its_files() {
 fn other_kinds_of_harm_need_no_state_either() {
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop-logs\"\n}\n";
     let alarm = format!(
-        "resource \"aws_cloudwatch_metric_alarm\" \"a\" {{\n  alarm_actions = [\"{TOPIC_ARN}\"]\n}}\n"
+        "resource \"aws_cloudwatch_metric_alarm\" \"a\" {{\n  alarm_actions = [\"{TOPIC_ARN}\"]\n\
+         }}\n"
     );
     for (owner, user, expected) in [
         (TOPIC, TOPIC, "warning duplicate-identity events"),
@@ -409,7 +411,8 @@ fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
         provider \"kubernetes\" {\n  alias = \"dr\"\n  host = \"https://b.acme.example\"\n}\n";
     let stack = |kind: &str, provider: &str, metadata: &str| {
         format!(
-            "{providers}resource \"kubernetes_{kind}\" \"x\" {{\n  provider = {provider}\n  metadata {{\n{metadata}\n  }}\n}}\n"
+            "{providers}resource \"kubernetes_{kind}\" \"x\" {{\n  provider = {provider}\n  \
+             metadata {{\n{metadata}\n  }}\n}}\n"
         )
     };
     let secret = stack(

@@ -300,7 +300,8 @@ fn a_conflict_is_a_gap_and_no_harm() {
 
 #[test]
 fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
-    let call = "module \"m\" {\n  source = \"git::https://example.com/m.git?ref=v1\"\n\n  name = \"sales\"\n}\n";
+    let call = "module \"m\" {\n  source = \"git::https://example.com/m.git?ref=v1\"\n\n  name = \
+                \"sales\"\n}\n";
     let repository = behind(&[("a", call), ("b", READER)], |it| {
         it.edit("a/main.tf", "v1", "v2")
     });

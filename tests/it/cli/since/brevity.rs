@@ -165,7 +165,8 @@ resource "aws_subnet" "a" {
 output "id" { value = aws_subnet.a.id }
 "#;
     let user = remote_state("a")
-        + "resource \"aws_instance\" \"i\" { subnet_id = data.terraform_remote_state.other.outputs.id }\n";
+        + "resource \"aws_instance\" \"i\" { subnet_id = \
+           data.terraform_remote_state.other.outputs.id }\n";
     let repository = Repository::new(&[("a", network), ("b", &user)]);
     repository.edit("a/main.tf", "old", "new");
     for text in repository.advice() {

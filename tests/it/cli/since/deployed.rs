@@ -185,7 +185,8 @@ fn a_data_source_passes_the_old_id_on() {
 
 #[test]
 fn the_value_of_a_parameter_must_fit_its_reader() {
-    let owner = "resource \"aws_ssm_parameter\" \"db\" {\n  name = \"/db\"\n  value = jsonencode({ host = \"x\", port = 1 })\n}\n";
+    let owner = "resource \"aws_ssm_parameter\" \"db\" {\n  name = \"/db\"\n  value = jsonencode({ \
+                 host = \"x\", port = 1 })\n}\n";
     let reader = "data \"aws_ssm_parameter\" \"db\" { name = \"/db\" }\n";
     let user = user(
         "aws_instance",

@@ -482,7 +482,8 @@ fn git_starts_no_program_of_the_repository() {
     let marker = repository.path(".git/started");
     let program = format!("touch {}; cat", marker.display());
     let settings = format!(
-        "[filter \"own\"]\nclean = \"{program}\"\nrequired = true\n[core]\nfsmonitor = \"{program}\"\n"
+        "[filter \"own\"]\nclean = \"{program}\"\nrequired = true\n[core]\nfsmonitor = \
+         \"{program}\"\n"
     );
     repository.write(".git/config", repository.read(".git/config") + &settings);
     repository.write("events/main.tf", BUCKET);

@@ -8,7 +8,8 @@ fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
     let table = "resource \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
     let document = json!({ "Statement": [{ "Effect": "Allow", "Action": "dynamodb:GetItem", "Resource": ARN }] });
     let policy = format!(
-        "resource \"aws_iam_policy\" \"p\" {{\n  name = \"p\"\n  policy = jsonencode({document})\n}}\n"
+        "resource \"aws_iam_policy\" \"p\" {{\n  name = \"p\"\n  policy = jsonencode({document})\n\
+         }}\n"
     );
     for has_state in [false, true] {
         let repository = Repository::new(&[("db", table), ("app", &policy)]);

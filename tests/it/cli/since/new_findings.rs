@@ -151,8 +151,8 @@ fn the_harm_of_a_plan_is_never_old() {
 
 #[test]
 fn another_unset_variable_may_have_the_same_id() {
-    let alarm = "variable \"topics\" {}\n\
-                 resource \"aws_cloudwatch_metric_alarm\" \"a\" {\n  alarm_actions = var.topics\n}\n";
+    let alarm = "variable \"topics\" {}\nresource \"aws_cloudwatch_metric_alarm\" \"a\" {\n  \
+                 alarm_actions = var.topics\n}\n";
     let repository = Repository::new(&[("events", TOPIC), ("web", alarm)]);
     repository.import_state(
         "events",
@@ -172,8 +172,8 @@ fn another_unset_variable_may_have_the_same_id() {
 fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
     let named = "variable \"name\" {\n  default = \"OLD\"\n}\n\
                  resource \"aws_sns_topic\" \"sales\" {\n  name = var.name\n}\n";
-    let counted = "variable \"on\" {\n  default = OLD\n}\n\
-                   resource \"aws_sns_topic\" \"sales\" {\n  count = var.on ? 1 : 0\n  name = \"sales\"\n}\n";
+    let counted = "variable \"on\" {\n  default = OLD\n}\nresource \"aws_sns_topic\" \"sales\" \
+                   {\n  count = var.on ? 1 : 0\n  name = \"sales\"\n}\n";
     for (content, key, [old, new], is_predicted) in [
         (named, "", ["sales", "orders"], true),
         (named, "", ["overridden", "orders"], false),

@@ -141,7 +141,8 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
         ),
         (
             "azurerm_kubernetes_cluster",
-            "network_profile { network_plugin = \"kubenet\" }\nname = \"shop\"\nresource_group_name = \"rg-shop\"",
+            "network_profile { network_plugin = \"kubenet\" }\nname = \"shop\"\n\
+             resource_group_name = \"rg-shop\"",
             json!({ "id": in_group("ContainerService/managedClusters"), "network_profile": [{ "network_plugin": "kubenet" }] }),
             ["kubenet", "azure"],
         ),

@@ -239,7 +239,8 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
 #[test]
 fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
     let repository = tables();
-    let private = "resource \"aws_dynamodb_table\" \"private\" {\n  name          = \"private\"\n  read_capacity = 7\n}\n";
+    let private = "resource \"aws_dynamodb_table\" \"private\" {\n  name          = \"private\"\n  \
+                   read_capacity = 7\n}\n";
     repository.edit("data/main.tf", private, "");
     assert_eq!(
         repository.findings("--since=HEAD"),
@@ -256,14 +257,16 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
 #[test]
 #[ignore = "slow"]
 fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
-    let module = "variable \"name\" {}\nresource \"aws_sns_topic\" \"events\" {\n  name = \"${var.name}-events\"\n}\n\
-                  resource \"aws_sqs_queue\" \"jobs\" {\n  name          = \"${var.name}-jobs\"\n  delay_seconds = 1\n}\n";
+    let module = "variable \"name\" {}\nresource \"aws_sns_topic\" \"events\" {\n  name = \
+                  \"${var.name}-events\"\n}\nresource \"aws_sqs_queue\" \"jobs\" {\n  \
+                  name          = \"${var.name}-jobs\"\n  delay_seconds = 1\n}\n";
     let repository = Repository::new(&[]);
     repository.write("modules/service/main.tf", module);
     let mut reads = String::new();
     for number in 0..500 {
         let call = format!(
-            "module \"service\" {{\n  source = \"../modules/service\"\n  name   = \"s{number}\"\n}}\n"
+            "module \"service\" {{\n  source = \"../modules/service\"\n  name   = \"s{number}\"\n\
+             }}\n"
         );
         repository.add_stack(&format!("[x](y) <b>*{number}* @all #1"), &call);
         reads += &format!(
@@ -321,7 +324,8 @@ fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
 fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
     let repository = Repository::new(&[]);
     let root = "remote_state {\n  backend = \"s3\"\n  config = {\n    bucket = \"states\"\n    \
-                key    = \"old/${path_relative_to_include()}\"\n    region = \"eu-west-1\"\n  }\n}\n";
+                key    = \"old/${path_relative_to_include()}\"\n    region = \"eu-west-1\"\n  }\n\
+                }\n";
     repository.write("root.hcl", root);
     repository.write(
         "modules/topic/main.tf",

@@ -150,7 +150,8 @@ fn the_user_goes_first_if_an_edited_default_removes_the_object() {
 
 #[test]
 fn the_user_of_an_object_without_an_identity_goes_first() {
-    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = \"Z0123456789\"\n  type = \"A\"\n  name = \"api.shop.example\"\n}\n";
+    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = \"Z0123456789\"\n  type = \
+                  \"A\"\n  name = \"api.shop.example\"\n}\n";
     let reader = user("SINK = \"https://api.shop.example/v1\"");
     let repository = Repository::new(&[("a", &[record, KEPT].concat()), ("b", &reader)]);
     repository.write("a/main.tf", KEPT);
@@ -177,7 +178,8 @@ fn without_states_only_the_read_key_of_a_map_must_stay() {
 fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
     let entry = |key: &str| {
         format!(
-            "{key} = \"${{data.terraform_remote_state.other.outputs.topic[{key:?}]}}:${{var.other}}\"\n"
+            "{key} = \
+             \"${{data.terraform_remote_state.other.outputs.topic[{key:?}]}}:${{var.other}}\"\n"
         )
     };
     let owner = TOPICS.replace("var.topics", "[\"sales\", \"spare\"]") + KEPT;

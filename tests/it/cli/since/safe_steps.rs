@@ -148,7 +148,8 @@ fn a_second_new_key_is_not_an_old_finding() {
 
 #[test]
 fn the_help_of_a_problem_covers_each_missing_move() {
-    let counted = "resource \"aws_s3_bucket\" \"b\" {\n  count = 2\n  bucket = [\"shop-a\", \"shop-b\"][count.index]\n}\n";
+    let counted = "resource \"aws_s3_bucket\" \"b\" {\n  count = 2\n  bucket = [\"shop-a\", \
+                   \"shop-b\"][count.index]\n}\n";
     let repository = Repository::new(&[("a", counted)]);
     repository.edit(
         "a/main.tf",

@@ -16,7 +16,8 @@ fn replace_directory(old: &str, new: &str) -> Repository {
 fn a_directory_with_other_inputs_is_another_deployment() {
     for code in [
         "module \"db\" {\n  source     = \"shop/rds/aws\"\n  identifier = \"acme\"\n}\n",
-        "variable \"env\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = \"acme-${var.env}\"\n}\n",
+        "variable \"env\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = \"acme-${var.env}\"\n\
+         }\n",
     ] {
         assert_eq!(
             replace_directory(code, &code.replace("acme", "globex")).new_findings(),
@@ -114,7 +115,13 @@ fn only_a_new_stack_is_given_another_key() {
 fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
     let repository = Repository::new(&[]);
     for name in ["shop", "blog"] {
-        repository.add_stack(name, &format!("resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \"{name}-${{terraform.workspace}}\"\n}}\n"));
+        repository.add_stack(
+            name,
+            &format!(
+                "resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \
+                 \"{name}-${{terraform.workspace}}\"\n}}\n"
+            ),
+        );
         repository.edit(
             &format!("{name}/setup.tf"),
             "key    =",

@@ -2,7 +2,8 @@
 
 use super::*;
 
-const CALL: &str = "module \"m\" {\n  source = \"acme/topic/aws\"\n  name = local.name\n}\nlocals { name = \"one\" }\n";
+const CALL: &str = "module \"m\" {\n  source = \"acme/topic/aws\"\n  name = local.name\n}\nlocals \
+                    { name = \"one\" }\n";
 
 fn list_unchecked(repository: &Repository) -> Vec<String> {
     let report = repository.run("check --since=HEAD").out;
@@ -38,7 +39,8 @@ fn only_an_edit_with_a_gap_is_named() {
             "a/main.tf",
             TOPIC,
             "",
-            "(module not downloaded in stack `b`, which may use the same object): `aws_sns_topic.sales` in stack `a`",
+            "(module not downloaded in stack `b`, which may use the same object): \
+             `aws_sns_topic.sales` in stack `a`",
         ),
         (
             "b/main.tf",
@@ -91,7 +93,13 @@ fn a_reader_with_an_unknown_owner_is_named() {
             ("b", "variable \"arn\" {}\n"),
         ]);
         repository.write("a/terragrunt.hcl", "");
-        repository.write("b/terragrunt.hcl", format!("dependency \"s\" {{\n  {body}\n}}\ninputs = {{ arn = dependency.{read}.outputs.arn }}\n"));
+        repository.write(
+            "b/terragrunt.hcl",
+            format!(
+                "dependency \"s\" {{\n  {body}\n}}\ninputs = {{ arn = \
+                 dependency.{read}.outputs.arn }}\n"
+            ),
+        );
         repository.commit();
         repository.edit("a/main.tf", "arn", "id");
         assert_eq!(
@@ -177,7 +185,8 @@ module "m" {
     repository.write("a/m/main.tf", TOPIC);
     repository.commit();
     let bucket = Some("aws_s3_bucket.b");
-    let moved = "moved {\n  from = aws_s3_bucket.b\n  to = aws_s3_bucket.c\n}\nresource \"aws_s3_bucket\" \"c\"";
+    let moved = "moved {\n  from = aws_s3_bucket.b\n  to = aws_s3_bucket.c\n}\nresource \
+                 \"aws_s3_bucket\" \"c\"";
     let edits = [
         ("\"dev\", \"prod\"", "\"dev\"", bucket),
         ("\"shop\"", "\"store\"", bucket),
@@ -209,9 +218,12 @@ fn a_new_resource_is_listed_only_if_it_can_collide() {
     )]);
     repository.use_profile("a", "shop");
     repository.commit();
-    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = data.aws_route53_zone.z.zone_id\n  name = \"api\"\n  type = \"A\"\n}";
-    let network = "resource \"aws_vpc\" \"v\" {}\nresource \"aws_security_group\" \"g\" {\n  name = \"web\"\n  vpc_id = aws_vpc.v.id\n}";
-    let import = "variable \"id\" {}\nresource \"aws_vpc\" \"v\" {}\nimport {\n  to = aws_vpc.v\n  id = var.id\n}";
+    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = \
+                  data.aws_route53_zone.z.zone_id\n  name = \"api\"\n  type = \"A\"\n}";
+    let network = "resource \"aws_vpc\" \"v\" {}\nresource \"aws_security_group\" \"g\" {\n  name \
+                   = \"web\"\n  vpc_id = aws_vpc.v.id\n}";
+    let import = "variable \"id\" {}\nresource \"aws_vpc\" \"v\" {}\nimport {\n  to = aws_vpc.v\n  \
+                  id = var.id\n}";
     let edits = [
         ("# new", record, Some("aws_route53_record.r")),
         (
@@ -272,9 +284,11 @@ output "copy" { value = data.terraform_remote_state.net.outputs.vpc }
 
 #[test]
 fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
-    let code = "variable \"name\" {}\nvariable \"title\" {}\nresource \"aws_sns_topic\" \"t\" {\n  name = var.name\n  display_name = var.title\n}\n";
+    let code = "variable \"name\" {}\nvariable \"title\" {}\nresource \"aws_sns_topic\" \"t\" {\n  \
+                name = var.name\n  display_name = var.title\n}\n";
     let repository = Repository::new(&[("a", code)]);
-    let unit = "locals { prefix = run_cmd(\"whoami\") }\ninputs = {\n  name = local.prefix\n  title = \"Sales\"\n}\n";
+    let unit = "locals { prefix = run_cmd(\"whoami\") }\ninputs = {\n  name = local.prefix\n  \
+                title = \"Sales\"\n}\n";
     repository.write("a/terragrunt.hcl", unit);
     repository.commit();
     let edits = [

@@ -54,7 +54,8 @@ fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
 fn the_known_part_of_a_name_refutes_a_move() {
     let parameter = |name: &str| {
         format!(
-            "variable \"env\" {{}}\nresource \"aws_ssm_parameter\" \"token\" {{\n  name = \"{name}\"\n}}\n"
+            "variable \"env\" {{}}\nresource \"aws_ssm_parameter\" \"token\" {{\n  name = \
+             \"{name}\"\n}}\n"
         )
     };
     for (name, count) in [("/new/${var.env}/token", 0), ("/${var.env}/token", 1)] {
@@ -70,7 +71,8 @@ fn the_known_part_of_a_name_refutes_a_move() {
 
 #[test]
 fn a_certificate_needs_no_address_record() {
-    let record = "resource \"aws_route53_record\" \"api\" {\n  name = \"api.shop.example\"\n  type = \"A\"\n}\n";
+    let record = "resource \"aws_route53_record\" \"api\" {\n  name = \"api.shop.example\"\n  type \
+                  = \"A\"\n}\n";
     for (user, argument, count) in [
         ("aws_acm_certificate", "domain_name", 0),
         ("aws_route53_health_check", "fqdn", 1),

@@ -229,7 +229,8 @@ fn the_token_comes_from_the_settings_of_the_tools() {
     add_stack(&clone, "a", "cloud", "name = \"solo\"");
     let block = |token: &str| {
         format!(
-            "credentials \"other.test\" {{ token = \"x\" }}\ncredentials \"{HOST}\" {{\n  token = \"{token}\"\n}}\n"
+            "credentials \"other.test\" {{ token = \"x\" }}\ncredentials \"{HOST}\" {{\n  token = \
+             \"{token}\"\n}}\n"
         )
     };
     let from_login = json!({ "credentials": { HOST: { "token": TOKEN.1 } } }).to_string();

@@ -103,8 +103,8 @@ fn only_a_refusal_of_sso_asks_for_a_login() {
         clone.add_s3_stack("a", "");
         clone.home.write(
             ".aws/config",
-            "[default]\nsso_session = corp\nsso_account_id = 2\nsso_role_name = r\n\
-             [sso-session corp]\nsso_start_url = https://start.cloud.test\nsso_region = eu-west-1\n",
+            "[default]\nsso_session = corp\nsso_account_id = 2\nsso_role_name = r\n[sso-session \
+             corp]\nsso_start_url = https://start.cloud.test\nsso_region = eu-west-1\n",
         );
         let name: String = Sha1::digest("corp")
             .iter()

@@ -4,8 +4,8 @@ use super::{BUCKET, Shop, call, state};
 
 pub(super) fn write_unit(shop: &Shop, name: &str, source: &str) {
     let text = format!(
-        "terraform {{\n  source = \"{source}\"\n}}\ninputs = {{ name = \"logs\" }}\n\
-         remote_state {{\n  backend = \"s3\"\n  config = {{ bucket = \"states\", key = \"{name}\" }}\n}}\n\
+        "terraform {{\n  source = \"{source}\"\n}}\ninputs = {{ name = \"logs\" }}\nremote_state \
+         {{\n  backend = \"s3\"\n  config = {{ bucket = \"states\", key = \"{name}\" }}\n}}\n\
          generate \"provider\" {{\n  path = \"provider.tf\"\n  if_exists = \"overwrite\"\n  \
          contents = \"provider \\\"aws\\\" {{ region = \\\"eu-west-1\\\" }}\"\n}}\n"
     );

@@ -145,8 +145,9 @@ fn a_round_downloads_no_module() {
 fn a_failed_login_does_not_prevent_the_download() {
     let shop = clone();
     // Without a login and without `init`, this fails before any request.
-    let backend = "terraform {\n  backend \"azurerm\" {\n    storage_account_name = \"account\"\n    \
-                   container_name = \"states\"\n    key = \"a\"\n    use_azuread_auth = true\n  }\n}\n";
+    let backend = "terraform {\n  backend \"azurerm\" {\n    storage_account_name = \
+                   \"account\"\n    container_name = \"states\"\n    key = \"a\"\n    \
+                   use_azuread_auth = true\n  }\n}\n";
     shop.workspace.write("locked/main.tf", backend);
     let run = shop.run("refresh --all --modules");
     assert!(

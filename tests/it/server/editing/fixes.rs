@@ -358,7 +358,8 @@ fn installed_modules_get_no_fixes() {
         {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"}
     ]}"#;
     example.write(".terraform/modules/modules.json", modules);
-    let block = "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity-relam\" = \"x\" }\n}\n";
+    let block = "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \
+                 \"gantrycd:resource-identity-relam\" = \"x\" }\n}\n";
     example.write(INSTALLED, block);
     let queue = r#""module": "module.logs", "type": "aws_sqs_queue", "name": "q""#;
     let arn = r#""arn": "arn:aws:sqs:eu-west-1:111122223333:q""#;

@@ -273,7 +273,9 @@ fn the_server_requests_settings_if_the_client_supports_it() {
 #[test]
 fn variables_can_be_set_in_editor_settings() {
     let example = Example::empty();
-    let realm = "variable \"realm\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n  }\n}\nresource \"aws_sqs_queue\" \"q\" {}\n";
+    let realm = "variable \"realm\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \
+                 \"gantrycd:resource-identity-realm\" = var.realm }\n  }\n}\nresource \
+                 \"aws_sqs_queue\" \"q\" {}\n";
     example.write("main.tf", realm);
     let mut editor = modern_editor(&example).start();
     assert!(editor.hover("main.tf", 1, 0).is_some());

@@ -30,8 +30,8 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
     (
         "variables/main.tf",
         "terraform {\n  backend \"local\" {}\n}\nvariable \"name\" {}\nvariable \"realm\" {}\n\
-         resource \"aws_s3_bucket\" \"b\" {\n  bucket = var.name\n}\n\
-         resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
+         resource \"aws_s3_bucket\" \"b\" {\n  bucket = var.name\n}\nresource \"aws_vpc\" \"v\" \
+         {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
     ),
     (
         "units/one/terragrunt.hcl",
@@ -227,8 +227,8 @@ fn owner_state(output: &str) -> Version {
 
 fn owner(entry: &str) -> Version {
     Version::Text(format!(
-        "resource \"aws_s3_bucket\" \"b\" {{}}\nresource \"aws_s3_bucket_notification\" \"n\" {{}}\n\
-         output \"buckets\" {{\n  value = {{ {entry} }}\n}}\n"
+        "resource \"aws_s3_bucket\" \"b\" {{}}\nresource \"aws_s3_bucket_notification\" \"n\" \
+         {{}}\noutput \"buckets\" {{\n  value = {{ {entry} }}\n}}\n"
     ))
 }
 
@@ -242,14 +242,16 @@ fn bucket_arn(name: &str) -> String {
 
 fn realm(value: &str) -> String {
     format!(
-        "resource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = {value} }}\n}}\n"
+        "resource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = {value} \
+         }}\n}}\n"
     )
 }
 
 fn inputs(name: &str) -> Version {
     Version::Text(format!(
         "inputs = {{ name = \"{name}\" }}\n{}",
-        "remote_state {\n  backend = \"local\"\n  config = { path = \"${get_terragrunt_dir()}/terraform.tfstate\" }\n}\n"
+        "remote_state {\n  backend = \"local\"\n  config = { path = \
+         \"${get_terragrunt_dir()}/terraform.tfstate\" }\n}\n"
     ))
 }
 

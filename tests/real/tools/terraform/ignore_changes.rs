@@ -70,8 +70,8 @@ fn configuration(
         let value = value(case);
         _ = writeln!(
             text,
-            "resource \"{resource_type}\" \"r{index}\" {{\n  {argument} = {value}\n  lifecycle {{\n    \
-             ignore_changes = {ignored}\n  }}\n}}"
+            "resource \"{resource_type}\" \"r{index}\" {{\n  {argument} = {value}\n  lifecycle \
+             {{\n    ignore_changes = {ignored}\n  }}\n}}"
         );
     }
     text

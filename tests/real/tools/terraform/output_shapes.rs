@@ -137,7 +137,8 @@ fn write_reader(root: &Path) {
         let name = name(case);
         let reader = reader.replace("OUT", &format!("local.{name}"));
         text += &format!(
-            "#- app/{name}.tf\nlocals {{ {name} = data.terraform_remote_state.net.outputs.{name} }}\n"
+            "#- app/{name}.tf\nlocals {{ {name} = data.terraform_remote_state.net.outputs.{name} \
+             }}\n"
         );
         text += &match reader.split_once(" <- ") {
             Some((ty, input)) => format!(

@@ -43,8 +43,8 @@ impl AppliedUnit {
     /// `settings` are the content of the `terraform` block.
     fn write(&self, settings: &str, rest: &str) {
         let text = format!(
-            "terraform {{\n{settings}\n}}\ndownload_dir = \"${{get_terragrunt_dir()}}/../downloads\"\n\
-             remote_state {{\nbackend = \"local\"\n\
+            "terraform {{\n{settings}\n}}\ndownload_dir = \
+             \"${{get_terragrunt_dir()}}/../downloads\"\nremote_state {{\nbackend = \"local\"\n\
              config = {{ path = \"${{get_terragrunt_dir()}}/a.tfstate\" }}\n}}\n{rest}"
         );
         self.0.write("a/terragrunt.hcl", text);

@@ -74,7 +74,8 @@ fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
         (text, "files_region", "'other'", false),
     ] {
         let main = format!(
-            "resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}\noutput '{name}' {{ value = {value} }}"
+            "resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}\noutput '{name}' {{ value = \
+             {value} }}"
         );
         let text = workspace(
             &main,

@@ -136,23 +136,32 @@ const BLOCKS: &[&str] = &[
     "}",
     "\"",
     "# gantrycd:resource-identity: ignore=true",
-    "# gantrycd:resource-identity: ignore=yes\n# gantrycd-ls: allow duplicate-identity, bare-null, typo",
+    "# gantrycd:resource-identity: ignore=yes\n# gantrycd-ls: allow duplicate-identity, bare-null, \
+     typo",
     "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}",
     "# gantrycd:resource-identity: ignore=true\nresource \"aws_iam_policy_attachment\" \"p\" {}",
     "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = \"not a realm\" }\n}",
     "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = null }\n}",
     "resource \"aws_s3_bucket\" \"b\" {\n  tags = local.tags\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    \"gantrycd:resource-identity-realm\" = \"devs\"\n  }\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    \"gantrycd:resource-identity-realm\" = \
+     \"devs\"\n  }\n}",
     "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:realm\" = \"x\" }\n}",
     "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = var.secret }\n}\nvariable \"secret\" {\n  sensitive = true\n  default = \"x\"\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  count = 2\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}\nresource \"aws_vpc\" \"many\" {\n  count = 1e6\n}",
-    "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\nresource \"aws_autoscaling_group\" \"g\" {}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"d/v\" }\n  }\n}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity\" = \"x\" }\n  }\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = var.secret }\n\
+     }\nvariable \"secret\" {\n  sensitive = true\n  default = \"x\"\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  count = 2\n  tags = { \"gantrycd:resource-identity\" = \
+     \"n\" }\n}\nresource \"aws_vpc\" \"many\" {\n  count = 1e6\n}",
+    "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { \"gantrycd:resource-identity\" = \"n\" \
+     }\n}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \
+     \"dev\" }\n  }\n}\nresource \"aws_autoscaling_group\" \"g\" {}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \
+     \"d/v\" }\n  }\n}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity\" = \"x\" \
+     }\n  }\n}",
     "provider \"aws\" {\n  endpoints {\n    sqs = \"http://localhost:4566\"\n  }\n}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \
+     \"dev\" }\n  }\n  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n}",
     "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}",
     "module \"m\" {\n  source = \"../m\"\n}",
     // new names, and objects that are destroyed or forgotten
@@ -164,17 +173,21 @@ const BLOCKS: &[&str] = &[
     // slots, lists and parents
     "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"one\"\n}",
     "resource \"aws_s3_bucket_policy\" \"q\" {\n  bucket = aws_s3_bucket.b.id\n}",
-    "resource \"google_folder_iam_binding\" \"g\" {\n  folder = \"1\"\n  role = \"r\"\n  members = []\n}",
+    "resource \"google_folder_iam_binding\" \"g\" {\n  folder = \"1\"\n  role = \"r\"\n  members = \
+     []\n}",
     // an output and its reader
     "output \"id\" {\n  value = 1\n}",
-    "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  config = { path = \"../a/terraform.tfstate\" }\n}\nlocals {\n  id = data.terraform_remote_state.a.outputs.id\n}",
+    "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  config = { path = \
+     \"../a/terraform.tfstate\" }\n}\nlocals {\n  id = data.terraform_remote_state.a.outputs.id\n}",
     // data sources in the state and new ones
     "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
     "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
     "data \"aws_vpc\" \"w\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
     "data \"aws_vpc\" \"w\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/b\"\n}",
-    "data \"aws_vpc\" \"x\" {\n  count = 2\n  arn   = \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
-    "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n}\ndata \"aws_vpc\" \"v\" {}",
+    "data \"aws_vpc\" \"x\" {\n  count = 2\n  arn   = \
+     \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
+    "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n}\n\
+     data \"aws_vpc\" \"v\" {}",
 ];
 
 const SETTINGS: &[&str] = &[
@@ -186,9 +199,11 @@ const SETTINGS: &[&str] = &[
 ];
 
 const STATES: &[&str] = &[
-    "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q\naws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable",
+    "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q\naws_autoscaling_group.g \
+     arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable",
     "aws_iam_policy_attachment.p untaggable\naws_sqs_queue.n id=n\naws_vpc.v id=v realm=devs",
-    "data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b\naws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q",
+    "data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b\naws_sqs_queue.q \
+     arn=arn:aws:sqs:eu-west-1:000000000000:q",
 ];
 
 /// A random number generator with a fixed seed.

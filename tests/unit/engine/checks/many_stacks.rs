@@ -103,7 +103,8 @@ fn each_stack_in_one_slot_names_all_others() {
 #[test]
 fn a_module_that_fills_one_slot_in_many_stacks_has_one_finding() {
     let callers = stacks(&format!(
-        "#- NAME/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- NAME/terraform.tfstate\nmodule.m.{RECORDED}"
+        "#- NAME/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- NAME/terraform.tfstate\n\
+         module.m.{RECORDED}"
     ));
     let fixture = Fixture::new(&format!("{callers}#- m/main.tf\n{NOTIFICATION}"));
 

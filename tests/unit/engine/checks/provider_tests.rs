@@ -65,7 +65,8 @@ google_pubsub_topic.d .id=projects/acme-prod/topics/d
 
 #[test]
 fn default_labels() {
-    let provider = "provider \"google\" {\n  default_labels = { gantrycd_resource-identity-realm = \"blue\" }\n}";
+    let provider = "provider \"google\" {\n  default_labels = { gantrycd_resource-identity-realm = \
+                    \"blue\" }\n}";
     let text = format!(
         r#"
 #- a/main.tf
@@ -214,9 +215,9 @@ fn fixes_write_labels() {
     }
     let provider = "provider \"google\" {\n  pubsub_custom_endpoint = \"http://localhost:8085/v1/";
     let duplicate = format!(
-        "#- Live.A/main.tf\nresource $0\"google_pubsub_topic\" \"t\" {{}}\n#- Live.A/terraform.tfstate\n{TOPIC}\n\
-         #- Live.A/provider.tf\n{provider}\"\n}}\n\
-         #- b/terraform.tfstate\n{TOPIC} provider=registry.opentofu.org/hashicorp/google-beta\n"
+        "#- Live.A/main.tf\nresource $0\"google_pubsub_topic\" \"t\" {{}}\n#- \
+         Live.A/terraform.tfstate\n{TOPIC}\n#- Live.A/provider.tf\n{provider}\"\n}}\n#- \
+         b/terraform.tfstate\n{TOPIC} provider=registry.opentofu.org/hashicorp/google-beta\n"
     );
     check_action(&duplicate, "Set the realm", &fixed);
     assert!(actions(&duplicate).contains(&"Opt out google_pubsub_topic.t with a label".to_owned()));
@@ -225,7 +226,8 @@ fn fixes_write_labels() {
         &format!("#- alice/main.tf\n{provider}$0\"\n}}\n"),
         "Set the realm",
         &format!(
-            "{provider}\"\n\n  default_labels = {{\n    \"gantrycd_resource-identity-realm\" = \"alice\"\n  }}\n}}\n"
+            "{provider}\"\n\n  default_labels = {{\n    \"gantrycd_resource-identity-realm\" = \
+             \"alice\"\n  }}\n}}\n"
         ),
     );
 }
@@ -291,7 +293,8 @@ fn imports_claim_only_complete_ids() {
     ] {
         let (address, _) = row.split_once(' ').unwrap();
         let text = format!(
-            "#- a/main.tf\nimport {{\n  to = {address}\n  {argument}\n}}\n#- b/terraform.tfstate\n{row}\n"
+            "#- a/main.tf\nimport {{\n  to = {address}\n  {argument}\n}}\n#- b/terraform.tfstate\n\
+             {row}\n"
         );
         assert_eq!(
             Fixture::new(&text).snapshot().duplicate_count(),
@@ -325,7 +328,8 @@ fn messages_after_edits<const N: usize>(
 #[test]
 fn the_workspace_file_turns_a_provider_off() {
     let text = format!(
-        "#- gantrycd.hcl\n#- a/main.tf\n{}#- a/terraform.tfstate\n{TOPIC} id=t\n#- b/terraform.tfstate\n{TOPIC} id=t\n",
+        "#- gantrycd.hcl\n#- a/main.tf\n{}#- a/terraform.tfstate\n{TOPIC} id=t\n#- \
+         b/terraform.tfstate\n{TOPIC} id=t\n",
         topic_with_label("gantrycd_resource-identity = \"t\"")
     );
     let [off, other, wrong_value, wrong_key] = messages_after_edits(
@@ -353,7 +357,8 @@ fn the_workspace_file_turns_a_provider_off() {
 fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
     let rows = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
     let text = format!(
-        "#- a/terraform.tfstate\n{rows}\n#- b/terraform.tfstate\n{rows}\n#- c/main.tf\n#- c/terraform.tfstate\n{POLICY}\n"
+        "#- a/terraform.tfstate\n{rows}\n#- b/terraform.tfstate\n{rows}\n#- c/main.tf\n#- \
+         c/terraform.tfstate\n{POLICY}\n"
     );
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" {}\n";
     let ignored = format!("# gantrycd:resource-identity: ignore=true\n{policy}");

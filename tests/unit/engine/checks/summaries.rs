@@ -38,8 +38,8 @@ fn users_and_state(module: &str) -> String {
         ("d", "aws_x", "target", "subnet-02020202"),
     ] {
         text += &format!(
-            "#- {stack}/main.tf\nresource \"{resource_type}\" \"x\" {{\n  {argument} = \"{id}\"\n}}\n\
-             #- {stack}/terraform.tfstate\n{resource_type}.x .{argument}={id}\n"
+            "#- {stack}/main.tf\nresource \"{resource_type}\" \"x\" {{\n  {argument} = \"{id}\"\n\
+             }}\n#- {stack}/terraform.tfstate\n{resource_type}.x .{argument}={id}\n"
         );
     }
     text
@@ -56,8 +56,9 @@ fn root_network(range: &str) -> String {
 /// The call passes `range` to a module in `directory`.
 fn called_network(range: &str, call: &str, directory: &str) -> String {
     format!(
-        "#- net/main.tf\nmodule \"vpc\" {{\n  {call}\n  range = {range}\n}}\n\
-         #- {directory}/main.tf\nvariable \"range\" {{}}\nvariable \"is_pooled\" {{ default = false }}\n{}{}",
+        "#- net/main.tf\nmodule \"vpc\" {{\n  {call}\n  range = {range}\n}}\n#- \
+         {directory}/main.tf\nvariable \"range\" {{}}\nvariable \"is_pooled\" {{ default = false \
+         }}\n{}{}",
         NETWORK.replace("RANGE", "var.is_pooled ? null : var.range"),
         users_and_state("module.vpc.")
     )
@@ -194,7 +195,8 @@ fn topics(code: &str, module: &str) -> String {
     let mut text = format!("#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\n");
     let row = |name| {
         format!(
-            "aws_sns_topic.{name} arn=arn:aws:sns:eu-west-1:111122223333:shop-{name} .name=shop-{name}\n"
+            "aws_sns_topic.{name} arn=arn:aws:sns:eu-west-1:111122223333:shop-{name} \
+             .name=shop-{name}\n"
         )
     };
     text += &format!("{module}{}{module}{}", row("one"), row("two"));
@@ -300,8 +302,8 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
 fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
     let table = |code: &str, row: &str| {
         format!(
-            "#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\n\
-             aws_dynamodb_table.t arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {row}\n"
+            "#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\naws_dynamodb_table.t \
+             arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {row}\n"
         )
     };
     let block = |more: &str| {

@@ -5,7 +5,8 @@ use gantrycd_support::fixture::{actions, check, check_action, check_without_data
 /// Two stacks that manage one bucket. `block` is the configuration of the first.
 fn duplicate_buckets(block: &str) -> String {
     format!(
-        "#- a/main.tf\n{block}#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n#- b/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n"
+        "#- a/main.tf\n{block}#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n#- \
+         b/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n"
     )
 }
 
@@ -50,7 +51,8 @@ fn ignore_comment_at_header_in_body_and_after_prose() {
         format!("resource \"aws_s3_bucket\" \"x\" {{}} # {IGNORE}\n"),
         format!("resource \"aws_s3_bucket\" \"x\" {{ bucket = \"x\" }} # {IGNORE}\n"),
         format!(
-            "# shared with team b, so {IGNORE}, see the handbook\nresource \"aws_s3_bucket\" \"x\" {{}}\n"
+            "# shared with team b, so {IGNORE}, see the handbook\nresource \"aws_s3_bucket\" \"x\" \
+             {{}}\n"
         ),
         // blocks without a blank line between them
         format!("locals {{}}\n# {IGNORE}\nresource \"aws_s3_bucket\" \"x\" {{}}\nlocals {{}}\n"),
@@ -83,7 +85,8 @@ fn ignore_text_outside_of_valid_comments() {
     }
     // The comment belongs to the block on the line before.
     check(&duplicate_buckets(&format!(
-        "resource \"aws_vpc\" \"v\" {{\n}} # {IGNORE}\n    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore\n{header}}}\n{mark}\n"
+        "resource \"aws_vpc\" \"v\" {{\n}} # {IGNORE}\n    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ \
+         misplaced-ignore\n{header}}}\n{mark}\n"
     )));
 }
 

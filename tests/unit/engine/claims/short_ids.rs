@@ -44,8 +44,9 @@ fn harms(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] 
 
 fn import(id: &str, source: &str) -> String {
     format!(
-        "locals {{ ids = {{ one = \"{id}\" }} }}\nmodule \"m\" {{\nsource = \"{source}\"\nids = local.ids\n}}\n\
-         import {{\nfor_each = local.ids\nto = module.m.TYPE.x[each.key]\nid = each.value\n}}"
+        "locals {{ ids = {{ one = \"{id}\" }} }}\nmodule \"m\" {{\nsource = \"{source}\"\nids = \
+         local.ids\n}}\nimport {{\nfor_each = local.ids\nto = module.m.TYPE.x[each.key]\nid = \
+         each.value\n}}"
     )
 }
 
@@ -134,7 +135,8 @@ fn a_new_data_source_meets_the_owner_of_its_short_id() {
     );
     assert_eq!(harms(subnet, "", &data("count = 0")), [None; 3]);
     let edited = data("")
-        + "\n#- b/terraform.tfstate\ndata.TYPE.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0000000000000000f";
+        + "\n#- b/terraform.tfstate\ndata.TYPE.x \
+           arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0000000000000000f";
     assert_eq!(harms(subnet, "", &edited), [None, Some(Harm::Breaks), None]);
 }
 

@@ -12,14 +12,16 @@ fn backend(kind: &str, arguments: &str) -> String {
 
 fn data(kind: &str, config: &str, more: &str) -> String {
     format!(
-        "data \"terraform_remote_state\" \"x\" {{\nbackend = \"{kind}\"\nconfig = {{ {config} }}\n{more}\n}}\n"
+        "data \"terraform_remote_state\" \"x\" {{\nbackend = \"{kind}\"\nconfig = {{ {config} }}\n\
+         {more}\n}}\n"
     )
 }
 
 /// The stacks `net` and `web`. Further files can follow the text of each.
 fn workspace(net: &str, web: &str) -> Fixture {
     Fixture::new(&format!(
-        "#- net/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{net}#- web/provider.tf\nprovider \"aws\" {{\nregion = \"eu-west-1\"\n}}\n#- web/main.tf\n{web}"
+        "#- net/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{net}#- web/provider.tf\nprovider \
+         \"aws\" {{\nregion = \"eu-west-1\"\n}}\n#- web/main.tf\n{web}"
     ))
 }
 
@@ -306,7 +308,8 @@ fn a_backend_can_use_locals_and_variables() {
             "net Always",
         ),
         (
-            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n#- x.tfvars\nkey = \"x\"\n",
+            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n#- x.tfvars\nkey = \
+             \"x\"\n",
             "",
         ),
         ("locals { key = local.key }\n", ""),

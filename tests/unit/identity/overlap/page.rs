@@ -50,7 +50,8 @@ fn the_page_of_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
     for provider in ProviderRules::built_in() {
         _ = write!(page, "\n## {}\n\n", provider.name);
-        page += "| type | new ID | slot | list | parent | survives | import ID |\n|---|---|---|---|---|---|---|\n";
+        page += "| type | new ID | slot | list | parent | survives | import ID |\n\
+                 |---|---|---|---|---|---|---|\n";
         let general = ResourceType::find(provider.name);
         if !general.keys.rules.is_empty() || general.import.is_some() {
             page += &describe_type("*", general);

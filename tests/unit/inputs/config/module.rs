@@ -62,11 +62,13 @@ fn nested_blocks_replace_those_of_their_kind_dynamic_or_not() {
     let module = module(&[
         (
             "main.tf",
-            "resource \"x\" \"a\" {\n  tag {\n    key = 1\n  }\n  dynamic \"tag\" {\n  }\n  dynamic \"rule\" {\n  }\n  other {\n  }\n}\n",
+            "resource \"x\" \"a\" {\n  tag {\n    key = 1\n  }\n  dynamic \"tag\" {\n  }\n  \
+             dynamic \"rule\" {\n  }\n  other {\n  }\n}\n",
         ),
         (
             "a_override.tf",
-            "resource \"x\" \"a\" {\n  tag {\n    key = 2\n  }\n  tag {\n    key = 3\n  }\n  rule {\n  }\n}\n",
+            "resource \"x\" \"a\" {\n  tag {\n    key = 2\n  }\n  tag {\n    key = 3\n  }\n  rule \
+             {\n  }\n}\n",
         ),
     ]);
     let resource = module.resource(Mode::Managed, "x", "a").unwrap();

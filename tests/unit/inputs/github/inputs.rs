@@ -116,7 +116,8 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
     let values = [
         ("default!", "other = 1"),
         ("tfvars!", "#- web/terraform.tfvars\nrealm = \"tfvars!\""),
-        ("file!", "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" { var_files = [\"../other.tfvars\"] }"),
+        ("file!", "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" { var_files = \
+                   [\"../other.tfvars\"] }"),
         ("given!", "#- gantrycd.hcl\nvariables = { realm = \"given!\" }"),
     ];
     let (earlier, apply) = ("tofu init", "tofu apply");
@@ -300,7 +301,8 @@ fn an_error_in_the_file_makes_only_its_own_variable_unknown() {
 fn a_var_option_makes_a_value_of_var_files_unknown() {
     let var_files = (
         "other = 1",
-        "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" {\n  var_files = [\"../other.tfvars\"]\n}",
+        "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" {\n  var_files = [\"../other.tfvars\"]\n\
+         }",
     );
     for (option, expected) in [
         ("", "file!"),

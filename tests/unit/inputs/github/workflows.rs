@@ -248,7 +248,8 @@ fn the_step_that_wrote_a_plan_file_counts() {
     assert_eq!(of_job(&format!("steps:\n  {plan}\n  {apply}")), [" a=plan"]);
     assert_eq!(of_job(&format!("steps:\n  {apply}")), [" a=apply any"]);
     let in_two_jobs = format!(
-        "jobs:\n  plan:\n   environment: test\n   steps:\n    {plan}\n  apply:\n   steps:\n    {apply}\n"
+        "jobs:\n  plan:\n   environment: test\n   steps:\n    {plan}\n  apply:\n   steps:\n    \
+         {apply}\n"
     );
     let in_two_jobs = in_two_jobs.replace("\n    env", "\n      env");
     assert_eq!(applies(&in_two_jobs), [" in test a=plan"]);
@@ -286,7 +287,8 @@ fn each_run_of_a_matrix_counts() {
     );
     assert_eq!(
         with_matrix(
-            "{ stage: [a], stack: [c], include: [{ stage: a, x: 1 }, { x: 2, stage: b, stack: e }] }"
+            "{ stage: [a], stack: [c], include: [{ stage: a, x: 1 }, { x: 2, stage: b, stack: e }] \
+             }"
         ),
         ["live/c in a x=1", "live/e in b x=2"]
     );
@@ -303,7 +305,8 @@ fn each_run_of_a_matrix_counts() {
 fn workspace_of_terraform() {
     let workspace = |env: &str, before: &str| {
         of_job(&format!(
-            "env: {{ {env} }}\nsteps:\n  - run: tofu -chdir=a {before}\n  - run: tofu -chdir=a apply"
+            "env: {{ {env} }}\nsteps:\n  - run: tofu -chdir=a {before}\n  - run: tofu -chdir=a \
+             apply"
         ))
     };
     assert_eq!(workspace("", "init"), ["a"]);

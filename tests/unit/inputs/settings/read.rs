@@ -144,7 +144,8 @@ fn mistakes_in_editor_settings_are_reported_and_the_rest_applies() {
         "`syntax` has an invalid value: expected \"off\", \"hint\", \"information\", \"warning\" \
          or \"error\", or an object with `severity` and `exclude`, but found \"warn\": did you \
          mean \"warning\"? It is ignored.",
-        "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs still apply.",
+        "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs still \
+         apply.",
         "`severity` has an invalid value: \
          expected \"off\", \"hint\", \"information\", \"warning\" or \"error\", but found `4`. It \
          is ignored.",

@@ -22,8 +22,8 @@ fn codes(text: &str) -> Vec<&'static str> {
 
 fn reader(arguments: &str, value: &str) -> String {
     format!(
-        "#- app/terragrunt.hcl\ndependency \"net\" {{\nconfig_path = \"../network\"\n{arguments}\n}}\n\
-         inputs = {{ vpc = {value} }}\n"
+        "#- app/terragrunt.hcl\ndependency \"net\" {{\nconfig_path = \"../network\"\n{arguments}\n\
+         }}\ninputs = {{ vpc = {value} }}\n"
     )
 }
 

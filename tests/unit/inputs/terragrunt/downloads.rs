@@ -12,8 +12,8 @@ use gantrycd_support::fixture::Fixture;
 fn a_copy_of_a_unit_is_no_stack() {
     let unit = |directory: &str| {
         format!(
-            "#- {directory}/terragrunt.hcl\n#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n\
-             #- {directory}/terraform.tfstate\naws_vpc.v id=x\n"
+            "#- {directory}/terragrunt.hcl\n#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" \
+             {{}}\n#- {directory}/terraform.tfstate\naws_vpc.v id=x\n"
         )
     };
     let marker = "#- .cache/x/y/.terragrunt-source-version\n";
@@ -41,7 +41,8 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
     ] {
         let fixture = Fixture::new(&format!(
             "#- .git/HEAD\n#- a/terraform.tfstate\nmodule.m.aws_vpc.v id=x\n#- a/terragrunt.hcl\n\
-             terraform {{ source = \"git::https://example.com/m?ref=v1\" }}\ndownload_dir = {directory}\n"
+             terraform {{ source = \"git::https://example.com/m?ref=v1\" }}\ndownload_dir = \
+             {directory}\n"
         ));
         let unit = hash_text(fixture.path(owner).to_str().unwrap());
         let copy = fixture.path(&format!(".cache/{unit}/{}", hash_text("source")));

@@ -18,7 +18,8 @@ const FEATURE: &str = "feature \"q\" { default = false }\n";
 #[track_caller]
 fn assert_action(blocks: &str, rest: &str, expected: Action) {
     let snapshot = Fixture::new(&format!(
-        "{MODULE}#- live/a/terragrunt.hcl\nterraform {{\nsource = \"../../modules/bucket\"\n{blocks}\n}}\n{rest}\n"
+        "{MODULE}#- live/a/terragrunt.hcl\nterraform {{\nsource = \"../../modules/bucket\"\n\
+         {blocks}\n}}\n{rest}\n"
     ))
     .snapshot();
     let stack = snapshot.stacks.plan(snapshot.stack_id("live/a").unwrap());

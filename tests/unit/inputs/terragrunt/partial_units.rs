@@ -44,7 +44,8 @@ fn only_a_proven_removal_is_an_error() {
     let either = format!("get_env(\"E\") == \"\" ? {local} : \"tfr:///shop/net/aws\"");
     let generate = |code: &str| {
         format!(
-            "generate \"g\" {{\npath = \"g.tf\"\ncontents = get_env(\"E\") == \"\" ? \"\" : {code:?}\n}}"
+            "generate \"g\" {{\npath = \"g.tf\"\ncontents = get_env(\"E\") == \"\" ? \"\" : \
+             {code:?}\n}}"
         )
     };
     let harmless = "#- gantrycd.hcl\nharmless_hooks = [\"lint\"]";
@@ -71,9 +72,9 @@ fn only_a_proven_removal_is_an_error() {
 fn a_read_file_is_a_dependency_only_if_an_output_is_read() {
     let text = |value: &str| {
         format!(
-            "{FILES}{}#- common.hcl\nlocals {{ a = 1 }}\ndependency \"net\" {{ config_path = \"net\" }}\n\
-             #- app/terragrunt.hcl\nlocals {{ c = read_terragrunt_config(\"../common.hcl\") }}\n\
-             inputs = {{ subnet = {value} }}\n",
+            "{FILES}{}#- common.hcl\nlocals {{ a = 1 }}\ndependency \"net\" {{ config_path = \
+             \"net\" }}\n#- app/terragrunt.hcl\nlocals {{ c = \
+             read_terragrunt_config(\"../common.hcl\") }}\ninputs = {{ subnet = {value} }}\n",
             owner("\"../modules/net\"", "", "")
         )
     };

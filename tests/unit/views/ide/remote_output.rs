@@ -55,7 +55,8 @@ fn a_reference_leads_to_the_output_block() {
         ("missing.outputs.i$0d", &[]),
     ] {
         let block = format!(
-            "resource \"aws_lb\" \"l\" {{\n  logs {{\n    name = \"x-${{data.terraform_remote_state.{reference}}}\"\n  }}\n}}\n"
+            "resource \"aws_lb\" \"l\" {{\n  logs {{\n    name = \
+             \"x-${{data.terraform_remote_state.{reference}}}\"\n  }}\n}}\n"
         );
         assert_eq!(
             definitions(&[WORKSPACE, &block].concat()),

@@ -2,7 +2,8 @@ use gantrycd_checks::ALL;
 use gantrycd_support::fixture::{completions, hover, hover_with};
 use serde_json::json;
 
-const STACKS: &str = "#- live/a/main.tf\nresource \"a\" \"b\" {}\n#- live/b/main.tf\nresource \"a\" \"b\" {}\n#- gantrycd.hcl\n";
+const STACKS: &str = "#- live/a/main.tf\nresource \"a\" \"b\" {}\n#- live/b/main.tf\nresource \
+                      \"a\" \"b\" {}\n#- gantrycd.hcl\n";
 
 /// The names that are offered at the cursor.
 #[track_caller]
@@ -286,7 +287,8 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
         own.starts_with("Default severity `warning` (`hint` in editors)\n\n"),
         "{own}"
     );
-    const FILE: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = {\n    severity = \"error\"\n    exclude = [\"a/**\", \"b\"]\n  }\n}\n";
+    const FILE: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = {\n    severity = \"error\"\n    \
+                        exclude = [\"a/**\", \"b\"]\n  }\n}\n";
     let file = hover(FILE).unwrap();
     assert!(
         file.starts_with(
@@ -308,7 +310,9 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
 
 #[test]
 fn hover_explains_a_realm_in_variables() {
-    let text = "#- main.tf\nvariable \"r\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = var.r }\n  }\n}\nresource \"aws_sqs_queue\" \"q\" {}\n#- gantrycd.hcl\nvariables = { r = \"a$0b\" }\n";
+    let text = "#- main.tf\nvariable \"r\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \
+                \"gantrycd:resource-identity-realm\" = var.r }\n  }\n}\nresource \"aws_sqs_queue\" \
+                \"q\" {}\n#- gantrycd.hcl\nvariables = { r = \"a$0b\" }\n";
     let shown = hover(text).unwrap();
     assert!(shown.starts_with("Sets realm `ab` for"), "{shown}");
 }

@@ -21,8 +21,8 @@ const USERS: [&str; 2] = [
 fn workspace() -> String {
     let user = |name| {
         format!(
-            "#- {name}/main.tf\nresource \"aws_instance\" \"x\" {{\n  subnet_id = \"{SUBNET}\"\n}}\n\
-             #- {name}/terraform.tfstate\naws_instance.x .subnet_id={SUBNET}\n"
+            "#- {name}/main.tf\nresource \"aws_instance\" \"x\" {{\n  subnet_id = \"{SUBNET}\"\n\
+             }}\n#- {name}/terraform.tfstate\naws_instance.x .subnet_id={SUBNET}\n"
         )
     };
     format!(

@@ -41,8 +41,8 @@ fn a_matrix_gives_one_block_with_placeholders() {
     check(
         &format!("{files}{}", workflow(job, script)),
         &[
-            "live/* { backend_environments = [dev, prod] var_files = [../*.tfvars] backend_config = \
-           { bucket = st-{environment} key = {directory:-1}/{environment}.tfstate } }",
+            "live/* { backend_environments = [dev, prod] var_files = [../*.tfvars] backend_config \
+             = { bucket = st-{environment} key = {directory:-1}/{environment}.tfstate } }",
         ],
     );
 }
@@ -50,17 +50,20 @@ fn a_matrix_gives_one_block_with_placeholders() {
 #[test]
 fn a_value_without_a_pattern_goes_into_the_block_of_its_environment() {
     let job = format!(
-        "strategy: {{ matrix: {{ include: [{{ env: dev, id: a1 }}, {{ env: prod, id: b2 }}] }} }}\n{IN_APP}"
+        "strategy: {{ matrix: {{ include: [{{ env: dev, id: a1 }}, {{ env: prod, id: b2 }}] }} }}\n\
+         {IN_APP}"
     );
     let script = "tofu init -backend-config=bucket=st-${{ matrix.id }}-${{ matrix.env }} \
-                  -backend-config=key=${{ matrix.env }}\ntofu apply -var-file=${{ matrix.env }}.tfvars";
+                  -backend-config=key=${{ matrix.env }}\ntofu apply -var-file=${{ matrix.env \
+                  }}.tfvars";
     check(
         &format!(
             "app/ var.size\napp/dev.tfvars: size\napp/prod.tfvars: size{}",
             workflow(&job, script)
         ),
         &[
-            "app { backend_environments = [dev, prod] var_files = [*.tfvars] backend_config = { key = {environment} } }",
+            "app { backend_environments = [dev, prod] var_files = [*.tfvars] backend_config = { \
+             key = {environment} } }",
             "app@dev { var_files = [*.tfvars] backend_config = { bucket = st-a1-dev } }",
             "app@prod { var_files = [*.tfvars] backend_config = { bucket = st-b2-prod } }",
         ],
@@ -137,8 +140,8 @@ fn a_secret_or_computed_value_is_a_question() {
 fn arguments_and_backend_files_complete_each_other() {
     let job = format!("strategy: {{ matrix: {{ env: [dev, prod] }} }}\n{IN_APP}");
     let files = "app/\napp/dev.hcl: bucket\napp/prod.hcl: bucket";
-    let script = "terraform init -backend-config=bucket=replaced -backend-config=${{ matrix.env }}.hcl \
-                  -backend-config=key=app-${{ matrix.env }}\nterraform apply";
+    let script = "terraform init -backend-config=bucket=replaced -backend-config=${{ matrix.env \
+                  }}.hcl -backend-config=key=app-${{ matrix.env }}\nterraform apply";
     check(
         &format!("{files}{}", workflow(&job, script)),
         &["app { backend_files = [*.hcl] backend_config = { key = app-{environment} } }"],

@@ -128,7 +128,8 @@ fn a_script_for_another_directory_names_no_workspace() {
 fn a_file_that_only_contains_the_name_of_a_workspace_is_unclear() {
     check(
         &format!(
-            "a/ bucket key var.v\na/etc/dev.tfvars: v\na/etc/prod.tfvars: v\na/non-prod.tfvars: v\n{USE}"
+            "a/ bucket key var.v\na/etc/dev.tfvars: v\na/etc/prod.tfvars: v\na/non-prod.tfvars: v\n\
+             {USE}"
         ),
         &[
             "a { workspaces = [dev, prod] }",

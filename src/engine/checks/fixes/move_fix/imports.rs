@@ -226,8 +226,8 @@ impl StackSelector {
             .join(", ");
         let expression = &self.expression;
         format!(
-            "import {{\n  for_each = {{ for name, id in {{ {entries} }} : name => id if name == {expression} }}\n  \
-             to       = {address}\n  id       = each.value\n}}"
+            "import {{\n  for_each = {{ for name, id in {{ {entries} }} : name => id if name == \
+             {expression} }}\n  to       = {address}\n  id       = each.value\n}}"
         )
     }
 }

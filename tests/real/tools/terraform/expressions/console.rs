@@ -82,7 +82,10 @@ fn evaluate_chunk(
     let questions: Vec<String> = chunk
         .iter()
         .map(|it| {
-            format!("try(join(\" \", [base64encode(nonsensitive(jsonencode({it}))), issensitive({it})]), \"!\")")
+            format!(
+                "try(join(\" \", [base64encode(nonsensitive(jsonencode({it}))), \
+                 issensitive({it})]), \"!\")"
+            )
         })
         .collect();
     let mut console = tool

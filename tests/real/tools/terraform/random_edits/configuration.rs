@@ -156,7 +156,8 @@ impl Generator {
              assume_role {\nrole_arn = 'arn:aws:iam::444455556666:role/r'\n}\n}\n",
         ]);
         format!(
-            "provider 'aws' {{\nregion = 'eu-west-1'\n{default_tags}\nignore_tags {{\n{ignored}\n}}\n}}\n{other}"
+            "provider 'aws' {{\nregion = 'eu-west-1'\n{default_tags}\nignore_tags {{\n{ignored}\n\
+             }}\n}}\n{other}"
         )
     }
 

@@ -115,17 +115,24 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
             "0/1; unknown-scope 1; no-state 0",
         ),
         (
-            ACCOUNT.replace("region", "endpoints { sqs = \"http://localhost:4566\" }\nregion") + &jobs,
+            ACCOUNT.replace(
+                "region",
+                "endpoints { sqs = \"http://localhost:4566\" }\nregion",
+            ) + &jobs,
             "0/1; no-state 1",
         ),
         (
-            format!("{ACCOUNT}variable \"v\" {{ default = 1 }}\n{}", queue("count = var.v\nname = \"jobs\"")),
+            format!(
+                "{ACCOUNT}variable \"v\" {{ default = 1 }}\n{}",
+                queue("count = var.v\nname = \"jobs\"")
+            ),
             "0/1; unknown-value 1 var.v; no-state 0",
         ),
         (vpc.to_owned(), "0/2; no-state 2"),
         (
-            "provider \"github\" {\n  owner = \"acme\"\n}\n\
-             resource \"github_actions_secret\" \"s\" {\n  repository = \"shop\"\n  secret_name = sensitive(\"A\")\n}".to_owned(),
+            "provider \"github\" {\n  owner = \"acme\"\n}\nresource \"github_actions_secret\" \
+             \"s\" {\n  repository = \"shop\"\n  secret_name = sensitive(\"A\")\n}"
+                .to_owned(),
             "0/1; unknown-value 1; no-state 0",
         ),
         (

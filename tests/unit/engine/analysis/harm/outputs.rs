@@ -36,17 +36,17 @@ fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&s
         ),
         Wiring::TfeOutputs => (
             "data.tfe_outputs.a.nonsensitive_values",
-            "#- a/cloud.tf\nterraform {\ncloud {\norganization = 'o'\nworkspaces { name = 'a' }\n}\n}\n\
-             #- b/read.tf\nterraform {\nbackend 'local' {}\n}\n\
-             data 'tfe_outputs' 'a' {\norganization = 'o'\nworkspace = 'a'\n}\nlocals { x = READ }"
+            "#- a/cloud.tf\nterraform {\ncloud {\norganization = 'o'\nworkspaces { name = 'a' }\n\
+             }\n}\n#- b/read.tf\nterraform {\nbackend 'local' {}\n}\ndata 'tfe_outputs' 'a' {\n\
+             organization = 'o'\nworkspace = 'a'\n}\nlocals { x = READ }"
                 .to_owned(),
         ),
         Wiring::Terragrunt => (
             "dependency.a.outputs",
             format!(
-                "#- a/terragrunt.hcl\n{UNIT}#- b/read.tf\nvariable 'x' {{}}\nlocals {{ x = var.x }}\n\
-                 #- b/terragrunt.hcl\n{UNIT}dependency 'a' {{ config_path = '../a' }}\n\
-                 locals {{ key = 'k' }}\ninputs = {{ x = READ }}"
+                "#- a/terragrunt.hcl\n{UNIT}#- b/read.tf\nvariable 'x' {{}}\nlocals {{ x = var.x \
+                 }}\n#- b/terragrunt.hcl\n{UNIT}dependency 'a' {{ config_path = '../a' }}\nlocals \
+                 {{ key = 'k' }}\ninputs = {{ x = READ }}"
             ),
         ),
     };
@@ -83,8 +83,8 @@ output.groups={'old':'sg-0000000000000000a','new':'sg-0000000000000000b'}";
 
 #[test]
 fn a_rule_that_moves_to_another_group_is_no_victim() {
-    let a = "resource 'aws_security_group' 'new' {}\n\
-             output 'groups' { value = { old = aws_security_group.new.id, new = aws_security_group.new.id } }";
+    let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = \
+             aws_security_group.new.id, new = aws_security_group.new.id } }";
     let b = [
         "resource 'aws_security_group_rule' 'r' { security_group_id = local.x }",
         "aws_security_group_rule.r .security_group_id=sg-0000000000000000a untaggable",
@@ -114,8 +114,8 @@ fn a_rule_that_a_default_turns_off_is_no_victim() {
         (false, contradicted, "warning destroys-parent: are unknown"),
     ] {
         let b = format!(
-            "variable 'access' {{ default = {default} }}\nresource 'aws_security_group_rule' 'r' {{\n\
-             count = var.access ? 1 : 0\nsecurity_group_id = local.x\n}}\n{further}"
+            "variable 'access' {{ default = {default} }}\nresource 'aws_security_group_rule' 'r' \
+             {{\ncount = var.access ? 1 : 0\nsecurity_group_id = local.x\n}}\n{further}"
         );
         let text = stacks(
             Wiring::RemoteState,
@@ -132,8 +132,8 @@ fn a_subscription_that_moves_to_another_topic_is_no_victim() {
     let a = [
         "resource 'aws_sns_topic' 'new' { name = 'new' }\n\
          output 'topics' { value = [aws_sns_topic.new.arn, aws_sns_topic.new.arn] }",
-        "aws_sns_topic.old arn=arn:aws:sns:eu-west-1:111122223333:old\n\
-         aws_sns_topic.new arn=arn:aws:sns:eu-west-1:111122223333:new\n\
+        "aws_sns_topic.old arn=arn:aws:sns:eu-west-1:111122223333:old\naws_sns_topic.new \
+         arn=arn:aws:sns:eu-west-1:111122223333:new\n\
          output.topics=['arn:aws:sns:eu-west-1:111122223333:old','arn:aws:sns:eu-west-1:111122223333:new']",
     ];
     let b = [
@@ -255,7 +255,8 @@ output "id" { value = aws_s3_bucket.logs.id }"#;
 
 #[test]
 fn a_new_resource_does_not_use_the_old_id_of_an_output() {
-    let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = aws_security_group.new.id } }";
+    let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = \
+             aws_security_group.new.id } }";
     let b = "# sg-0000000000000000a\nresource 'aws_lb' 'l' { security_groups = [local.x] }";
     for (read, expected) in [
         ("remote.groups.old", ""),

@@ -5,7 +5,8 @@ use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn only_the_files_that_the_tool_reads_have_findings() {
-    let hcl = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\nlocals { a = }\n";
+    let hcl = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
+               \"a/b\" }\n}\nlocals { a = }\n";
     let json = r#"{"resource": {"aws_vpc": {"v": {"tags": {"gantrycd:resource-identity-realm": "a/b"}}}}}"#;
     for (text, [tf, tofu]) in [
         (hcl, ["main.tf", "main.tofu"]),

@@ -65,14 +65,16 @@ fn a_partial_snapshot_has_only_final_results() {
 fn completion_and_values_in_a_draft_plan_no_stack() {
     let stack = |number| {
         format!(
-            "#- s{number}/main.tf\nterraform {{\n  backend \"local\" {{}}\n}}\nmodule \"m\" {{\n  source = \"../m\"\n}}\n"
+            "#- s{number}/main.tf\nterraform {{\n  backend \"local\" {{}}\n}}\nmodule \"m\" {{\n  \
+             source = \"../m\"\n}}\n"
         )
     };
     let fixture = Fixture::new(&(String::from_iter((0..300).map(stack)) + "#- m/main.tf\n"));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let at_start = Draft::new(workspace.clone(), &analyzer);
     analyzer.update(&mut workspace);
-    let text = "locals {\n  a = 1\n}\nresource \"aws_vpc\" \"v\" {\n  b = local.a\n  tags = { \"gan\" = 1 }\n}\n";
+    let text = "locals {\n  a = 1\n}\nresource \"aws_vpc\" \"v\" {\n  b = local.a\n  tags = { \
+                \"gan\" = 1 }\n}\n";
     let after = |word: &str| (text.find(word).unwrap() + word.len()) as u32;
     let path = fixture.path("m/main.tf");
     for mut draft in [at_start, Draft::new(workspace, &analyzer)] {

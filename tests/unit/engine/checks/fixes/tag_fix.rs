@@ -26,7 +26,10 @@ fn invalid_texts_become_realms() {
     );
 }
 
-const OTHER: &str = "\n#- a/terraform.tfstate\naws_vpc.emulated arn=arn:aws:ec2:us-east-1:000000000000:vpc/v\naws_s3_bucket.x arn=arn:aws:s3:::logs\n#- b/terraform.tfstate\naws_s3_bucket.y arn=arn:aws:s3:::logs\n";
+const OTHER: &str = "\n#- a/terraform.tfstate\naws_vpc.emulated \
+                     arn=arn:aws:ec2:us-east-1:000000000000:vpc/v\naws_s3_bucket.x \
+                     arn=arn:aws:s3:::logs\n#- b/terraform.tfstate\naws_s3_bucket.y \
+                     arn=arn:aws:s3:::logs\n";
 
 /// Checks that the fix replaces the body `before` by `after`.
 fn check_fix(title: &str, before: &str, after: &str) {
@@ -50,15 +53,18 @@ fn opt_out_in_all_forms_of_tags() {
         ),
         (
             "\n  tags = {\n    Name = \"logs\"\n    T    = 1 # one\n  }\n",
-            "\n  tags = {\n    Name                         = \"logs\"\n    T                            = 1 # one\n    OUT\n  }\n",
+            "\n  tags = {\n    Name                         = \"logs\"\n    \
+             T                            = 1 # one\n    OUT\n  }\n",
         ),
         (
             "\n  tags = {\n    a_key_that_is_longer_than_the_one_of_gantrycd = 1\n  }\n",
-            "\n  tags = {\n    a_key_that_is_longer_than_the_one_of_gantrycd = 1\n    \"gantrycd:resource-identity\"                  = \"null\"\n  }\n",
+            "\n  tags = {\n    a_key_that_is_longer_than_the_one_of_gantrycd = 1\n    \
+             \"gantrycd:resource-identity\"                  = \"null\"\n  }\n",
         ),
         (
             "\n  tags = {\n    Name = \"logs\",\n    T    = 1\n  }\n",
-            "\n  tags = {\n    Name                         = \"logs\",\n    T                            = 1,\n    OUT\n  }\n",
+            "\n  tags = {\n    Name                         = \"logs\",\n    \
+             T                            = 1,\n    OUT\n  }\n",
         ),
         (
             "\n  tags = {\n    list = [\n      1\n    ]\n  }\n",
@@ -69,15 +75,20 @@ fn opt_out_in_all_forms_of_tags() {
         // Commas between entries are optional on separate lines.
         (
             "\n  tags = {\n    A = 1,\n    B = <<EOT\nx\nEOT\n  }\n",
-            "\n  tags = {\n    A                            = 1,\n    B                            = <<EOT\nx\nEOT\n    OUT\n  }\n",
+            "\n  tags = {\n    A                            = 1,\n    B                            \
+             = <<EOT\nx\nEOT\n    OUT\n  }\n",
         ),
         (
-            "\n  tags = {\n    a_key_as_long_as_the_one_of_gantrycd = 1,\n    b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,\n  }\n",
-            "\n  tags = {\n    a_key_as_long_as_the_one_of_gantrycd = 1,\n    b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,\n    \"gantrycd:resource-identity\"         = \"null\"\n  }\n",
+            "\n  tags = {\n    a_key_as_long_as_the_one_of_gantrycd = 1,\n    \
+             b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,\n  }\n",
+            "\n  tags = {\n    a_key_as_long_as_the_one_of_gantrycd = 1,\n    \
+             b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,\n    \
+             \"gantrycd:resource-identity\"         = \"null\"\n  }\n",
         ),
         (
             "\n  tags = merge(\n    local.tags, {\n      A = 1\n  })\n",
-            "\n  tags = merge(\n    local.tags, {\n      A                            = 1\n      OUT\n  })\n",
+            "\n  tags = merge(\n    local.tags, {\n      A                            = 1\n      \
+             OUT\n  })\n",
         ),
         (
             "\n  tags = { Name = \"logs\" }\n",
@@ -93,7 +104,8 @@ fn opt_out_in_all_forms_of_tags() {
         ),
         (
             "\n  tags = merge(local.tags, {\n    Name = \"logs\"\n  })\n",
-            "\n  tags = merge(local.tags, {\n    Name                         = \"logs\"\n    OUT\n  })\n",
+            "\n  tags = merge(local.tags, {\n    Name                         = \"logs\"\n    \
+             OUT\n  })\n",
         ),
         (
             "\n  tags = true ? local.tags : {}\n",
@@ -112,10 +124,12 @@ fn opt_out_in_all_forms_of_tags() {
 fn fix_keeps_line_endings_and_indentation() {
     check_action(
         &format!(
-            "#- a/main.tf\n\u{feff}\tresource \"aws_s3_bucket\" \"x$0\" {{\r\n\t  policy = 1\r\n\r\n\t}}\r\n{OTHER}"
+            "#- a/main.tf\n\u{feff}\tresource \"aws_s3_bucket\" \"x$0\" {{\r\n\t  policy = 1\r\n\
+             \r\n\t}}\r\n{OTHER}"
         ),
         "Opt ",
-        "\u{feff}\tresource \"aws_s3_bucket\" \"x\" {\r\n\t  policy = 1\r\n\r\n\t  tags = {\r\n\t    \"gantrycd:resource-identity\" = \"null\"\r\n\t  }\r\n\t}\r\n\n",
+        "\u{feff}\tresource \"aws_s3_bucket\" \"x\" {\r\n\t  policy = 1\r\n\r\n\t  tags = {\r\n\
+         \t    \"gantrycd:resource-identity\" = \"null\"\r\n\t  }\r\n\t}\r\n\n",
     );
 }
 
@@ -137,7 +151,8 @@ fn no_fix_without_a_safe_effect() {
     };
     let block = |body: &str| format!("resource \"aws_s3_bucket\" \"x$0\" {{{body}}}\n");
     assert_eq!(offered(&block("")).len(), 2);
-    let declared = "\n  tags = {\n    \"gantrycd:resource-identity\" = \"x\"\n    \"gantrycd:resource-identity-realm\" = \"x\"\n  }\n";
+    let declared = "\n  tags = {\n    \"gantrycd:resource-identity\" = \"x\"\n    \
+                    \"gantrycd:resource-identity-realm\" = \"x\"\n  }\n";
     for body in [
         declared,
         " policy = 1 ",
@@ -162,7 +177,10 @@ fn no_fix_without_a_safe_effect() {
     let realm = "\n  tags = { \"gantrycd:resource-identity-realm\" = \"x\" }\n";
     assert_eq!(offered(&block(realm)), [""; 0]);
     // The type has no tags.
-    let alias = "#- a/main.tf\nresource \"aws_kms_alias\" \"x$0\" {}\n#- a/terraform.tfstate\naws_kms_alias.x id=1 untaggable arn=arn:aws:kms:eu-west-1:111122223333:alias/x\n#- b/terraform.tfstate\naws_kms_alias.x arn=arn:aws:kms:eu-west-1:111122223333:alias/x untaggable\n"
+    let alias = "#- a/main.tf\nresource \"aws_kms_alias\" \"x$0\" {}\n#- a/terraform.tfstate\n\
+                 aws_kms_alias.x id=1 untaggable arn=arn:aws:kms:eu-west-1:111122223333:alias/x\n\
+                 #- b/terraform.tfstate\naws_kms_alias.x \
+                 arn=arn:aws:kms:eu-west-1:111122223333:alias/x untaggable\n"
         .replace("id=1 ", "");
     assert_eq!(actions(&alias).len(), 1);
 }
@@ -171,7 +189,8 @@ fn no_fix_without_a_safe_effect() {
 fn shared_module_is_opted_out_but_gets_no_realm() {
     let stack = |name: &str| {
         format!(
-            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_s3_bucket.x arn=arn:aws:s3:::logs\n"
+            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- \
+             {name}/terraform.tfstate\nmodule.m.aws_s3_bucket.x arn=arn:aws:s3:::logs\n"
         )
     };
     let module = "#- m/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n";

@@ -9,16 +9,17 @@ const KEY_MODULE: &str = "#- m/main.tf\nvariable 'name' {}\nresource 'aws_kms_ke
 /// A key and its alias below a module instance.
 fn key_rows(module: &str) -> String {
     format!(
-        "{module}aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID}\n\
-         {module}aws_kms_alias.k arn=arn:aws:kms:ACCOUNT:alias/app .target_key_id={KEY_ID} untaggable\n"
+        "{module}aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID}\n{module}aws_kms_alias.k \
+         arn=arn:aws:kms:ACCOUNT:alias/app .target_key_id={KEY_ID} untaggable\n"
     )
 }
 
 /// The stack `b`, which reads the key.
 fn key_reader(name: &str) -> String {
     format!(
-        "{KEY_MODULE}#- b/main.tf\ndata 'aws_kms_key' 'k' {{ key_id = '{name}' }}\n#- b/terraform.tfstate\n\
-         data.aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID} .key_id={name}\n"
+        "{KEY_MODULE}#- b/main.tf\ndata 'aws_kms_key' 'k' {{ key_id = '{name}' }}\n#- \
+         b/terraform.tfstate\ndata.aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID} \
+         .key_id={name}\n"
     )
 }
 
@@ -173,7 +174,8 @@ fn no_fix_keeps_an_object_without_one_of_its_settings() {
 #[test]
 fn a_renamed_resource_is_moved_unless_an_argument_differs() {
     let rows = "aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1 .cidr_block=10.0.0.0/16";
-    let user = "#- b/main.tf\nresource 'aws_subnet' 's' {}\n#- b/terraform.tfstate\naws_subnet.s .vpc_id=vpc-1";
+    let user = "#- b/main.tf\nresource 'aws_subnet' 's' {}\n#- b/terraform.tfstate\naws_subnet.s \
+                .vpc_id=vpc-1";
     let vpc = |label: &str, range: u8| {
         format!("resource 'aws_vpc' '{label}' {{ cidr_block = '10.{range}.0.0/16' }}\n")
     };

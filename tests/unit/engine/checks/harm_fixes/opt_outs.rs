@@ -4,8 +4,8 @@ use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};
 
 const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
 const EMULATOR: &str = "provider 'aws' {\nendpoints { s3 = 'http://localhost:4566' }\n}\n";
-const READS_BUCKET: &str = "#- b/main.tf\ndata 'aws_s3_bucket' 'b' { bucket = 'shop-files' }\n\
-                            #- b/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
+const READS_BUCKET: &str = "#- b/main.tf\ndata 'aws_s3_bucket' 'b' { bucket = 'shop-files' }\n#- \
+                            b/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
 
 fn bucket(body: &str) -> String {
     format!("resource 'aws_s3_bucket' 'b' {{\n{body}\n}}\n")

@@ -16,9 +16,10 @@ fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static st
 
 #[test]
 fn a_null_argument_of_a_data_source_is_not_set() {
-    let record = "resource \"aws_route53_record\" \"r\" {\n\
-                  zone_id = data.aws_route53_zone.z.zone_id\nname = \"www.example.com\"\ntype = \"A\"\n}";
-    let zone = "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .id=Z1 .zone_id=Z1 .name=example.com";
+    let record = "resource \"aws_route53_record\" \"r\" {\nzone_id = \
+                  data.aws_route53_zone.z.zone_id\nname = \"www.example.com\"\ntype = \"A\"\n}";
+    let zone = "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .id=Z1 .zone_id=Z1 \
+                .name=example.com";
     let other =
         "aws_route53_record.r .zone_id=Z1 .name=www.example.com .fqdn=www.example.com .type=A";
     for (argument, expected) in [

@@ -6,7 +6,8 @@ use super::text;
 fn only_files_of_the_configuration_are_read() {
     let text_of = |argument: &str| {
         let fixture = format!(
-            "#- a/main.tf\nresource \"aws_x\" \"b\" {{\n  it = {argument}\n}}\n#- a/x.txt\nhello\n#- b/y.txt\nthere\n"
+            "#- a/main.tf\nresource \"aws_x\" \"b\" {{\n  it = {argument}\n}}\n#- a/x.txt\nhello\n\
+             #- b/y.txt\nthere\n"
         );
         text(&fixture, "aws_x.b", "it")
     };

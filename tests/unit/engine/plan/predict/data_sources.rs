@@ -49,7 +49,8 @@ fn default_tags(key: &str, value: &str) -> String {
 fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
     for reads in [
         "#- web/main.tf\ndata \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}",
-        "#- web/main.tf\nlocals {\n  lb = \"LB\"\n}\ndata \"aws_lb\" \"web\" {\n  arn = local.lb\n}",
+        "#- web/main.tf\nlocals {\n  lb = \"LB\"\n}\ndata \"aws_lb\" \"web\" {\n  arn = local.lb\n\
+         }",
         "#- web/main.tf\nvariable \"lb\" {\n  default = \"LB\"\n}\n\
          data \"aws_lb\" \"web\" {\n  arn = var.lb\n}",
         "#- web/main.tf\nvariable \"lb\" {}\ndata \"aws_lb\" \"web\" {\n  arn = var.lb\n}\n\
@@ -146,7 +147,8 @@ fn uncertain_data_sources_have_no_dependency() {
     );
     // The owner is in the same stack, or the reader may never be applied.
     let own = format!(
-        "#- a/main.tf\nresource \"aws_lb\" \"web\" {{}}\ndata \"aws_lb\" \"web\" {{\n  arn = \"{LB}\"\n}}\n"
+        "#- a/main.tf\nresource \"aws_lb\" \"web\" {{}}\ndata \"aws_lb\" \"web\" {{\n  arn = \
+         \"{LB}\"\n}}\n"
     );
     let state = format!("#- a/terraform.tfstate\naws_lb.web arn={LB}\n");
     assert!(dependencies(&[&*own, &state].concat()).is_empty());
@@ -211,10 +213,11 @@ fn an_owner_is_read_from_its_own_realm() {
     );
     let activity = |row: &str| {
         dependencies(&format!(
-            "#- a/terraform.tfstate\naws_sfn_activity.a arn=arn:aws:states:eu-west-1:111122223333:activity:a realm=live\n\
-             #- b/terraform.tfstate\n{row}\n\
-             #- b/main.tf\n{live}data \"aws_sfn_activity\" \"a\" {{\n  arn = \"arn:aws:states:eu-west-1:111122223333:activity:a\"\n}}\n\
-             data \"aws_sfn_activity\" \"b\" {{}}\n"
+            "#- a/terraform.tfstate\naws_sfn_activity.a \
+             arn=arn:aws:states:eu-west-1:111122223333:activity:a realm=live\n#- \
+             b/terraform.tfstate\n{row}\n#- b/main.tf\n{live}data \"aws_sfn_activity\" \"a\" {{\n  \
+             arn = \"arn:aws:states:eu-west-1:111122223333:activity:a\"\n}}\ndata \
+             \"aws_sfn_activity\" \"b\" {{}}\n"
         ))
     };
     let b = "data.aws_sfn_activity.b arn=arn:aws:states:eu-west-1:111122223333:activity:b";
@@ -383,8 +386,8 @@ fn realms_must_be_equal() {
 #[test]
 fn a_planned_reader_has_a_dependency_and_no_claim() {
     let text = format!(
-        "#- net/terraform.tfstate\naws_lb.web arn={LB}\n#- web/main.tf\nterraform {{\n  backend \"s3\" {{}}\n}}\n\
-         data \"aws_lb\" \"web\" {{\n  arn = \"{LB}\"\n}}\n"
+        "#- net/terraform.tfstate\naws_lb.web arn={LB}\n#- web/main.tf\nterraform {{\n  backend \
+         \"s3\" {{}}\n}}\ndata \"aws_lb\" \"web\" {{\n  arn = \"{LB}\"\n}}\n"
     );
     let snapshot = Fixture::new(&text).snapshot();
     let [dependency] = snapshot.dependencies_of(snapshot.stacks.plan_at(1).id) else {

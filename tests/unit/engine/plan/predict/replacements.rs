@@ -259,7 +259,8 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
         ),
     ] {
         let lock = format!(
-            "#- .terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" {{\n  version = \"{version}\"\n}}"
+            "#- .terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" {{\n  \
+             version = \"{version}\"\n}}"
         );
         let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &lock;
         assert_eq!(predict(&configuration, &network_state())[0], expected);
@@ -268,13 +269,15 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
 
 fn require(provider: &str, constraint: &str) -> String {
     format!(
-        "terraform {{\nrequired_providers {{\n{provider} = {{ version = \"{constraint}\" }}\n}}\n}}\n"
+        "terraform {{\nrequired_providers {{\n{provider} = {{ version = \"{constraint}\" }}\n}}\n\
+         }}\n"
     )
 }
 
 #[test]
 fn the_version_in_use_decides_whether_an_argument_replaces() {
-    let state = "aws_cognito_user_pool.p arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p1 .name=shop";
+    let state = "aws_cognito_user_pool.p \
+                 arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p1 .name=shop";
     for (constraint, expected) in [
         ("4.67.0", Some("aws_cognito_user_pool.p: `name` changes")),
         ("5.40.0", Some("aws_cognito_user_pool.p: `name` changes")),
@@ -297,7 +300,8 @@ fn the_version_in_use_decides_whether_an_argument_replaces() {
 #[test]
 fn a_release_decides_for_all_its_patches() {
     let state = "google_sql_database_instance.d .name=shop .settings.disk_type=PD_HDD";
-    let block = "resource \"google_sql_database_instance\" \"d\" {\nname = \"shop\"\nsettings { disk_type = \"PD_SSD\" }\n}";
+    let block = "resource \"google_sql_database_instance\" \"d\" {\nname = \"shop\"\nsettings { \
+                 disk_type = \"PD_SSD\" }\n}";
     let predict = |constraint| predict(&(require("google", constraint) + block), state);
     for constraint in ["7.35.0", "~> 7.33.0", "~> 7.43.0", "~> 6"] {
         let replaced = "google_sql_database_instance.d: `settings.disk_type` changes";
@@ -308,7 +312,8 @@ fn a_release_decides_for_all_its_patches() {
 
 #[test]
 fn a_certificate_records_its_domain_among_its_further_names() {
-    let state = "aws_acm_certificate.c .domain_name=a.test .subject_alternative_names[]=a.test,b.test,c.test";
+    let state = "aws_acm_certificate.c .domain_name=a.test \
+                 .subject_alternative_names[]=a.test,b.test,c.test";
     for (names, is_replaced) in [
         (&["b.test", "c.test"][..], false),
         (&["a.test", "c.test", "b.test"], false),
@@ -316,7 +321,8 @@ fn a_certificate_records_its_domain_among_its_further_names() {
         (&["b.test"], true),
     ] {
         let block = format!(
-            "resource \"aws_acm_certificate\" \"c\" {{\ndomain_name = \"a.test\"\nsubject_alternative_names = {names:?}\n}}"
+            "resource \"aws_acm_certificate\" \"c\" {{\ndomain_name = \"a.test\"\n\
+             subject_alternative_names = {names:?}\n}}"
         );
         let replaced = "aws_acm_certificate.c: `subject_alternative_names` changes";
         assert_eq!(
@@ -355,7 +361,9 @@ fn a_constraint_can_demand_a_newer_major_version() {
 
 #[test]
 fn a_type_that_the_newest_version_lacks_is_compared() {
-    let state = "azurerm_sql_server.s .id=/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/shop .name=shop";
+    let state = "azurerm_sql_server.s \
+                 .id=/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/shop \
+                 .name=shop";
     let found = predict(
         "resource \"azurerm_sql_server\" \"s\" { name = \"store\" }",
         state,
@@ -368,7 +376,8 @@ fn nested_and_dynamic_blocks_are_compared() {
     let state =
         format!("aws_instance.i {EC2}:instance/i-0c0c0c0c .root_block_device.encrypted=false");
     let replaced = ["aws_instance.i: `root_block_device.encrypted` changes"];
-    let dynamic = "dynamic \"root_block_device\" {\nfor_each = [true]\ncontent { encrypted = root_block_device.value }\n}";
+    let dynamic = "dynamic \"root_block_device\" {\nfor_each = [true]\ncontent { encrypted = \
+                   root_block_device.value }\n}";
     for (blocks, expected) in [
         ("root_block_device { encrypted = true }", &replaced[..]),
         (dynamic, &replaced),
@@ -396,8 +405,9 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
     );
     let volume = |trigger: &str, data: &str, range: &str| {
         let configuration = format!(
-            "resource \"aws_vpc\" \"v\" {{ {range} }}\nresource \"terraform_data\" \"d\" {{\n{data}\n}}\n\
-             resource \"aws_ebs_volume\" \"e\" {{\n  lifecycle {{ replace_triggered_by = [{trigger}] }}\n}}"
+            "resource \"aws_vpc\" \"v\" {{ {range} }}\nresource \"terraform_data\" \"d\" {{\n\
+             {data}\n}}\nresource \"aws_ebs_volume\" \"e\" {{\n  lifecycle {{ replace_triggered_by \
+             = [{trigger}] }}\n}}"
         );
         let mut found = predict(&configuration, &state).into_iter();
         found

@@ -27,12 +27,14 @@ aws_s3_bucket.old arn=arn:aws:s3:::files
 fn a_call_that_is_not_followed_may_set_the_variables_that_it_names() {
     for steps in [
         "run: terraform -chdir=a ${{ inputs.action }} -var NAME=x",
-        "{ uses: actions/checkout@v5, with: { path: src } }\n- run: tofu -chdir=src/a apply -var NAME=x",
+        "{ uses: actions/checkout@v5, with: { path: src } }\n- run: tofu -chdir=src/a apply -var \
+         NAME=x",
         "run: timeout 30m terraform -chdir=a apply --var='NAME=x'",
         "run: terraform -chdir=a plan -var NAME=x -out p\n- run: ./apply.sh",
         "run: |\n    ./apply.sh -var a=b -var \\\n      \"NAME=$X\"",
         "{ run: make, env: { TF_CLI_ARGS: -var=NAME=x } }",
-        "uses: dflook/terraform-apply@v2\n  with:\n    path: a\n    variables: |\n      a = 1\n      NAME = \"x\"",
+        "uses: dflook/terraform-apply@v2\n  with:\n    path: a\n    variables: |\n      a = \
+         1\n      NAME = \"x\"",
         "{ uses: acme/apply@v1, with: { arg-var: 'a=b,NAME=x' } }",
         "{ uses: acme/apply@v1, with: { tf_vars: '{\"NAME\": 1}' } }",
     ] {

@@ -249,7 +249,8 @@ fn show_json_beside_configuration_is_a_state() {
     // The output does not name its workspace.
     assert_eq!(
         stacks(&format!(
-            "#- main.tf\n#- show.json\n{show}\n#- terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n"
+            "#- main.tf\n#- show.json\n{show}\n#- terraform.tfstate.d/dev/terraform.tfstate\n\
+             aws_vpc.v id=x\n"
         )),
         [".@dev: terraform.tfstate.d/dev/terraform.tfstate"]
     );
@@ -260,7 +261,8 @@ fn show_json_beside_a_called_module_is_ignored() {
     let show = r#"{"format_version": "1.0", "values": {"root_module": {}}}"#;
     assert_eq!(
         stacks(&format!(
-            "#- a/main.tf\nmodule \"m\" {{\n  source = \"./m\"\n}}\n#- a/m/main.tf\n#- a/m/state.json\n{show}\n"
+            "#- a/main.tf\nmodule \"m\" {{\n  source = \"./m\"\n}}\n#- a/m/main.tf\n#- \
+             a/m/state.json\n{show}\n"
         )),
         ["a: -"]
     );
@@ -372,7 +374,9 @@ module.gone.aws_vpc.v id=f
 #[test]
 fn recursive_modules_terminate() {
     let found = stacks(
-        "#- a/main.tf\nmodule \"b\" {\n  source = \"../b\"\n}\n#- b/main.tf\nmodule \"a\" {\n  source = \"../a\"\n}\nmodule \"self\" {\n  source = \"../b\"\n}\n#- b/terraform.tfstate\naws_vpc.v id=x\n",
+        "#- a/main.tf\nmodule \"b\" {\n  source = \"../b\"\n}\n#- b/main.tf\nmodule \"a\" {\n  \
+         source = \"../a\"\n}\nmodule \"self\" {\n  source = \"../b\"\n}\n#- b/terraform.tfstate\n\
+         aws_vpc.v id=x\n",
     );
     assert_eq!(found, ["b: b/terraform.tfstate"]);
 }

@@ -25,8 +25,8 @@ fn workspace(main: &str, other_files: &str) -> Fixture {
 
 fn installed(name: &str) -> String {
     format!(
-        "#- app/.terraform/modules/modules.json\n\
-         {{\"Modules\": [{{\"Key\": \"m\", \"Source\": \"../modules/{name}\", \"Dir\": \"../modules/{name}\"}}]}}\n"
+        "#- app/.terraform/modules/modules.json\n{{\"Modules\": [{{\"Key\": \"m\", \"Source\": \
+         \"../modules/{name}\", \"Dir\": \"../modules/{name}\"}}]}}\n"
     )
 }
 

@@ -83,7 +83,8 @@ fn no_comment_where_it_has_no_effect() {
         "resource \"aws_kms_alias\" \"k\" {\n  name = \"# gan$0\"\n}\n",
         "resource \"aws_kms_alias\" \"k\" {\n  name = <<E\n# gan$0\nE\n}\n",
         "# gan$0\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {}\n",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {\n  gan$0\n}\n",
+        "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {\n  gan$0\n\
+         }\n",
         "gan$0 = 1\nresource \"aws_kms_alias\" \"k\" {}\n",
     ] {
         assert_eq!(lines(text), [""; 0], "{text}");

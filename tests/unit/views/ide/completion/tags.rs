@@ -118,23 +118,26 @@ fn keys_are_offered_wherever_they_reach_tags() {
     let uses = queue("merge(local.common, { Name = \"q\" })");
     for text in [
         format!("locals {{\n  common = {{ gan$0 }}\n}}\n{uses}"),
-        format!("locals {{\n  common = merge(local.more, {{}})\n  more = {{\n    gan$0\n  }}\n}}\n{uses}"),
+        format!("locals {{\n  common = merge(local.more, {{}})\n  more = {{\n    gan$0\n  }}\n}}\n\
+                 {uses}"),
         format!("locals {{\n  all = {{ sqs = {{ gan$0 }} }}\n  common = local.all.sqs\n}}\n{uses}"),
-        format!("variable \"t\" {{\n  default = {{ gan$0 }}\n}}\nlocals {{\n  common = var.t\n}}\n{uses}"),
+        format!("variable \"t\" {{\n  default = {{ gan$0 }}\n}}\nlocals {{\n  common = var.t\n}}\n\
+                 {uses}"),
         format!("locals {{\n  common = {{ for k, v in {{ gan$0 }} : k => v }}\n}}\n{uses}"),
         // each instance has its own tags
-        "locals {\n  queues = {\n    a = { tags = { gan$0 } }\n  }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  \
-         for_each = local.queues\n  tags = each.value.tags\n}\n"
+        "locals {\n  queues = {\n    a = { tags = { gan$0 } }\n  }\n}\nresource \"aws_sqs_queue\" \
+         \"q\" {\n  for_each = local.queues\n  tags = each.value.tags\n}\n"
             .to_owned(),
         "provider \"aws\" {\n  default_tags {\n    tags = { gan$0 }\n  }\n}\n".to_owned(),
-        "provider \"aws\" {\n  default_tags {\n    tags = local.t\n  }\n}\nlocals {\n  t = { gan$0 }\n}\n"
+        "provider \"aws\" {\n  default_tags {\n    tags = local.t\n  }\n}\nlocals {\n  t = { gan$0 \
+         }\n}\n"
             .to_owned(),
         // tags that pass through a module's variable, a module's output or a variable file
-        "module \"m\" {\n  source = \"../m\"\n  tags = { gan$0 }\n}\n#- m/main.tf\nvariable \"tags\" {}\n\
-         resource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n"
+        "module \"m\" {\n  source = \"../m\"\n  tags = { gan$0 }\n}\n#- m/main.tf\nvariable \
+         \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n"
             .to_owned(),
-        "module \"m\" {\n  source = \"../m\"\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = module.m.tags\n}\n\
-         #- m/main.tf\noutput \"tags\" {\n  value = { gan$0 }\n}\n"
+        "module \"m\" {\n  source = \"../m\"\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = \
+         module.m.tags\n}\n#- m/main.tf\noutput \"tags\" {\n  value = { gan$0 }\n}\n"
             .to_owned(),
         "variable \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n\
          #- a/terraform.tfvars\ntags = { gan$0 }\n"
@@ -156,8 +159,10 @@ fn no_keys_where_they_reach_no_tags() {
         "locals {\n  gan$0\n}\n",
         // no resource uses these tags
         "locals {\n  common = { gan$0 }\n}\n",
-        "locals {\n  common = { other = { gan$0 } }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = local.common\n}\n",
-        "locals {\n  common = { gan$0 }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { Name = local.common.Name }\n}\n",
+        "locals {\n  common = { other = { gan$0 } }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags \
+         = local.common\n}\n",
+        "locals {\n  common = { gan$0 }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { Name = \
+         local.common.Name }\n}\n",
         // untaggable, not supported, no tags
         "resource \"aws_kms_alias\" \"k\" {\n  tags = { gan$0 }\n}\n",
         "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { gan$0 }\n}\n",
@@ -165,7 +170,8 @@ fn no_keys_where_they_reach_no_tags() {
         "resource \"aws_unheard_of\" \"g\" {\n  tags = { gan$0 }\n}\n",
         "resource \"oracle_storage_bucket\" \"g\" {\n  labels = { gan$0 }\n}\n",
         "resource \"azuread_storage_account\" \"g\" {\n  tags = { gan$0 }\n}\n",
-        "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { gan$0 }\n}\n",
+        "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}\n\
+         resource \"aws_sqs_queue\" \"q\" {\n  tags = { gan$0 }\n}\n",
         "provider \"oracle\" {\n  default_tags {\n    tags = { gan$0 }\n  }\n}\n",
         "data \"aws_vpc\" \"v\" {\n  tags = { gan$0 }\n}\n",
         "resource \"aws_sqs_queue\" \"q\" {\n  redrive = { gan$0 }\n}\n",
@@ -177,15 +183,22 @@ fn no_keys_where_they_reach_no_tags() {
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = { Na$0 }\n}\n",
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = { (gan$0) = 1 }\n}\n",
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = { $0\"x\" = 1 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { for k, v in { gan$0 } : k => v if k == \"x\" }\n}\n",
+        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { for k, v in { gan$0 } : k => v if k == \
+         \"x\" }\n}\n",
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = { # gantrycd:$0\n  }\n}\n",
         // it is unknown which of the two maps sets the tag
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = merge({ gan$0 }, data.x.y.tags)\n}\n",
         // the variable's type has no such attribute, so Terraform drops the tag
-        "variable \"t\" {\n  type = object({ Name = string })\n  default = { gan$0 }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.t\n}\n",
+        "variable \"t\" {\n  type = object({ Name = string })\n  default = { gan$0 }\n}\nresource \
+         \"aws_sqs_queue\" \"q\" {\n  tags = var.t\n}\n",
         // a variable file that Terraform does not load automatically, and a downloaded module
-        "#- a/main.tf\nvariable \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n#- a/x.tfvars\ntags = { gan$0 }\n",
-        "#- a/main.tf\nmodule \"m\" {\n  source = \"acme/m/aws\"\n}\n#- a/.terraform/modules/modules.json\n{\"Modules\": [{\"Key\": \"m\", \"Source\": \"registry.terraform.io/acme/m/aws\", \"Dir\": \".terraform/modules/m\"}]}\n#- a/.terraform/modules/m/main.tf\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { gan$0 }\n}\n",
+        "#- a/main.tf\nvariable \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = \
+         var.tags\n}\n#- a/x.tfvars\ntags = { gan$0 }\n",
+        "#- a/main.tf\nmodule \"m\" {\n  source = \"acme/m/aws\"\n}\n#- \
+         a/.terraform/modules/modules.json\n{\"Modules\": [{\"Key\": \"m\", \"Source\": \
+         \"registry.terraform.io/acme/m/aws\", \"Dir\": \".terraform/modules/m\"}]}\n#- \
+         a/.terraform/modules/m/main.tf\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { gan$0 }\n\
+         }\n",
     ] {
         assert_eq!(names(text), [""; 0], "{text}");
     }

@@ -55,7 +55,8 @@ fn a_shared_module_has_a_line_for_each_value() {
         ("e", "", ""),
     ] {
         text += &format!(
-            "#- {stack}/main.tf\nvariable \"env\" {{ {default} }}\nmodule \"m\" {{\n  source = \"../m\"\n  stage = var.env\n}}\n"
+            "#- {stack}/main.tf\nvariable \"env\" {{ {default} }}\nmodule \"m\" {{\n  source = \
+             \"../m\"\n  stage = var.env\n}}\n"
         );
         if !value.is_empty() {
             text += &format!("#- {stack}/terraform.tfvars\nenv = \"{value}\"\n");

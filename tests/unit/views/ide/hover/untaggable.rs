@@ -2,12 +2,14 @@ use gantrycd_support::fixture::hover;
 
 #[test]
 fn says_why_the_tag_has_no_effect() {
-    let in_map = "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
+    let in_map = "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \
+                  \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
     assert_eq!(
         hover(in_map).unwrap(),
         "This tag has no effect: `aws_kms_alias` doesn't support tags (hashicorp/aws 6.61.0)."
     );
-    let in_block = "#- main.tf\nresource \"aws_autoscaling_group\" \"g\" {\n  tag {\n    key = \"gantrycd:resource-identity\"\n    value = \"nu$0ll\"\n  }\n}\n";
+    let in_block = "#- main.tf\nresource \"aws_autoscaling_group\" \"g\" {\n  tag {\n    key = \
+                    \"gantrycd:resource-identity\"\n    value = \"nu$0ll\"\n  }\n}\n";
     assert!(
         hover(in_block)
             .unwrap()

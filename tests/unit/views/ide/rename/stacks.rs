@@ -64,7 +64,8 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
         (
             "a file shared with `a/setup`",
             set,
-            "#- a/setup/main.tf\n#- a/a.tftest.hcl\nrun \"a\" {\n  module { source = \"./setup\" }\n  variables { a = var.old }\n}",
+            "#- a/setup/main.tf\n#- a/a.tftest.hcl\nrun \"a\" {\n  module { source = \"./setup\" \
+             }\n  variables { a = var.old }\n}",
         ),
         (
             "Add the file to the `var_files` setting",
@@ -84,7 +85,8 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
         (
             "a file shared with stack `b`",
             set,
-            "#- gantrycd.hcl\nvariables = { old = 1 }\n#- b/main.tf\nBACKEND(b)\nvariable \"old\" {}",
+            "#- gantrycd.hcl\nvariables = { old = 1 }\n#- b/main.tf\nBACKEND(b)\nvariable \"old\" \
+             {}",
         ),
     ] {
         let stack = "#- a/main.tf\nBACKEND(a)\nvariable \"$0old\" { default = 0 }\n";
@@ -219,7 +221,8 @@ fn terragrunt_follows_inputs_outputs_and_locals() {
 #[test]
 fn terragrunt_refuses_shared_computed_and_generated_names() {
     let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"\n  mock_outputs";
-    let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \"locals { a = var.INPUT }\"\n}\ndependency";
+    let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \
+                    \"locals { a = var.INPUT }\"\n}\ndependency";
     let disabled = generate.replace("path", "disable = true\n  path");
     for (reason, name, [from, to]) in [
         ("a file shared with", "region", ["", ""]),
@@ -268,7 +271,8 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             "shared",
             [
                 "locals { LOCAL",
-                "locals { a = read_terragrunt_config(\"../b.hcl\") }\n#- b.hcl\nlocals { shared = 1 }\nlocals { LOCAL",
+                "locals { a = read_terragrunt_config(\"../b.hcl\") }\n#- b.hcl\nlocals { shared = \
+                 1 }\nlocals { LOCAL",
             ],
         ),
     ] {

@@ -112,8 +112,8 @@ fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: 
     add(
         "settings.tf",
         format!(
-            "terraform {{\n  backend \"local\" {{}}\n}}\nprovider \"aws\" {{\n  region = \"eu-west-1\"\n  \
-             allowed_account_ids = [\"111122223333\"]\n}}\n{variable}"
+            "terraform {{\n  backend \"local\" {{}}\n}}\nprovider \"aws\" {{\n  region = \
+             \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}}\n{variable}"
         ),
     );
     add("terraform.tfvars", format!("name = \"{value}\"\n"));

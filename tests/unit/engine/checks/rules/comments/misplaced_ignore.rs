@@ -9,15 +9,18 @@ fn fix_moves_the_comment_above_its_block() {
             "",
         ),
         (
-            "resource \"aws_vpc\" \"v\" {\n  timeouts {\n    # é\n    # gantrycd:resource-identity: $0ignore=true\n  }\n}\n",
+            "resource \"aws_vpc\" \"v\" {\n  timeouts {\n    # é\n    # \
+             gantrycd:resource-identity: $0ignore=true\n  }\n}\n",
             "\n  timeouts {\n    # é\n  }\n",
         ),
         (
-            "resource \"aws_vpc\" \"v\" {\n  tags = {\n    a = 1 # gantrycd:resource-identity: ignore=true$0\n  }\n}\n",
+            "resource \"aws_vpc\" \"v\" {\n  tags = {\n    a = 1 # gantrycd:resource-identity: \
+             ignore=true$0\n  }\n}\n",
             "\n  tags = {\n    a = 1\n  }\n",
         ),
         (
-            "resource \"aws_vpc\" \"v\" {\n  a = 1\n} // gantrycd:$0resource-identity: ignore=true\n",
+            "resource \"aws_vpc\" \"v\" {\n  a = 1\n} // gantrycd:$0resource-identity: \
+             ignore=true\n",
             "\n  a = 1\n",
         ),
     ] {
@@ -38,7 +41,8 @@ fn only_removal_without_a_target_block() {
         "# $0gantrycd:resource-identity: ignore=true\n",
         "# $0gantrycd:resource-identity: ignore=true\n\nlocals {}\n",
         "# $0gantrycd:resource-identity: ignore=false\n\nresource \"aws_vpc\" \"v\" {}\n",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {\n  a = { # $0gantrycd:resource-identity: ignore=true\n  }\n}\n",
+        "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {\n  a = { # \
+         $0gantrycd:resource-identity: ignore=true\n  }\n}\n",
     ] {
         let offered = actions(&format!("#- main.tf\n{text}"));
         assert_eq!(offered, ["Remove the ignore comment"], "{text}");

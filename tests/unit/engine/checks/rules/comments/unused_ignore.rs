@@ -39,12 +39,14 @@ oracle_thing.g arn=x provider=registry.terraform.io/hashicorp/oracle
 fn silent_if_one_stack_needs_the_comment() {
     let stack = |name: &str, arn: &str| {
         format!(
-            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_sqs_queue.q {arn}\n"
+            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- \
+             {name}/terraform.tfstate\nmodule.m.aws_sqs_queue.q {arn}\n"
         )
     };
     let module = |mark: &str| {
         format!(
-            "#- m/main.tf\n# gantrycd:resource-identity: ignore=true\n{mark}resource \"aws_sqs_queue\" \"q\" {{}}\n"
+            "#- m/main.tf\n# gantrycd:resource-identity: ignore=true\n{mark}resource \
+             \"aws_sqs_queue\" \"q\" {{}}\n"
         )
     };
     let mark = "  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore\n";
@@ -93,7 +95,8 @@ fn fix_removes_only_the_comment() {
             "resource \"aws_thing\" \"r\" {}\r\n",
         ),
         (
-            "\u{feff}# é\n  # gantrycd:resource-identity: ignore=true$0\n# tflint-ignore: x\nresource \"aws_thing\" \"r\" {}\n",
+            "\u{feff}# é\n  # gantrycd:resource-identity: ignore=true$0\n# tflint-ignore: x\n\
+             resource \"aws_thing\" \"r\" {}\n",
             "\u{feff}# é\n# tflint-ignore: x\nresource \"aws_thing\" \"r\" {}\n",
         ),
         (
@@ -105,15 +108,18 @@ fn fix_removes_only_the_comment() {
             "resource \"aws_thing\" \"r\" {}\n",
         ),
         (
-            "# tfsec:ignore:x $0gantrycd:resource-identity: ignore=true # shared\nresource \"aws_thing\" \"r\" {}\n",
+            "# tfsec:ignore:x $0gantrycd:resource-identity: ignore=true # shared\nresource \
+             \"aws_thing\" \"r\" {}\n",
             "# tfsec:ignore:x # shared\nresource \"aws_thing\" \"r\" {}\n",
         ),
         (
-            "/*\n * a\n * $0gantrycd:resource-identity: ignore=true\n */\nresource \"aws_thing\" \"r\" {}\n",
+            "/*\n * a\n * $0gantrycd:resource-identity: ignore=true\n */\nresource \"aws_thing\" \
+             \"r\" {}\n",
             "/*\n * a\n */\nresource \"aws_thing\" \"r\" {}\n",
         ),
         (
-            "resource \"aws_thing\" \"r\" {\n  /* $0gantrycd:resource-identity: ignore=true */ region = 1\n}\n",
+            "resource \"aws_thing\" \"r\" {\n  /* $0gantrycd:resource-identity: ignore=true */ \
+             region = 1\n}\n",
             "resource \"aws_thing\" \"r\" {\n  region = 1\n}\n",
         ),
     ] {

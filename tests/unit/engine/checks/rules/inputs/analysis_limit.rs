@@ -37,8 +37,9 @@ fn a_workflow_that_applies_a_stack_names_its_limit() {
         let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
         for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
             check(&format!(
-                "#- main.tf\nlocals {{}}\n{scripts}#- .github/workflows/w.yml\non: push\n{mark}\
-                 env:\n  A: {}\njobs:\n  j:\n    steps:\n      - run: {command}\n      - run: {last_step}\n",
+                "#- main.tf\nlocals {{}}\n{scripts}#- .github/workflows/w.yml\non: push\n\
+                 {mark}env:\n  A: {}\njobs:\n  j:\n    steps:\n      - run: {command}\n      - \
+                 run: {last_step}\n",
                 "a".repeat(4096)
             ));
         }
@@ -50,9 +51,9 @@ fn a_workflow_that_applies_a_stack_names_its_limit() {
 fn an_edit_counts_the_instances_of_unchanged_modules() {
     let module = |count: usize| format!("resource \"aws_vpc\" \"v\" {{\n  count = {count}\n}}\n");
     let fixture = Fixture::new(&format!(
-        "#- s/main.tf\nmodule \"a\" {{\n  source = \"../a\"\n}}\nmodule \"b\" {{\n  source = \"../b\"\n}}\n\
-         #- s/terraform.tfstate\nmodule.a.aws_vpc.v[0] untaggable\nmodule.b.aws_vpc.v[0] untaggable\n\
-         #- a/main.tf\n{}#- b/main.tf\n{}",
+        "#- s/main.tf\nmodule \"a\" {{\n  source = \"../a\"\n}}\nmodule \"b\" {{\n  source = \
+         \"../b\"\n}}\n#- s/terraform.tfstate\nmodule.a.aws_vpc.v[0] untaggable\n\
+         module.b.aws_vpc.v[0] untaggable\n#- a/main.tf\n{}#- b/main.tf\n{}",
         module(30_000),
         module(1)
     ));

@@ -76,7 +76,8 @@ fn errors_of_variables() {
     let long = |count| "x".repeat(count);
     for (items, message) in [
         (r#"{ name: "region", value: 1 }, { name: "«REGION»", value: 2 }"#,
-            "Variable `REGION` is declared twice: `github apply` rejects the file. Help: remove one declaration."),
+            "Variable `REGION` is declared twice: `github apply` rejects the file. Help: remove \
+             one declaration."),
         (r#"{ name: "«github_x»", value: 1 }"#, "are reserved"),
         (r#"{ name: "A", value: «""» }"#, "The value is empty"),
         (r#"{ name: "A", value: «null» }"#, "`value` is null"),
@@ -99,7 +100,8 @@ fn errors_of_environments() {
     let six = r#"{ user: "a" }, "#.repeat(6);
     for (keys, message) in [
         ("variables: { «prune»: true, items: [] }",
-            "`prune` is not allowed here: `github apply` rejects the file. Help: set `environments.prune` instead."),
+            "`prune` is not allowed here: `github apply` rejects the file. Help: set \
+             `environments.prune` instead."),
         ("wait_timer: «43200»", "from 0 to 43199"),
         ("wait_timer: «null»", "remove the key"),
         ("wait_timer: 43199, deployment_branch_policy: null", ""),
@@ -205,7 +207,8 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
         "environments = [{ name = \"a\" }]\n",
     );
     check_action(
-        "#- .github/settings.yml\nenvironments:\n- name: a\n- name: $0a\n  wait_timer: 1\n# b\n- name: b\n",
+        "#- .github/settings.yml\nenvironments:\n- name: a\n- name: $0a\n  wait_timer: 1\n# b\n- \
+         name: b\n",
         "Remove this declaration",
         "environments:\n- name: a\n# b\n- name: b\n",
     );

@@ -69,8 +69,8 @@ fn only_a_hint_for_terraform_0_11() {
     let old = "#- m/main.tf\nresource \"aws_vpc\" \"v\" {\n  tags {\n    a.b = 1\n  }\n}\n";
     let caller = |name: &str, version: &str| {
         format!(
-            "#- {name}/main.tf\nterraform {{\nrequired_version = \"{version}\"\nbackend \"s3\" {{}}\n}}\n\
-             module \"m\" {{ source = \"../m\" }}\n"
+            "#- {name}/main.tf\nterraform {{\nrequired_version = \"{version}\"\nbackend \"s3\" \
+             {{}}\n}}\nmodule \"m\" {{ source = \"../m\" }}\n"
         )
     };
     for (callers, expected) in [
@@ -95,7 +95,8 @@ fn only_a_hint_for_terraform_0_11() {
 #[test]
 fn invalid_json() {
     check(
-        "#- main.tf.json\n{ \"resource\": [ }\n                ^ syntax: This is not a JSON object\n",
+        "#- main.tf.json\n{ \"resource\": [ }\n                ^ syntax: This is not a JSON \
+         object\n",
     );
 }
 
@@ -110,7 +111,8 @@ fn one_finding_for_a_binary_file() {
 /// Found in public repositories.
 #[test]
 fn silent_for_commented_out_blocks() {
-    let old = "resource \"aws_vpc\" \"old\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\n";
+    let old = "resource \"aws_vpc\" \"old\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
+               \"a/b\" }\n}\n";
     for comment in [
         format!("/*\n{old}/*\n*/\n"),
         format!("/*\n{old}# see /* here\n*/\n"),

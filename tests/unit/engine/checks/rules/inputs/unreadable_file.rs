@@ -6,7 +6,8 @@ use gantrycd_support::fixture::Fixture;
 #[test]
 fn the_finding_comes_and_goes_with_the_problem() {
     let fixture = Fixture::new(
-        "#- a/terraform.tfstate\naws_vpc.v id=x\n#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- a/more.tf\nlocals {}\n",
+        "#- a/terraform.tfstate\naws_vpc.v id=x\n#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- \
+         a/more.tf\nlocals {}\n",
     );
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();

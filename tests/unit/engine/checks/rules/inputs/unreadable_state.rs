@@ -33,7 +33,8 @@ fn reported_at_the_state_without_configuration() {
 #[test]
 fn rows_of_the_last_readable_state_stay() {
     let fixture = Fixture::new(
-        "#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- a/terraform.tfstate\naws_vpc.v id=x\n#- b/terraform.tfstate\naws_vpc.v id=x\n",
+        "#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- a/terraform.tfstate\naws_vpc.v id=x\n#- \
+         b/terraform.tfstate\naws_vpc.v id=x\n",
     );
     let mut workspace = fixture.workspace();
     let state = fixture.path("a/terraform.tfstate");
@@ -83,7 +84,8 @@ fn newer_copy_replaces_an_unreadable_state() {
         ),
     ] {
         let fixture = Fixture::new(&format!(
-            "#- a/main.tf\nlocals {{}}\n#- a/terraform.tfstate\n{encrypted}\n#- {copy_path}\n{copy}\n"
+            "#- a/main.tf\nlocals {{}}\n#- a/terraform.tfstate\n{encrypted}\n#- {copy_path}\n\
+             {copy}\n"
         ));
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
         let messages: Vec<_> = findings.iter().map(|it| it.message()).collect();
@@ -103,7 +105,8 @@ fn newer_copy_replaces_an_unreadable_state() {
 #[test]
 fn silent_for_other_files() {
     let fixture = Fixture::new(
-        "#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\n#- a/x.tfstate.backup\nrubbish\n#- a/.terraform/terraform.tfstate\n{\"version\": 3}\n",
+        "#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\n#- a/x.tfstate.backup\nrubbish\n#- \
+         a/.terraform/terraform.tfstate\n{\"version\": 3}\n",
     );
     std::fs::create_dir(fixture.path("a/named.tfstate")).unwrap();
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());

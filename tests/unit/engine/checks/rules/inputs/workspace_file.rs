@@ -327,7 +327,8 @@ fn no_fix_if_several_words_are_similar() {
     // one of the two is already set
     check_no_action("#- gantrycd.hcl\nchecks {\n  syntax = \"off\"\n  $0sintax = \"off\"\n}\n");
     check_no_action(
-        "#- a/main.tf\nresource \"a\" \"b\" {}\n#- b/main.tf\nresource \"a\" \"b\" {}\n#- gantrycd.hcl\nstack \"$0c\" {}\n",
+        "#- a/main.tf\nresource \"a\" \"b\" {}\n#- b/main.tf\nresource \"a\" \"b\" {}\n#- \
+         gantrycd.hcl\nstack \"$0c\" {}\n",
     );
     check_no_action("#- gantrycd.hcl\nchecks {\n  $0everything = \"off\"\n}\n");
 }
@@ -418,7 +419,10 @@ fn two_stars_before_a_workspace_that_miss_a_stack_get_a_note() {
     let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
     for (label, mark) in [("src/**@dev", note), ("src/**/*@dev", "")] {
         let stacks = ["a", "b/c"].map(|it| {
-            format!("#- src/{it}/main.tf\n#- src/{it}/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v arn=arn:aws:ec2:::{it}\n")
+            format!(
+                "#- src/{it}/main.tf\n#- src/{it}/terraform.tfstate.d/dev/terraform.tfstate\n\
+                 aws_vpc.v arn=arn:aws:ec2:::{it}\n"
+            )
         });
         check(&format!(
             "#- gantrycd.hcl\nstack \"{label}\" {{ var_files = [] }}\n{mark}{}",

@@ -375,7 +375,8 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
     let arn = TOPIC.split_once('=').unwrap().1;
     let object = |b: &str| {
         format!(
-            "#- a/terraform.tfstate\n{TOPIC}\n#- a/main.tf\nlocals {{}}\n#- b/main.tf\nterraform {{\n  backend 'local' {{}}\n}}\n{b}"
+            "#- a/terraform.tfstate\n{TOPIC}\n#- a/main.tf\nlocals {{}}\n#- b/main.tf\nterraform \
+             {{\n  backend 'local' {{}}\n}}\n{b}"
         )
     };
     let output = |name: &str| output_stacks(&format!("{SOURCE}locals {{ a = OUT.{name} }}"));

@@ -154,7 +154,8 @@ fn edits_close_and_open_a_cycle() {
             )
         })
     };
-    let advice = " Note: you cannot create these stacks from scratch, because each needs another one first. Help: update stack `READER` to stop depending on stack `OWNER`.";
+    let advice = " Note: you cannot create these stacks from scratch, because each needs another \
+                  one first. Help: update stack `READER` to stop depending on stack `OWNER`.";
     let stays = cycle("This stack and stack `OWNER` depend on each other", advice);
     let closes = cycle(
         "The next apply creates a dependency cycle with stack `OWNER`",

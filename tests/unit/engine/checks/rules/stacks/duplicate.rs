@@ -313,7 +313,8 @@ fn a_new_resource_is_compared_before_its_first_apply() {
     let adopts =
         |noun: &str| format!("error: The next apply takes over this {noun} from stack `owner`");
     let named = |address: &str, more: &str| resource(address, &format!("name = 'shop'\n  {more}"));
-    let role = "provider 'aws' {\n  assume_role {\n    role_arn = 'arn:aws:iam::111122223333:role/x'\n  }\n}\n";
+    let role = "provider 'aws' {\n  assume_role {\n    role_arn = \
+                'arn:aws:iam::111122223333:role/x'\n  }\n}\n";
     for (main, rows, expected) in [
         (bucket("bucket = 'shop'") + BACKEND, "", fails("bucket")),
         (
@@ -397,7 +398,8 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
         (default.clone() + BACKEND, ""),
         (
             default.clone()
-                + "terraform {\n  cloud {\n    organization = 'o'\n    workspaces { name = 'w' }\n  }\n}\n",
+                + "terraform {\n  cloud {\n    organization = 'o'\n    workspaces { name = 'w' \
+                   }\n  }\n}\n",
             "",
         ),
         // The state shows that the variable has another value.
@@ -416,10 +418,10 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
 fn each_module_instance_has_the_region_of_its_provider_instance() {
     let count_findings = |regions: &str| {
         let main = format!(
-            "provider 'aws' {{\n  alias = 'in'\n  for_each = toset({regions})\n  region = each.key\n  \
-             allowed_account_ids = ['111122223333']\n}}\n\
-             module 'm' {{\n  source = '../m'\n  for_each = toset({regions})\n  \
-             providers = {{ aws = aws.in[each.key] }}\n}}\n#- m/main.tf\n{}",
+            "provider 'aws' {{\n  alias = 'in'\n  for_each = toset({regions})\n  region = \
+             each.key\n  allowed_account_ids = ['111122223333']\n}}\nmodule 'm' {{\n  source = \
+             '../m'\n  for_each = toset({regions})\n  providers = {{ aws = aws.in[each.key] }}\n\
+             }}\n#- m/main.tf\n{}",
             resource("aws_sqs_queue.q", "name = 'shop'")
         );
         consequences(&main, VPC).lines().count()
@@ -431,7 +433,8 @@ fn each_module_instance_has_the_region_of_its_provider_instance() {
 #[test]
 fn an_edit_in_one_module_changes_the_account_of_a_new_resource_in_another() {
     let main = format!(
-        "{}provider 'aws' {{\n  alias = 'other'\n}}\nmodule 'm' {{\n  source = '../m'\n}}\n#- m/main.tf\n{}",
+        "{}provider 'aws' {{\n  alias = 'other'\n}}\nmodule 'm' {{\n  source = '../m'\n}}\n#- \
+         m/main.tf\n{}",
         resource("aws_iam_role.r", "name = 'shop'"),
         resource("aws_vpc.v", "")
     );
@@ -490,7 +493,8 @@ fn a_stack_is_no_duplicate_of_itself() {
         format!("#- a/downloaded.tfstate\n{BUCKET}"),
         format!("#- a/terraform.tfstate\n{BUCKET}\n#- a/prod.tfbackend\nkey = 'k'"),
         format!(
-            "#- a/terraform.tfstate\n{empty}\n#- a/terraform.tfstate.d/prod/terraform.tfstate\n{BUCKET}"
+            "#- a/terraform.tfstate\n{empty}\n#- a/terraform.tfstate.d/prod/terraform.tfstate\n\
+             {BUCKET}"
         ),
         format!("#- caller/main.tf\n{BACKEND}module 'a' {{\n  source = '../a'\n}}"),
         format!("#- worktree/a/main.tf\n{main}#- worktree/.git\ngitdir: ../.git/worktrees/w"),

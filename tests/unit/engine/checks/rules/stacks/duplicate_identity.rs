@@ -249,7 +249,8 @@ aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
     let text = [&*developer("alice"), &*developer("bob"), given].concat();
     let text = text.replace(
         "resource \"aws_sqs_queue\" \"q\" {",
-        "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate",
+        "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the \
+         next apply introduces this duplicate",
     );
     check(&text);
 }
@@ -259,7 +260,8 @@ fn ignored_changes_resolve_nothing() {
     for (lifecycle, provider) in [
         ("lifecycle {\n    ignore_changes = [tags]\n  }", ""),
         (
-            "lifecycle {\n    ignore_changes = [bucket, tags[\"gantrycd:resource-identity-realm\"]]\n  }",
+            "lifecycle {\n    ignore_changes = [bucket, \
+             tags[\"gantrycd:resource-identity-realm\"]]\n  }",
             "",
         ),
         ("lifecycle {\n    ignore_changes = all\n  }", ""),
@@ -346,11 +348,13 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
 #[test]
 fn removed_row_has_only_a_recorded_claim() {
     for removed in [
-        "removed {\n^^^^^^^ duplicate-identity: the next apply resolves the duplicate\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
+        "removed {\n^^^^^^^ duplicate-identity: the next apply resolves the duplicate\n  from = \
+         aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
         "removed {\n^^^^^^^ duplicate-identity: they overwrite\n  from = aws_s3_bucket.x\n}",
     ] {
         check(&format!(
-            "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{LOGS}"
+            "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x \
+             arn=arn:aws:s3:::logs\n{LOGS}"
         ));
     }
 }
@@ -365,21 +369,26 @@ fn import_has_a_planned_claim() {
     ] {
         let import = import(what);
         check(&format!(
-            "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`\n{import}{LOGS}"
+            "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ \
+             duplicate-identity: takes over this bucket from stack `b`\n{import}{LOGS}"
         ));
     }
     // Without a resource block, the finding is at the import.
     check(&format!(
-        "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from stack `b`\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
+        "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from stack \
+         `b`\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
     ));
     // The name of a bucket is enough.
     let by_name = import("id = \"logs\"");
     check(&format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`\n{by_name}{LOGS}"
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ \
+         duplicate-identity: takes over this bucket from stack `b`\n{by_name}{LOGS}"
     ));
     let other = import("id = \"old-logs\"");
     check(&format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n{other}#- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n#- b/terraform.tfstate\naws_s3_bucket.y arn=arn:aws:s3:::logs\n"
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n{other}#- b/main.tf\nresource \
+         \"aws_s3_bucket\" \"y\" {{}}\n#- b/terraform.tfstate\naws_s3_bucket.y \
+         arn=arn:aws:s3:::logs\n"
     ));
 }
 
@@ -400,7 +409,8 @@ import {{
 "#
         )
     };
-    let found = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x[\"logs\"]` in stack `a` manages";
+    let found = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x[\"logs\"]` in \
+                 stack `a` manages";
     check(&format!("{}{LOGS}", import("toset([\"logs\"])", found)));
     let alone = LOGS.lines().filter(|it| !it.starts_with('^'));
     let alone: String = alone.map(|it| format!("{it}\n")).collect();
@@ -426,18 +436,21 @@ fn disabled_resource_has_only_a_recorded_claim() {
     ] {
         let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
         let other = format!(
-            "#- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n{0}\n#- b/terraform.tfstate\naws_s3_bucket.y arn=arn:aws:s3:::logs\n",
+            "#- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n{0}\n#- b/terraform.tfstate\n\
+             aws_s3_bucket.y arn=arn:aws:s3:::logs\n",
             found(what)
         );
         let locals = "locals {\n  on = true\n}\nvariable \"on\" {\n  default = false\n}\n";
         let bucket = "resource \"aws_s3_bucket\" \"x\" {\n";
         check_without_data_loss(&format!(
-            "#- a/main.tf\n{bucket}{}\n{lifecycle}}}\n{locals}#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{other}",
+            "#- a/main.tf\n{bucket}{}\n{lifecycle}}}\n{locals}#- a/terraform.tfstate\n\
+             aws_s3_bucket.x arn=arn:aws:s3:::logs\n{other}",
             found(what)
         ));
         check_without_data_loss(&format!(
-            "#- a/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n{lifecycle}}}\n{locals}#- m/main.tf\n{bucket}{}\n}}\n\
-             #- a/terraform.tfstate\nmodule.m.aws_s3_bucket.x arn=arn:aws:s3:::logs\n{other}",
+            "#- a/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n{lifecycle}}}\n{locals}#- \
+             m/main.tf\n{bucket}{}\n}}\n#- a/terraform.tfstate\nmodule.m.aws_s3_bucket.x \
+             arn=arn:aws:s3:::logs\n{other}",
             found(what)
         ));
     }
@@ -767,7 +780,8 @@ fn fix_adds_the_comment_above() {
     check_action(
         &format!("#- a/main.tf\n{before}{OTHER}"),
         "Ignore ",
-        "locals {}\n\n# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" {\n}\n",
+        "locals {}\n\n# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" \
+         {\n}\n",
     );
     // also at the end of the underlined text
     let before = "resource \"aws_s3_bucket\" \"x\"$0 {\n}\n";
@@ -784,7 +798,8 @@ fn fix_adds_the_comment_above_other_comments() {
     check_action(
         &format!("#- a/main.tf\n# head\n\n{before}{OTHER}"),
         "Ignore ",
-        "# head\n\n  # gantrycd:resource-identity: ignore=true\n  # tflint-ignore: all\n  # the logs\n  resource \"aws_s3_bucket\" \"x\" {}\n",
+        "# head\n\n  # gantrycd:resource-identity: ignore=true\n  # tflint-ignore: all\n  # the \
+         logs\n  resource \"aws_s3_bucket\" \"x\" {}\n",
     );
 }
 
@@ -793,7 +808,8 @@ fn fix_keeps_line_endings_and_byte_order_mark() {
     check_action(
         &format!("#- a/main.tf\n\u{feff}# é\r\nresource \"aws_s3_bucket\" \"x$0\" {{}}\r\n{OTHER}"),
         "Ignore ",
-        "\u{feff}# gantrycd:resource-identity: ignore=true\r\n# é\r\nresource \"aws_s3_bucket\" \"x\" {}\r\n",
+        "\u{feff}# gantrycd:resource-identity: ignore=true\r\n# é\r\nresource \"aws_s3_bucket\" \
+         \"x\" {}\r\n",
     );
 }
 
@@ -811,13 +827,15 @@ fn fix_is_only_offered_at_the_header() {
 #[test]
 fn ignore_is_a_refactoring_without_a_finding() {
     check_action(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n",
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n#- a/terraform.tfstate\n\
+         aws_s3_bucket.x arn=arn:aws:s3:::logs\n",
         "Ignore ",
         "# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" {}\n",
     );
     // not offered for a resource without identity
     check_no_action(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n#- a/terraform.tfstate\naws_s3_bucket.x\n",
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n#- a/terraform.tfstate\n\
+         aws_s3_bucket.x\n",
     );
 }
 
@@ -882,7 +900,8 @@ fn ignore_tags_removes_a_recorded_realm() {
 fn sensitive_import_id_stays_hidden() {
     let import = |id: &str| {
         format!(
-            "import {{\n  to = aws_sqs_queue.r\n  id = {id}\n}}\nresource \"aws_sqs_queue\" \"r\" {{}}\n"
+            "import {{\n  to = aws_sqs_queue.r\n  id = {id}\n}}\nresource \"aws_sqs_queue\" \"r\" \
+             {{}}\n"
         )
     };
     let arn = "\"arn:aws:sqs:eu-west-1:111122223333:q\"";
@@ -925,7 +944,8 @@ aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
     // in the caller, this local name belongs to another provider
     check(&text.replace(
         "module \"m\" {",
-        "terraform {\n  required_providers {\n    amazon = { source = \"acme/amazon\" }\n  }\n}\nprovider \"amazon\" {}\nmodule \"m\" {",
+        "terraform {\n  required_providers {\n    amazon = { source = \"acme/amazon\" }\n  }\n}\n\
+         provider \"amazon\" {}\nmodule \"m\" {",
     ));
 }
 
@@ -964,7 +984,8 @@ fn opt_out_counts_beside_unknown_tags() {
     for tags in [
         "merge(var.tags, { \"gantrycd:resource-identity\" = \"null\" })",
         "{ (var.key) = 1, \"gantrycd:resource-identity\" = \"\" }",
-        "{ \"gantrycd:resource-identity\" = \"null\", \"gantrycd:resource-identity-realm\" = var.key }",
+        "{ \"gantrycd:resource-identity\" = \"null\", \"gantrycd:resource-identity-realm\" = \
+         var.key }",
     ] {
         check(&format!(
             r#"

@@ -74,7 +74,9 @@ resource "aws_subnet" "s" {
 fn one_finding_per_stack_in_a_shared_module() {
     let stack = |name: &str| {
         format!(
-            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_vpc.v[0] id={name}\nmodule.m.aws_vpc.v[1] id={name}\n"
+            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- \
+             {name}/terraform.tfstate\nmodule.m.aws_vpc.v[0] id={name}\nmodule.m.aws_vpc.v[1] \
+             id={name}\n"
         )
     };
     check(&format!(
@@ -114,7 +116,8 @@ resource "aws_subnet" "private" {
 
 #[test]
 fn a_copy_of_an_applied_resource_is_reported_if_that_keeps_its_name() {
-    let marks = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: This subnet is already managed by `aws_subnet.old`\n";
+    let marks = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: This subnet is already managed \
+                 by `aws_subnet.old`\n";
     let ignored = "\"10.0.1.0/24\"\n  lifecycle { ignore_changes = [cidr_block] }";
     for (old_range, marks) in [
         (r#""10.0.1.0/24""#, marks),

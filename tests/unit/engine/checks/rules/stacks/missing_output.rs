@@ -25,7 +25,8 @@ const MISSING: &str = "Stack `net` has no output named `old`";
 
 fn workspace(reader: &str, more: &str) -> String {
     format!(
-        "{OWNER}#- app/source.tf\nterraform {{\n  backend \"local\" {{}}\n}}\n{SOURCE}#- app/main.tf\n{reader}\n{more}"
+        "{OWNER}#- app/source.tf\nterraform {{\n  backend \"local\" {{}}\n}}\n{SOURCE}#- \
+         app/main.tf\n{reader}\n{more}"
     )
 }
 
@@ -104,7 +105,8 @@ fn own_states_and_ignored_blocks_are_no_reads() {
 
 #[test]
 fn one_declaration_among_the_owners_of_a_state_is_enough() {
-    let second = "#- other/main.tf\nterraform {\n  backend \"local\" { path = \"../net/terraform.tfstate\" }\n}\n";
+    let second = "#- other/main.tf\nterraform {\n  backend \"local\" { path = \
+                  \"../net/terraform.tfstate\" }\n}\n";
     assert_eq!(titles(&workspace(READ, second)), [MISSING]);
     assert!(
         titles(&workspace(
@@ -125,7 +127,8 @@ fn a_default_that_a_file_may_override_proves_nothing() {
 #[test]
 fn blocks_count_only_if_terraform_evaluates_them() {
     let provider = "provider \"aws\" { region = local.net.old }\n";
-    let dynamic = "resource \"aws_lb\" \"l\" {\ndynamic \"logs\" {\nfor_each = EACH\ncontent { name = local.net.old }\n}\n}";
+    let dynamic = "resource \"aws_lb\" \"l\" {\ndynamic \"logs\" {\nfor_each = EACH\ncontent { \
+                   name = local.net.old }\n}\n}";
     for (reader, count) in [
         (provider.to_owned(), 0),
         (format!("{provider}resource \"aws_vpc\" \"v\" {{}}"), 1),
@@ -232,7 +235,8 @@ locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld
 
 #[test]
 fn updated_results_equal_fresh_ones() {
-    let calls = "module \"m\" {\nsource = \"../m\"\nnet = local.net\n}\nmodule \"n\" { source = \"../n\" }\n";
+    let calls = "module \"m\" {\nsource = \"../m\"\nnet = local.net\n}\nmodule \"n\" { source = \
+                 \"../n\" }\n";
     let versions = [
         ("app/main.tf", format!("{calls}{READ}")),
         (

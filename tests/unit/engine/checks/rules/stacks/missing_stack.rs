@@ -43,12 +43,13 @@ fn a_path_that_may_be_a_unit_has_no_finding() {
         ("config_path = \"../ecr/other.hcl\"", "#- ecr/other.hcl\n"),
         (
             "config_path = \"../ecr\"",
-            "#- ecr/terragrunt.hcl\nterraform { source = \"x\" }\n#- gantrycd.hcl\nexclude = [\"ecr/**\"]",
+            "#- ecr/terragrunt.hcl\nterraform { source = \"x\" }\n#- gantrycd.hcl\nexclude = \
+             [\"ecr/**\"]",
         ),
         (
             "config_path = \"../net/vpc\"",
-            "#- net/terragrunt.stack.hcl\nunit \"vpc\" {\nsource = \"../x\"\npath = get_env(\"A\")\n\
-             no_dot_terragrunt_stack = true\n}",
+            "#- net/terragrunt.stack.hcl\nunit \"vpc\" {\nsource = \"../x\"\npath = \
+             get_env(\"A\")\nno_dot_terragrunt_stack = true\n}",
         ),
     ] {
         let found = findings(&format!(
@@ -80,7 +81,8 @@ fn units_that_include_one_dependency_share_a_finding() {
 
 fn backend(directory: &str, key: &str) -> String {
     format!(
-        "#- {directory}/main.tf\nterraform {{\nbackend \"s3\" {{\nbucket = \"st\"\nkey = \"{key}\"\n}}\n}}\n"
+        "#- {directory}/main.tf\nterraform {{\nbackend \"s3\" {{\nbucket = \"st\"\nkey = \
+         \"{key}\"\n}}\n}}\n"
     )
 }
 

@@ -12,7 +12,8 @@ const AWS: &str =
 const NOTIFICATION: &str = "aws_s3_bucket_notification.x .bucket=logs";
 const GROUP: &str =
     "aws_security_group.x .id=sg-1 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
-const RULE: &str = "aws_vpc_security_group_ingress_rule.x .security_group_id=sg-1 .ip_protocol=tcp .from_port=22 .to_port=22 .cidr_ipv4=10.0.0.0/8";
+const RULE: &str = "aws_vpc_security_group_ingress_rule.x .security_group_id=sg-1 .ip_protocol=tcp \
+                    .from_port=22 .to_port=22 .cidr_ipv4=10.0.0.0/8";
 const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/resourceGroups/g";
 
 /// A block with the label `x`. `;` ends a line.
@@ -31,7 +32,8 @@ fn forget(resource_type: &str) -> String {
 
 fn workspace([a, a_state]: [&str; 2], [b, b_state]: [&str; 2]) -> String {
     format!(
-        "#- a/main.tf\n{a}\n#- a/terraform.tfstate\noutput.x\n{a_state}\n#- b/main.tf\n{b}\n#- b/terraform.tfstate\noutput.x\n{b_state}\n"
+        "#- a/main.tf\n{a}\n#- a/terraform.tfstate\noutput.x\n{a_state}\n#- b/main.tf\n{b}\n#- \
+         b/terraform.tfstate\noutput.x\n{b_state}\n"
     )
 }
 
@@ -84,11 +86,13 @@ fn a_new_setting_is_found_through_references_modules_and_instances() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting("bucket = \"logs\"");
     let module = format!(
-        "module \"m\" {{\n  source = \"../m\"\n  name = \"logs\"\n}}\n#- m/main.tf\nvariable \"name\" {{}}\n{}",
+        "module \"m\" {{\n  source = \"../m\"\n  name = \"logs\"\n}}\n#- m/main.tf\nvariable \
+         \"name\" {{}}\n{}",
         setting("bucket = var.name")
     );
     let data = "data \"aws_s3_bucket\" \"d\" {\n  bucket = \"logs\"\n}\n";
-    let realm = "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\n";
+    let realm = "provider \"aws\" {\n  default_tags {\n    tags = { \
+                 \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\n";
     let emulator =
         "provider \"aws\" {\n  endpoints {\n    s3 = \"http://localhost:4566\"\n  }\n}\n";
     for (configuration, is_found) in [
@@ -353,7 +357,8 @@ fn a_google_policy_has_the_bindings_of_its_data_source() {
         "google_pubsub_topic_iam_member",
         "topic = \"t\";member = \"user:Al@shop.test\"",
     );
-    let recorded = "google_pubsub_topic_iam_member.x .topic=projects/shop-prod/topics/t .project=shop-prod .role=roles/viewer .member=user:al@shop.test";
+    let recorded = "google_pubsub_topic_iam_member.x .topic=projects/shop-prod/topics/t \
+                    .project=shop-prod .role=roles/viewer .member=user:al@shop.test";
     let policy = block(
         "google_pubsub_topic_iam_policy",
         "topic = \"t\";policy_data = data.google_iam_policy.p.policy_data",
@@ -376,8 +381,9 @@ fn a_google_policy_has_the_bindings_of_its_data_source() {
         ("shop-test", "viewer", "\"user:bo@shop.test\"", ""),
     ] {
         let configuration = format!(
-            "provider \"google\" {{\n  project = \"{project}\"\n}}\n\
-             data \"google_iam_policy\" \"p\" {{\n  binding {{\n    role = \"roles/{role}\"\n    members = [{name}]\n  }}\n}}\n{policy}"
+            "provider \"google\" {{\n  project = \"{project}\"\n}}\ndata \"google_iam_policy\" \
+             \"p\" {{\n  binding {{\n    role = \"roles/{role}\"\n    members = [{name}]\n  }}\n\
+             }}\n{policy}"
         );
         assert_harm([&configuration, ""], [&member, recorded], expected);
     }
@@ -443,7 +449,8 @@ fn the_azure_provider_decides_whether_a_group_is_deleted() {
     );
 }
 
-const BUCKET: &str = "aws_s3_bucket.x arn=arn:aws:s3:::logs .bucket=logs\naws_s3_bucket_public_access_block.x .bucket=logs";
+const BUCKET: &str = "aws_s3_bucket.x arn=arn:aws:s3:::logs .bucket=logs\n\
+                      aws_s3_bucket_public_access_block.x .bucket=logs";
 
 fn bucket_with_setting() -> String {
     block("aws_s3_bucket", "bucket = \"logs\"")
@@ -525,7 +532,8 @@ fn stacks_that_share_a_module_get_one_finding() {
     let slot = block("aws_s3_bucket_notification", "bucket = \"logs\"");
     let child = AWS.to_owned() + &block("aws_iam_role_policy", "");
     let mut text = format!(
-        "#- m/main.tf\n{slot}{list}#- e/main.tf\n{child}#- e/terraform.tfstate\naws_iam_role_policy.x .role=ci .name=logs\n"
+        "#- m/main.tf\n{slot}{list}#- e/main.tf\n{child}#- e/terraform.tfstate\n\
+         aws_iam_role_policy.x .role=ci .name=logs\n"
     );
     for stack in ["a", "b", "c", "d"] {
         // The first apply of `d` takes the slot over, which is another harm.
@@ -535,7 +543,8 @@ fn stacks_that_share_a_module_get_one_finding() {
             format!("module.m.{NOTIFICATION}")
         };
         text += &format!(
-            "#- {stack}/main.tf\n{AWS}module \"m\" {{\n  source = \"../m\"\n}}\n#- {stack}/terraform.tfstate\n{row}\n"
+            "#- {stack}/main.tf\n{AWS}module \"m\" {{\n  source = \"../m\"\n}}\n#- \
+             {stack}/terraform.tfstate\n{row}\n"
         );
     }
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());

@@ -93,7 +93,8 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
 
 #[test]
 fn only_a_certain_destruction_is_an_error() {
-    let moved = "moved {\nfrom = aws_s3_bucket.audit\nto = aws_s3_bucket.new\n}\nresource \"aws_s3_bucket\" \"new\" { bucket = \"audit\" }\n";
+    let moved = "moved {\nfrom = aws_s3_bucket.audit\nto = aws_s3_bucket.new\n}\nresource \
+                 \"aws_s3_bucket\" \"new\" { bucket = \"audit\" }\n";
     let removed = "removed {\nfrom = aws_s3_bucket.audit\nlifecycle { destroy = false }\n}\n";
     let replaced = AUDIT.replace("= \"audit\"", "= \"copy\"");
     for (blocks, expected) in [
@@ -378,7 +379,8 @@ fn templates_are_quiet() {
     for backend in [
         "backend \"s3\" {\nbucket = \"NAME\"\nkey = \"k\"\n}",
         "backend \"gcs\" {\nbucket = \"NAME\"\nprefix = \"p\"\n}",
-        "backend \"azurerm\" {\nstorage_account_name = \"NAME\"\ncontainer_name = \"c\"\nkey = \"k\"\n}",
+        "backend \"azurerm\" {\nstorage_account_name = \"NAME\"\ncontainer_name = \"c\"\nkey = \
+         \"k\"\n}",
     ] {
         check(&[&pair(&backend.replace("NAME", "states"))], WARNINGS);
         for name in ["UPDATE_ME", "your bucket", "..."] {

@@ -20,8 +20,9 @@ const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" { name = "orders" 
 const TABLE_ROW: &str = "aws_dynamodb_table.orders .id=orders .name=orders \
                          arn=arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
 const KEY: &str = r#"resource "aws_kms_key" "main" {}"#;
-const KEY_ROW: &str = "aws_kms_key.main .key_usage=ENCRYPT_DECRYPT .id=1234abcd-12ab-34cd-56ef-1234567890ab \
-    arn=arn:aws:kms:eu-west-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab";
+const KEY_ROW: &str = "aws_kms_key.main .key_usage=ENCRYPT_DECRYPT \
+                       .id=1234abcd-12ab-34cd-56ef-1234567890ab \
+                       arn=arn:aws:kms:eu-west-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const VPC: &str = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 resource "aws_route_table" "main" { vpc_id = aws_vpc.main.id }"#;
 const VPC_ROWS: &str = "aws_vpc.main .id=vpc-0123456789abcdef0 .cidr_block=10.0.0.0/16 \

@@ -192,8 +192,8 @@ stack "*" {{
 
 #[test]
 fn no_expression_reads_a_label() {
-    let bucket = "data \"aws_caller_identity\" \"me\" {}\n\
-                  resource \"aws_s3_bucket\" \"b\" { bucket = \"x${data.aws_caller_identity.me.account_id}\" }";
+    let bucket = "data \"aws_caller_identity\" \"me\" {}\nresource \"aws_s3_bucket\" \"b\" { \
+                  bucket = \"x${data.aws_caller_identity.me.account_id}\" }";
     assert_eq!(
         findings(&pair(&[bucket]), "scopes = { aws = \"prod\" }"),
         ""
@@ -315,7 +315,8 @@ fn equal_expressions_count_only_in_one_module_instance() {
 fn a_host_name_of_azure_needs_no_subscription() {
     let block = |kind: &str, group: &str| {
         format!(
-            "resource \"{kind}\" \"x\" {{\nname = \"shoplogs\"\nresource_group_name = \"{group}\"\n}}"
+            "resource \"{kind}\" \"x\" {{\nname = \"shoplogs\"\nresource_group_name = \"{group}\"\n\
+             }}"
         )
     };
     let china = "provider \"azurerm\" { environment = \"china\" }";

@@ -115,7 +115,9 @@ fn fix_quotes_the_null_of_an_id() {
     for (open, close) in [("", ""), ("\u{feff}", "# é\r\n")] {
         let text = |null: &str| {
             format!(
-                "{open}resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    Name                         = \"ü\"\r\n    \"gantrycd:resource-identity\" = {null}\r\n  }}\r\n}}\r\n{close}"
+                "{open}resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    \
+                 Name                         = \"ü\"\r\n    \"gantrycd:resource-identity\" = \
+                 {null}\r\n  }}\r\n}}\r\n{close}"
             )
         };
         check_action(
@@ -175,7 +177,8 @@ resource "aws_sqs_queue" "q" {
 fn opting_out_a_whole_stack_is_not_a_safe_fix() {
     let text = |block: &str| {
         format!(
-            "#- main.tf\n{block}\nlocals {{\n  tags = {{ \"gantrycd:resource-identity\" = null }}\n}}\n"
+            "#- main.tf\n{block}\nlocals {{\n  tags = {{ \"gantrycd:resource-identity\" = null }}\n\
+             }}\n"
         )
     };
     let safe = |text: &str| {
@@ -194,13 +197,15 @@ fn opting_out_a_whole_stack_is_not_a_safe_fix() {
 fn no_entry_is_removed_in_json() {
     let json = |key: &str| {
         format!(
-            "#- main.tf.json\n{{\"resource\": {{\"aws_sqs_queue\": {{\"q\": {{\"tags\": {{\"{key}\": nu$0ll}}}}}}}}}}\n"
+            "#- main.tf.json\n{{\"resource\": {{\"aws_sqs_queue\": {{\"q\": {{\"tags\": \
+             {{\"{key}\": nu$0ll}}}}}}}}}}\n"
         )
     };
     assert_eq!(actions(&json("gantrycd:resource-identity-realm")), [""; 0]);
     assert_eq!(actions(&json("gantrycd:resource-identity")).len(), 1);
     // Inside a template, the quotes would need escapes.
-    let template = "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \"${merge({}, { \\\"gantrycd:resource-identity\\\" = nu$0ll })}\"}}}}\n";
+    let template = "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
+                    \"${merge({}, { \\\"gantrycd:resource-identity\\\" = nu$0ll })}\"}}}}\n";
     assert_eq!(actions(template), [""; 0]);
 }
 

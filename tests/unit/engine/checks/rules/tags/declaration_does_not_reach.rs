@@ -80,7 +80,8 @@ fn silent_without_a_matching_default_tag() {
 
 #[test]
 fn by_alias_and_through_the_providers_of_a_module_call() {
-    let emu = "provider \"aws\" {\n  alias = \"emu\"\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"emu\" }\n  }\n}";
+    let emu = "provider \"aws\" {\n  alias = \"emu\"\n  default_tags {\n    tags = { \
+               \"gantrycd:resource-identity-realm\" = \"emu\" }\n  }\n}";
     check(&format!(
         r#"
 #- a/main.tf
@@ -227,7 +228,9 @@ aws_kms_alias.any["alice"] arn=arn:aws:kms:us-east-1:000000000000:alias/any unta
 
 #[test]
 fn fix_for_all_resources_of_a_file() {
-    let state = "#- terraform.tfstate\naws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable\naws_kms_alias.b arn=arn:aws:kms:us-east-1:111122223333:alias/b untaggable\n";
+    let state = "#- terraform.tfstate\naws_kms_alias.a \
+                 arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable\naws_kms_alias.b \
+                 arn=arn:aws:kms:us-east-1:111122223333:alias/b untaggable\n";
     let alias =
         |name: &str, above: &str| format!("{above}resource \"aws_kms_alias\" \"{name}\" {{}}\n");
     let comment = "# gantrycd:resource-identity: ignore=true\n";
@@ -250,11 +253,14 @@ fn fix_for_all_resources_of_a_file() {
 fn fix_adds_an_ignore_comment() {
     check_action(
         &format!(
-            "#- main.tf\n{EMULATOR}\nresource \"aws_kms_alias\" \"a$0\" {{}}\n#- terraform.tfstate\naws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable\n"
+            "#- main.tf\n{EMULATOR}\nresource \"aws_kms_alias\" \"a$0\" {{}}\n#- \
+             terraform.tfstate\naws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a \
+             untaggable\n"
         ),
         "Ignore ",
         &format!(
-            "{EMULATOR}\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"a\" {{}}\n"
+            "{EMULATOR}\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \
+             \"a\" {{}}\n"
         ),
     );
 }
@@ -276,7 +282,9 @@ aws_kms_alias.é arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
 fn in_a_module_of_two_stacks_with_the_first_of_them() {
     let stack = |name: &str| {
         format!(
-            "#- {name}/main.tf\n{EMULATOR}module \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/{name} untaggable\n"
+            "#- {name}/main.tf\n{EMULATOR}module \"m\" {{\n  source = \"../m\"\n}}\n#- \
+             {name}/terraform.tfstate\nmodule.m.aws_kms_alias.a \
+             arn=arn:aws:kms:us-east-1:000000000000:alias/{name} untaggable\n"
         )
     };
     let module = "#- m/main.tf\nresource \"aws_kms_alias\" \"a\" {}\n\

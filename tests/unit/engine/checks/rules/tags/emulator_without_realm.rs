@@ -33,7 +33,8 @@ provider "aws" {
 
 #[test]
 fn by_account_once_for_a_stack() {
-    let state = "aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a\naws_sqs_queue.b arn=arn:aws:sqs:us-east-1:000000000000:b\n";
+    let state = "aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a\naws_sqs_queue.b \
+                 arn=arn:aws:sqs:us-east-1:000000000000:b\n";
     check(&format!(
         r#"
 #- with_a_block/main.tf
@@ -91,7 +92,8 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
         "(var.key) = \"x\"",
     ] {
         check(&format!(
-            "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ {tags} }}\n  }}\n  {endpoints}}}\nresource \"aws_sqs_queue\" \"q\" {{}}\n"
+            "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ {tags} }}\n  }}\n  \
+             {endpoints}}}\nresource \"aws_sqs_queue\" \"q\" {{}}\n"
         ));
     }
     check(&format!(
@@ -136,23 +138,32 @@ fn fix_adds_a_realm_to_the_default_tags() {
         (
             format!("provider \"aws\" {{\n  region = \"us-east-1\"\n{endpoints}}}\n"),
             format!(
-                "provider \"aws\" {{\n  region = \"us-east-1\"\n{endpoints}\n  default_tags {{\n    tags = {{\n      \"gantrycd:resource-identity-realm\" = \"emulators-alice\"\n    }}\n  }}\n}}\n"
+                "provider \"aws\" {{\n  region = \"us-east-1\"\n{endpoints}\n  default_tags \
+                 {{\n    tags = {{\n      \"gantrycd:resource-identity-realm\" = \
+                 \"emulators-alice\"\n    }}\n  }}\n}}\n"
             ),
         ),
         (
             format!(
-                "provider \"aws\" {{\n  default_tags {{\n    tags = {{\n      Name = \"x\"\n    }}\n  }}\n{endpoints}}}\n"
+                "provider \"aws\" {{\n  default_tags {{\n    tags = {{\n      Name = \"x\"\n    \
+                 }}\n  }}\n{endpoints}}}\n"
             ),
             format!(
-                "provider \"aws\" {{\n  default_tags {{\n    tags = {{\n      Name                               = \"x\"\n      \"gantrycd:resource-identity-realm\" = \"emulators-alice\"\n    }}\n  }}\n{endpoints}}}\n"
+                "provider \"aws\" {{\n  default_tags {{\n    tags = {{\n      \
+                 Name                               = \"x\"\n      \
+                 \"gantrycd:resource-identity-realm\" = \"emulators-alice\"\n    }}\n  }}\n\
+                 {endpoints}}}\n"
             ),
         ),
         (
             format!(
-                "provider \"aws\" {{\n  default_tags {{\n    tags = local.tags\n  }}\n{endpoints}}}\n\nlocals {{\n  tags = {{}}\n}}\n"
+                "provider \"aws\" {{\n  default_tags {{\n    tags = local.tags\n  }}\n\
+                 {endpoints}}}\n\nlocals {{\n  tags = {{}}\n}}\n"
             ),
             format!(
-                "provider \"aws\" {{\n  default_tags {{\n    tags = merge(local.tags, {{ \"gantrycd:resource-identity-realm\" = \"emulators-alice\" }})\n  }}\n{endpoints}}}\n\nlocals {{\n  tags = {{}}\n}}\n"
+                "provider \"aws\" {{\n  default_tags {{\n    tags = merge(local.tags, {{ \
+                 \"gantrycd:resource-identity-realm\" = \"emulators-alice\" }})\n  }}\n\
+                 {endpoints}}}\n\nlocals {{\n  tags = {{}}\n}}\n"
             ),
         ),
     ] {

@@ -54,12 +54,14 @@ resource "aws_sqs_queue" "default" {
 fn in_a_module_that_two_stacks_use() {
     let stack = |name: &str, ignore: &str| {
         format!(
-            "#- {name}/main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignore}\n  }}\n}}\nmodule \"m\" {{\n  source = \"../m\"\n}}\n"
+            "#- {name}/main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignore}\n  }}\n}}\n\
+             module \"m\" {{\n  source = \"../m\"\n}}\n"
         )
     };
     let module = |mark: &str| {
         format!(
-            "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"null\" }}\n{mark}}}\n"
+            "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
+             \"gantrycd:resource-identity\" = \"null\" }}\n{mark}}}\n"
         )
     };
     let ours = "keys = [\"gantrycd:resource-identity\"]";
@@ -138,12 +140,16 @@ fn silent_if_the_tag_may_reach_the_state() {
         "",
     ] {
         check(&format!(
-            "#- main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignored}\n  }}\n}}\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"x\" }}\n}}\n"
+            "#- main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignored}\n  }}\n}}\nresource \
+             \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"x\" }}\n\
+             }}\n"
         ));
     }
     for ignored in ["[name]", "[tags_all]", "[tags[\"Name\"]]", "[tags.Name]"] {
         check(&format!(
-            "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"x\" }}\n  lifecycle {{\n    ignore_changes = {ignored}\n  }}\n}}\n#- terraform.tfstate\naws_sqs_queue.q id=y\n"
+            "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
+             \"gantrycd:resource-identity\" = \"x\" }}\n  lifecycle {{\n    ignore_changes = \
+             {ignored}\n  }}\n}}\n#- terraform.tfstate\naws_sqs_queue.q id=y\n"
         ));
     }
 }

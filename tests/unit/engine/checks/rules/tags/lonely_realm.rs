@@ -4,7 +4,8 @@ use gantrycd_support::fixture::{check, check_action, run_check};
 fn stacks(realms: &[(&str, &str)]) -> String {
     let stack = |(name, realm): &(&str, &str)| {
         format!(
-            "#- {name}/main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n  }}\n}}\n"
+            "#- {name}/main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \
+             \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n  }}\n}}\n"
         )
     };
     realms.iter().map(stack).collect()
@@ -116,7 +117,8 @@ fn fix_writes_the_common_realm() {
     let two = stacks(TWO);
     let own = |realm: &str| {
         format!(
-            "resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    \"gantrycd:resource-identity-realm\" = \"{realm}\" # é\r\n  }}\r\n}}\r\n"
+            "resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    \
+             \"gantrycd:resource-identity-realm\" = \"{realm}\" # é\r\n  }}\r\n}}\r\n"
         )
     };
     check_action(
@@ -135,7 +137,10 @@ fn short_realms_are_skipped() {
         ("us", "aus", 0),
     ] {
         let stacks = [("a", common), ("b", common), ("c", lonely)].map(|(name, realm)| {
-            format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n}}\n")
+            format!(
+                "#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{\n  tags = {{ \
+                 \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n}}\n"
+            )
         });
         let snapshot = gantrycd_support::fixture::Fixture::new(&stacks.concat()).snapshot();
         assert_eq!(

@@ -7,7 +7,8 @@ use gantrycd_support::fixture::{Fixture, actions, check, check_action, check_wit
 fn fix_writes_a_similar_realm() {
     let text = |realm: &str| {
         format!(
-            "resource \"aws_sqs_queue\" \"é\" {{\r\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\r\n}}\r\n"
+            "resource \"aws_sqs_queue\" \"é\" {{\r\n  tags = {{ \
+             \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\r\n}}\r\n"
         )
     };
     for (before, after) in [
@@ -23,9 +24,11 @@ fn fix_writes_a_similar_realm() {
         );
     }
     check_action(
-        "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": {\"gantrycd:resource-identity-realm\": \"a$0/b\"}}}}}\n",
+        "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
+         {\"gantrycd:resource-identity-realm\": \"a$0/b\"}}}}}\n",
         "Write",
-        "{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": {\"gantrycd:resource-identity-realm\": \"a-b\"}}}}}\n",
+        "{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
+         {\"gantrycd:resource-identity-realm\": \"a-b\"}}}}}\n",
     );
 }
 
@@ -52,7 +55,8 @@ fn no_fix_if_no_valid_realm_is_near() {
         "\"日本$0\"",
     ] {
         let offered = actions(&format!(
-            "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
+            "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
+             \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
         ));
         assert_eq!(offered, [""; 0], "{realm}");
     }
@@ -294,7 +298,8 @@ fn related_locations_are_limited() {
     let stack =
         |name: &str| format!("#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n");
     let text = format!(
-        "{}{}{}#- m/main.tf\nlocals {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n{queues}",
+        "{}{}{}#- m/main.tf\nlocals {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" \
+         }}\n}}\n{queues}",
         stack("a"),
         stack("b"),
         stack("c"),
@@ -354,7 +359,8 @@ provider "aws" {
     ));
     // Later files override earlier ones.
     check(&format!(
-        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- a/z.auto.tfvars.json\n{{\"realm\": \"c/d\"}}\n           ^^^ malformed-realm\n#- a/y.auto.tfvars\nrealm = \"e/f\"\n"
+        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- a/z.auto.tfvars.json\n{{\"realm\": \
+         \"c/d\"}}\n           ^^^ malformed-realm\n#- a/y.auto.tfvars\nrealm = \"e/f\"\n"
     ));
     // It is unknown which file `-var-file` names.
     check(&format!(
@@ -362,10 +368,13 @@ provider "aws" {
     ));
     // gantrycd.hcl overrides these files, and its `stack` blocks override its other variables.
     check(&format!(
-        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- gantrycd.hcl\nvariables = {{ realm = \"c/d\" }}\n                       ^^^ malformed-realm\n"
+        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- gantrycd.hcl\nvariables = {{ realm = \
+         \"c/d\" }}\n                       ^^^ malformed-realm\n"
     ));
     check(&format!(
-        "{main}#- gantrycd.hcl\nvariables = {{ realm = \"c/d\" }}\nstack \"a\" {{\n  variables = {{ realm = \"e/f\" }}\n                         ^^^ malformed-realm\n}}\nstack \"b\" {{\n  variables = {{ realm = \"g/h\" }}\n}}\n#- b/main.tf\n"
+        "{main}#- gantrycd.hcl\nvariables = {{ realm = \"c/d\" }}\nstack \"a\" {{\n  variables = \
+         {{ realm = \"e/f\" }}\n                         ^^^ malformed-realm\n}}\nstack \"b\" \
+         {{\n  variables = {{ realm = \"g/h\" }}\n}}\n#- b/main.tf\n"
     ));
     check(&main.replace(
         "\"default/ed\"",
@@ -376,7 +385,9 @@ provider "aws" {
 #[test]
 fn unsaved_text_of_these_files_counts() {
     let fixture = Fixture::new(
-        "#- a/main.tf\nvariable \"realm\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n  }\n}\n#- a/terraform.tfvars\nrealm = \"fine\"\n",
+        "#- a/main.tf\nvariable \"realm\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \
+         \"gantrycd:resource-identity-realm\" = var.realm }\n  }\n}\n#- a/terraform.tfvars\nrealm \
+         = \"fine\"\n",
     );
     let mut workspace = fixture.workspace();
     let mut analyzer = gantrycd_analysis::Analyzer::default();
@@ -558,7 +569,9 @@ resource "aws_sqs_queue" "q" {
 #[test]
 fn span_with_crlf_and_byte_order_mark() {
     check(
-        "#- main.tf\n\u{feff}resource \"aws_sqs_queue\" \"q\" {\r\n  tags = { \"gantrycd:resource-identity-realm\" = \"ü\" }\r\n                                                 ^ malformed-realm\n}\r\n",
+        "#- main.tf\n\u{feff}resource \"aws_sqs_queue\" \"q\" {\r\n  tags = { \
+         \"gantrycd:resource-identity-realm\" = \"ü\" \
+         }\r\n                                                 ^ malformed-realm\n}\r\n",
     );
 }
 
@@ -602,7 +615,9 @@ resource "aws_sqs_queue" "q" {
 fn sensitive_key_stays_hidden() {
     let each = |set: &str| {
         format!(
-            "#- main.tf\nvariable \"s\" {{\n  sensitive = true\n  default = [\"a/b\"]\n}}\nresource \"aws_sqs_queue\" \"q\" {{\n  for_each = {set}\n  tags = {{ \"gantrycd:resource-identity-realm\" = each.key }}\n}}\n"
+            "#- main.tf\nvariable \"s\" {{\n  sensitive = true\n  default = [\"a/b\"]\n}}\n\
+             resource \"aws_sqs_queue\" \"q\" {{\n  for_each = {set}\n  tags = {{ \
+             \"gantrycd:resource-identity-realm\" = each.key }}\n}}\n"
         )
     };
     check(&each("toset(var.s)"));
@@ -612,7 +627,9 @@ fn sensitive_key_stays_hidden() {
 
 #[test]
 fn default_is_unknown_beside_an_unreadable_tfvars_file() {
-    let text = "#- main.tf\nvariable \"realm\" {\n  default = \"a/b\"\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n#- terraform.tfvars\n";
+    let text = "#- main.tf\nvariable \"realm\" {\n  default = \"a/b\"\n}\nresource \
+                \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
+                var.realm }\n}\n#- terraform.tfvars\n";
     let fixture = Fixture::new(text);
     let codes = || {
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
@@ -688,7 +705,8 @@ resource "acme_zone" "unsupported" {
 fn the_message_counts_resources_if_there_are_several() {
     let ending = |stacks: &str, count: usize| {
         let fixture = Fixture::new(&format!(
-            "{stacks}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  count = {count}\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n"
+            "{stacks}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  count = {count}\n  tags \
+             = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n"
         ));
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
         String::from_iter(findings[0].text.notes().skip(1))

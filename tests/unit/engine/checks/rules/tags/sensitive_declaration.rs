@@ -50,7 +50,8 @@ resource "aws_vpc" "revealed" {
 fn through_modules_once_for_two_stacks() {
     let call = |name: &str| {
         format!(
-            "#- {name}/main.tf\nvariable \"token\" {{\n  sensitive = true\n}}\nmodule \"m\" {{\n  source = \"../m\"\n  name   = var.token\n}}\n"
+            "#- {name}/main.tf\nvariable \"token\" {{\n  sensitive = true\n}}\nmodule \"m\" {{\n  \
+             source = \"../m\"\n  name   = var.token\n}}\n"
         )
     };
     let text = format!(

@@ -103,20 +103,24 @@ resource "aws_sqs_queue" "q" {
     );
     // Entries that were not aligned stay so.
     check_action(
-        "#- main.tf\r\nresource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    gantrycd-resource-identity-realm$0 = \"x\"\r\n  }\r\n}\r\n",
+        "#- main.tf\r\nresource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    \
+         gantrycd-resource-identity-realm$0 = \"x\"\r\n  }\r\n}\r\n",
         "Write",
-        "resource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    \"gantrycd:resource-identity-realm\" = \"x\"\r\n  }\r\n}\r\n",
+        "resource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    \
+         \"gantrycd:resource-identity-realm\" = \"x\"\r\n  }\r\n}\r\n",
     );
 }
 
 #[test]
 fn unsafe_fixes_in_json_templates_and_default_tags() {
     check_no_action(
-        "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \"${merge({}, { \\\"gantrycd:resource-$0identiy\\\" = \\\"x\\\" })}\"}}}}\n",
+        "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \"${merge({}, { \
+         \\\"gantrycd:resource-$0identiy\\\" = \\\"x\\\" })}\"}}}}\n",
     );
     let safe = |key: &str| {
         let text = format!(
-            "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \"{key}\" = \"x\" }}\n  }}\n}}\n"
+            "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \"{key}\" = \"x\" \
+             }}\n  }}\n}}\n"
         );
         let snapshot = Fixture::new(&text).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
@@ -135,7 +139,8 @@ fn no_fix_without_a_unique_key() {
         "($0local.key) = 1",
     ] {
         check_no_action(&format!(
-            "#- main.tf\nlocals {{\n  key = \"gantrycd:resource-identiy\"\n}}\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ {entry} }}\n}}\n"
+            "#- main.tf\nlocals {{\n  key = \"gantrycd:resource-identiy\"\n}}\nresource \
+             \"aws_sqs_queue\" \"q\" {{\n  tags = {{ {entry} }}\n}}\n"
         ));
     }
 }

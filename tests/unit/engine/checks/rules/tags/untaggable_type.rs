@@ -82,14 +82,16 @@ resource "aws_s3_bucket" "untagged" {}
 
 #[test]
 fn silent_if_the_provider_may_be_a_mirror() {
-    let block = "resource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd:resource-identity\" = \"null\" }\n}\n";
+    let block = "resource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd:resource-identity\" = \
+                 \"null\" }\n}\n";
     let unsupported = block.replace(
         "null\" }",
         "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider",
     );
     let requires = |source: &str| {
         format!(
-            "terraform {{\n  required_providers {{\n    aws = {{ source = \"{source}\" }}\n  }}\n}}\n"
+            "terraform {{\n  required_providers {{\n    aws = {{ source = \"{source}\" }}\n  }}\n\
+             }}\n"
         )
     };
     let mirror = requires("mirror.example/hashicorp/aws");
@@ -143,7 +145,8 @@ resource "oracle_kms_alias" "x" {
 #[test]
 fn the_comment_is_offered_at_the_key() {
     check_action(
-        "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n",
+        "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \
+         \"gantrycd$0:resource-identity\" = \"null\" }\n}\n",
         "Ignore ",
         "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"a\" {\n}\n",
     );
@@ -151,15 +154,18 @@ fn the_comment_is_offered_at_the_key() {
 
 #[test]
 fn no_comment_for_a_resource_without_identity() {
-    let block = "resource \"aws_lakeformation_resource\" \"v\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
-    let state = "#- terraform.tfstate\naws_lakeformation_resource.v arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-abcdef untaggable\n";
+    let block = "resource \"aws_lakeformation_resource\" \"v\" {\n  tags = { \
+                 \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
+    let state = "#- terraform.tfstate\naws_lakeformation_resource.v \
+                 arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-abcdef untaggable\n";
     assert_eq!(
         actions(&format!("#- main.tf\n{block}{state}")),
         ["Delete the tags of aws_lakeformation_resource.v"]
     );
     let block = block.replace("$0", "").replace(
         "null\" }",
-        "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no identity anyway:",
+        "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no \
+         identity anyway:",
     );
     check(&format!("#- main.tf\n{block}{state}"));
     // one instance of the block has an identity

@@ -66,7 +66,8 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
         ),
         ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK),
         (
-            "module 'new' { source = 'org/topic/aws' }\nresource 'aws_sns_topic' 'new' { name = 'sales' }",
+            "module 'new' { source = 'org/topic/aws' }\nresource 'aws_sns_topic' 'new' { name = \
+             'sales' }",
             "",
         ),
         (

@@ -35,8 +35,9 @@ const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
 /// follow.
 fn single(owner: &str, search: &str, recorded_search: &str) -> String {
     format!(
-        "#- b/main.tf\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"x\" {{\n{search}\n}}\n#- b/terraform.tfstate\n{}\
-         #- a/main.tf\nvariable \"unset\" {{}}\n{owner}\n#- a/terraform.tfstate\n{}",
+        "#- b/main.tf\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"x\" {{\n{search}\n}}\n#- \
+         b/terraform.tfstate\n{}#- a/main.tf\nvariable \"unset\" {{}}\n{owner}\n#- \
+         a/terraform.tfstate\n{}",
         vpc_row(
             "data.aws_vpc.x",
             VPC,
@@ -48,9 +49,8 @@ fn single(owner: &str, search: &str, recorded_search: &str) -> String {
 
 #[test]
 fn a_changed_tag_is_reported_at_the_owner() {
-    let owner = "resource \"aws_vpc\" \"x\" {\n\
-        ^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: stack `a` changes the tag `Name` of `aws_vpc.x`\n\
-        tags = { Name = \"core\" }\n}";
+    let owner = "resource \"aws_vpc\" \"x\" {\n^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: stack \
+                 `a` changes the tag `Name` of `aws_vpc.x`\ntags = { Name = \"core\" }\n}";
     check(&single(owner, MAIN, ""));
 }
 

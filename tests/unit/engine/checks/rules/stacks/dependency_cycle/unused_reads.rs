@@ -2,9 +2,9 @@ use gantrycd_support::fixture::Fixture;
 
 fn stack(name: &str, other: &str, rest: &str) -> String {
     format!(
-        "#- {name}/main.tf\nterraform {{\nbackend \"local\" {{}}\n}}\noutput \"id\" {{ value = 1 }}\n\
-         data \"terraform_remote_state\" \"{other}\" {{\nbackend = \"local\"\n\
-         config = {{ path = \"../{other}/terraform.tfstate\" }}\n}}\n{rest}\n"
+        "#- {name}/main.tf\nterraform {{\nbackend \"local\" {{}}\n}}\noutput \"id\" {{ value = 1 \
+         }}\ndata \"terraform_remote_state\" \"{other}\" {{\nbackend = \"local\"\nconfig = {{ path \
+         = \"../{other}/terraform.tfstate\" }}\n}}\n{rest}\n"
     )
 }
 

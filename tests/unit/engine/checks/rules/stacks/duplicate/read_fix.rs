@@ -37,7 +37,8 @@ output "all" {
 "#;
     let block = bucket("provider = aws\n  count    = 1\n  bucket   = var.name\n  tags     = {}");
     let before = format!("$0{block}{}", references.replace('X', "aws_s3_bucket.b"));
-    let data = "data \"aws_s3_bucket\" \"b\" {\n  provider = aws\n  count    = 1\n\n  bucket = var.name\n}\n";
+    let data = "data \"aws_s3_bucket\" \"b\" {\n  provider = aws\n  count    = 1\n\n  bucket = \
+                var.name\n}\n";
     let after = format!(
         "{data}\n{REMOVED}{}",
         references.replace('X', "data.aws_s3_bucket.b")

@@ -36,7 +36,8 @@ fn the_names_of_a_manifest_come_from_its_yaml() {
     let manifest = |kind, metadata| {
         let body =
             format!("yaml_body = <<E;---;apiVersion: v1;kind: {kind};metadata: {{ {metadata} }};E");
-        let source = "terraform {\n  required_providers {\n    kubectl = { source = \"alekc/kubectl\" }\n  }\n}\n";
+        let source = "terraform {\n  required_providers {\n    kubectl = { source = \
+                      \"alekc/kubectl\" }\n  }\n}\n";
         in_cluster(&block("kubectl_manifest", &body)).replace("kubernetes", "kubectl") + source
     };
     let owner = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";

@@ -194,7 +194,8 @@ fn a_url_reaches_other_repositories_and_a_label_does_not() {
         let other = "#- github.com/acme/payments";
         check(&format!(
             "#- gantrycd.hcl\n{settings}\n#- a/main.tf\n{}#- a/terraform.tfstate\noutput.x\n\
-             {other}/gantrycd.hcl\n{settings}\n{other}/b/main.tf\n{}{other}/b/terraform.tfstate\n{NAMESPACE}\n",
+             {other}/gantrycd.hcl\n{settings}\n{other}/b/main.tf\n{}{other}/b/terraform.tfstate\n\
+             {NAMESPACE}\n",
             stack(mark),
             stack("")
         ));
@@ -232,7 +233,8 @@ fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
     let generate = |host: &str| {
         let code = provider(&format!("host = \"${{{host}}}\""));
         format!(
-            "generate \"p\" {{\n  path = \"p.tf\"\n  if_exists = \"overwrite\"\n  contents = <<E\n{code}E\n}}"
+            "generate \"p\" {{\n  path = \"p.tf\"\n  if_exists = \"overwrite\"\n  contents = <<E\n\
+             {code}E\n}}"
         )
     };
     let with_variable = provider("host = var.host") + "variable \"host\" {}\n";

@@ -65,8 +65,8 @@ fn only_a_cname_record_excludes_other_types() {
 fn a_priority_is_unique_in_each_direction() {
     let rule = |name, direction| {
         format!(
-            "resource \"azurerm_network_security_rule\" \"r\" {{\nname = \"{name}\"\npriority = 100\n\
-             direction = \"{direction}\"\nresource_group_name = \"g\"\n\
+            "resource \"azurerm_network_security_rule\" \"r\" {{\nname = \"{name}\"\npriority = \
+             100\ndirection = \"{direction}\"\nresource_group_name = \"g\"\n\
              network_security_group_name = \"web\"\n}}\n"
         )
     };

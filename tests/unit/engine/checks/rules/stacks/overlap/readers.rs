@@ -66,6 +66,7 @@ fn a_reader_in_another_repository_counts() {
 fn a_new_reader_waits_for_a_new_slot() {
     let [a, b] = [secret, reader].map(|block| in_cluster(&block("\"db\"")));
     check(&workspace([&a, OWNER], [&b, ""]));
-    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `a` first: it creates this secret";
+    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `a` first: it \
+                creates this secret";
     check(&workspace([&a, ""], [&b.replace("\"x\" {", mark), ""]));
 }

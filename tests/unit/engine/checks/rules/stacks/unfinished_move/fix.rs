@@ -157,7 +157,8 @@ fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
 
 #[test]
 fn one_instance_leaves_through_a_moved_block() {
-    let rest = "resource \"aws_dynamodb_table\" \"all\" {\n  for_each = toset([\"sales\"])\n  name = each.key\n}";
+    let rest = "resource \"aws_dynamodb_table\" \"all\" {\n  for_each = toset([\"sales\"])\n  name \
+                = each.key\n}";
     let row = TABLE_ROW.replacen(".orders", ".all[\"orders\"]", 1);
     let written = finish(
         &(stack("a", &[rest], &[&row, &row.replace("orders", "sales")])

@@ -282,7 +282,8 @@ fn a_google_resource_keeps_its_own_project() {
         ),
     ] {
         let block = format!(
-            "resource \"{resource_type}\" \"x\" {{\n  name    = \"orders\"\n  project = \"acme-live\"\n}}"
+            "resource \"{resource_type}\" \"x\" {{\n  name    = \"orders\"\n  project = \
+             \"acme-live\"\n}}"
         );
         let row = format!("{resource_type}.x .name=orders .project=acme-live {attributes}");
         let text = stack("a", &[provider], &[&row]) + &stack("b", &[provider, &block], &[]);
@@ -298,19 +299,23 @@ fn a_provider_that_cannot_import_the_type_is_refused() {
     let group =
         "arn:aws:elasticloadbalancing:eu-west-1:111122223333:targetgroup/web/0123456789abcdef";
     let block = format!(
-        "resource \"aws_lb_target_group_attachment\" \"x\" {{\n  target_group_arn = \"{group}\"\n  target_id = \"10.0.0.1\"\n}}"
+        "resource \"aws_lb_target_group_attachment\" \"x\" {{\n  target_group_arn = \"{group}\"\n  \
+         target_id = \"10.0.0.1\"\n}}"
     );
     let row = format!(
-        "aws_lb_target_group_attachment.x .target_group_arn={group} .target_id=10.0.0.1 .availability_zone=all"
+        "aws_lb_target_group_attachment.x .target_group_arn={group} .target_id=10.0.0.1 \
+         .availability_zone=all"
     );
     let text = pasted(&[&block], &[&row]);
     let lock = |version: &str| {
         format!(
-            "{text}#- b/.terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" {{\n  version = \"{version}\"\n}}\n"
+            "{text}#- b/.terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" \
+             {{\n  version = \"{version}\"\n}}\n"
         )
     };
     assert!(finish(&lock("6.46.0")).contains(",10.0.0.1,,all\""));
-    let required = "#- b/versions.tf\nterraform {\n  required_providers {\n    aws = { version = \"~> 5.0\" }\n  }\n}\n";
+    let required = "#- b/versions.tf\nterraform {\n  required_providers {\n    aws = { version = \
+                    \"~> 5.0\" }\n  }\n}\n";
     for text in [lock("5.100.0"), format!("{text}{required}")] {
         assert_refused(&text, "requires provider version 6.");
     }

@@ -59,15 +59,15 @@ fn each_region_has_its_own_default_network() {
 
 #[test]
 fn a_lookup_may_find_an_entry_of_a_list() {
-    let list = "resource \"aws_iam_role_policy_attachments_exclusive\" \"l\" {\nrole_name = \"ci\"\n\
-                policy_arns = [\"arn:aws:iam::aws:policy/ReadOnlyAccess\"]\n}";
+    let list = "resource \"aws_iam_role_policy_attachments_exclusive\" \"l\" {\nrole_name = \
+                \"ci\"\npolicy_arns = [\"arn:aws:iam::aws:policy/ReadOnlyAccess\"]\n}";
     for (arn, is_removed) in [
         ("data.aws_iam_policy.p.arn", false),
         ("\"arn:aws:iam::aws:policy/Other\"", true),
     ] {
         let child = format!(
-            "data \"aws_iam_policy\" \"p\" {{ name = \"ReadOnlyAccess\" }}\n\
-             resource \"aws_iam_role_policy_attachment\" \"c\" {{\nrole = \"ci\"\npolicy_arn = {arn}\n}}"
+            "data \"aws_iam_policy\" \"p\" {{ name = \"ReadOnlyAccess\" }}\nresource \
+             \"aws_iam_role_policy_attachment\" \"c\" {{\nrole = \"ci\"\npolicy_arn = {arn}\n}}"
         );
         let files = stack("a", &[REGION, list]) + &stack("b", &[REGION, &child]);
         assert_eq!(
@@ -81,8 +81,8 @@ fn a_lookup_may_find_an_entry_of_a_list() {
 fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
     let secret = |keyword: &str, prefix: &str, vault: &str| {
         format!(
-            "{keyword} \"azurerm_key_vault\" \"v\" {{\nname = \"{vault}\"\nresource_group_name = \"g\"\n}}\n\
-             resource \"azurerm_key_vault_secret\" \"s\" {{\nname = \"key\"\n\
+            "{keyword} \"azurerm_key_vault\" \"v\" {{\nname = \"{vault}\"\nresource_group_name = \
+             \"g\"\n}}\nresource \"azurerm_key_vault_secret\" \"s\" {{\nname = \"key\"\n\
              key_vault_id = {prefix}azurerm_key_vault.v.id\n}}"
         )
     };
@@ -96,8 +96,8 @@ fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
 fn environments(name: &str, arguments: &str) -> String {
     let backend = |it| format!("#- {name}/{it}.tfbackend\nbucket = \"{it}\"\nkey = \"{name}\"\n");
     format!(
-        "#- {name}/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\nvariable \"v\" {{ default = 1 }}\n\
-         resource \"aws_iam_policy\" \"p\" {{\n{arguments}\n}}\n{}",
+        "#- {name}/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\nvariable \"v\" {{ default = 1 \
+         }}\nresource \"aws_iam_policy\" \"p\" {{\n{arguments}\n}}\n{}",
         ["dev", "prod"].map(backend).concat()
     )
 }

@@ -57,7 +57,8 @@ fn verb(owner: (&str, &str), user: &str) -> String {
 
 fn service_account() -> String {
     format!(
-        "google_service_account.old .id=projects/shop-4821/serviceAccounts/{ADDRESS} .email={ADDRESS}"
+        "google_service_account.old .id=projects/shop-4821/serviceAccounts/{ADDRESS} \
+         .email={ADDRESS}"
     )
 }
 
@@ -71,7 +72,8 @@ fn a_unique_name_is_a_use() {
         )
     };
     let app = format!(
-        "azurerm_linux_web_app.old .id={GROUP}/providers/Microsoft.Web/sites/web .identity.principal_id={PRINCIPAL}"
+        "azurerm_linux_web_app.old .id={GROUP}/providers/Microsoft.Web/sites/web \
+         .identity.principal_id={PRINCIPAL}"
     );
     let group = format!("azuread_group.old .object_id={PRINCIPAL}");
     let assignment = format!("azurerm_role_assignment.r .principal_id={PRINCIPAL}");
@@ -221,7 +223,8 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
         ),
         (
             network,
-            "google_compute_instance.i .network_interface.subnetwork=projects/shop-4821/regions/europe-west1/subnetworks/app",
+            "google_compute_instance.i \
+             .network_interface.subnetwork=projects/shop-4821/regions/europe-west1/subnetworks/app",
             "destroys",
         ),
     ] {
@@ -265,8 +268,8 @@ fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
         ("next@shop-4821.iam.gserviceaccount.com", "No apply order"),
     ] {
         let user = format!(
-            "resource \"google_service_account\" \"own\" {{ account_id = \"own\" }}\n\
-             resource \"google_project_iam_member\" \"m\" {{ member = \"serviceAccount:{member}\" }}"
+            "resource \"google_service_account\" \"own\" {{ account_id = \"own\" }}\nresource \
+             \"google_project_iam_member\" \"m\" {{ member = \"serviceAccount:{member}\" }}"
         );
         let findings = find("", (&service_account(), owner), (&row, &user));
         assert!(
@@ -339,7 +342,8 @@ fn an_instance_uses_a_profile_by_its_name() {
         "aws_iam_instance_profile.old arn=arn:aws:iam::111122223333:instance-profile/web .name=web";
     let instance = |account| {
         format!(
-            "aws_instance.i arn=arn:aws:ec2:eu-west-1:{account}:instance/i-0123abcd .iam_instance_profile=web"
+            "aws_instance.i arn=arn:aws:ec2:eu-west-1:{account}:instance/i-0123abcd \
+             .iam_instance_profile=web"
         )
     };
     let again = r#"resource "aws_iam_instance_profile" "new" { name = "web" }"#;

@@ -161,8 +161,8 @@ fn an_edited_data_source_ends_the_use_that_it_supplied() {
         ("orders", WAITS),
     ] {
         let b = format!(
-            "data 'aws_sns_topic' 't' {{ name = '{name}' }}\n\
-             resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = [data.aws_sns_topic.t.arn] }}"
+            "data 'aws_sns_topic' 't' {{ name = '{name}' }}\nresource \
+             'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = [data.aws_sns_topic.t.arn] }}"
         );
         assert_eq!(outcome(&stacks((&topic, ""), (&state, &b))), expected);
     }
@@ -250,7 +250,8 @@ fn a_permission_and_a_surviving_user_get_a_note() {
     let note = "information: The next apply destroys a bucket that stack `b` uses";
     for (effect, expected) in [("Allow", note), ("Deny", "")] {
         let policy = format!(
-            "aws_iam_role_policy.p untaggable .policy={{'Statement':[{{'Effect':'{effect}','Resource':'arn:aws:s3:::logs/*'}}]}}"
+            "aws_iam_role_policy.p untaggable \
+             .policy={{'Statement':[{{'Effect':'{effect}','Resource':'arn:aws:s3:::logs/*'}}]}}"
         );
         assert_eq!(outcome(&stacks((bucket, ""), (&policy, b))), expected);
     }
@@ -348,7 +349,8 @@ fn an_id_in_the_configuration_needs_no_state() {
         ),
         (
             server(
-                "dynamic 'network' {\nfor_each = ['subnet-OLD']\ncontent { subnet = network.value }\n}",
+                "dynamic 'network' {\nfor_each = ['subnet-OLD']\ncontent { subnet = network.value \
+                 }\n}",
             ),
             USES,
         ),
@@ -376,13 +378,15 @@ fn a_stack_whose_directory_is_gone_gets_a_note() {
     let mut hashes = Vec::new();
     find_ids(&expand("subnet-OLD"), &mut |id, _| hashes.push(id));
     let row = format!(
-        "{{'address': 'aws_spot_instance_request.web', 'provider': 'registry.terraform.io/hashicorp/aws', \
-         'attributes': {{}}, 'mentions': [{{'hash': '{}', 'attribute': 'subnet_id'}}]}}",
+        "{{'address': 'aws_spot_instance_request.web', 'provider': \
+         'registry.terraform.io/hashicorp/aws', 'attributes': {{}}, 'mentions': [{{'hash': '{}', \
+         'attribute': 'subnet_id'}}]}}",
         hashes[0]
     );
     let fixture = Fixture::new(&expand(&format!(
         "#- a/terraform.tfstate\n{SUBNET}\n#- a/main.tf\nlocals {{}}\n#- .gantrycd/state/b.json\n\
-         {{'version': 1, 'name': 'b', 'cached_at': 1, 'facts': ['mentions'], 'resources': [{row}]}}\n"
+         {{'version': 1, 'name': 'b', 'cached_at': 1, 'facts': ['mentions'], 'resources': \
+         [{row}]}}\n"
     )));
     assert_eq!(titles(&findings(&fixture)), NOTE);
 }
@@ -392,8 +396,8 @@ fn a_sensitive_id_names_a_parent() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let state = format!(
         "{{'version': 4, 'resources': [{{'mode': 'managed', 'type': 'aws_sns_topic_subscription', \
-         'name': 's', 'provider': 'provider[\\'registry.terraform.io/hashicorp/aws\\']', 'instances': [{{\
-         'attributes': {{'arn': '{arn}:1234', 'topic_arn': '{arn}'}}, \
+         'name': 's', 'provider': 'provider[\\'registry.terraform.io/hashicorp/aws\\']', \
+         'instances': [{{'attributes': {{'arn': '{arn}:1234', 'topic_arn': '{arn}'}}, \
          'sensitive_attributes': [[{{'type': 'get_attr', 'value': 'topic_arn'}}]]}}]}}]}}"
     );
     let b =
@@ -425,8 +429,9 @@ fn one_finding_names_readers_and_users() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let c = format!(
-        "resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = var.topics }}\n\
-         #- c/terraform.tfstate\ndata.{topic}\n#- c/main.tf\ndata 'aws_sns_topic' 't' {{ name = 'sales' }}"
+        "resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = var.topics }}\n#- \
+         c/terraform.tfstate\ndata.{topic}\n#- c/main.tf\ndata 'aws_sns_topic' 't' {{ name = \
+         'sales' }}"
     );
     let alarm = format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
     let found = findings(&stacks((&topic, ""), (&alarm, &c)));

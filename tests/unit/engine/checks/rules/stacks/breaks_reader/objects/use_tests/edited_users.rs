@@ -23,7 +23,8 @@ resource "terraform_data" "copy" { input = var.unset }
 /// `a` deletes the topic `sales`. `b` has deleted its data source of that topic.
 fn with_user(row: &str, block: &str) -> Fixture {
     let state = format!(
-        "{row}\ndata.aws_sns_topic.applied arn={TOPICS}:orders\ndata.aws_sns_topic.old arn={TOPICS}:sales"
+        "{row}\ndata.aws_sns_topic.applied arn={TOPICS}:orders\ndata.aws_sns_topic.old \
+         arn={TOPICS}:sales"
     );
     stacks(
         (&format!("aws_sns_topic.t arn={TOPICS}:sales"), ""),
