@@ -1,14 +1,16 @@
-//! Do two stacks share an account, project or subscription that their code doesn't name?
+//! Decides whether two stacks share a scope (an account, project or subscription) when their code
+//! doesn't name it. The evidence is each provider configuration's *login*: the arguments that
+//! select credentials, such as `profile` and `assume_role`.
 //!
 //! ```hcl
 //! provider "aws" { profile = "prod" }  # in prod/events and prod/billing
 //! provider "aws" { profile = "dev" }   # in dev/events and dev/billing
 //! ```
 //!
-//! Both `events` stacks declare the topic `orders`, and both `billing` stacks look it up. A consumer
-//! is assumed to share the scope of the only stack that declares the object and logs in the same
-//! way. So `prod/billing` is paired with `prod/events`, and `dev/billing` with `dev/events`. If all
-//! four used one profile, nothing would be assumed.
+//! Suppose both `events` stacks declare the topic `orders`, and both `billing` stacks look it up. A
+//! consumer is assumed to share the scope of the only stack that declares the object and uses the
+//! same credentials. `prod/billing` is therefore paired with `prod/events`, and `dev/billing` with
+//! `dev/events`. If all four used the same profile, nothing would be assumed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,8 +21,10 @@ use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::{LazyStack, Place, ProviderLogin, ScopeKey, Stacks};
 
-/// Whether a provider configuration of `stack` logs in like one of `other`. Without `other_key`,
-/// any configuration of the same provider can match.
+/// Whether the provider configuration `key` in `stack` selects the same credentials as `other_key`
+/// in `other`. If `other_key` is `None`, any configuration of the same provider may match.
+///
+/// Also returns `true` if `other` has no known provider configurations to compare with.
 pub fn has_same_login(
     stack: &LazyStack,
     key: &ScopeKey,
@@ -55,11 +59,12 @@ fn list_logins<'a>(
         .filter(move |login| login.key.provider() == provider)
 }
 
-/// What is known about the scope of a provider configuration, from most to least.
+/// What is known about a provider configuration's scope. Variants are ordered from most to least
+/// informative.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Scope {
     Id(Arc<str>),
-    /// A label, and the root of the repository in which it is valid.
+    /// A user-chosen label, and the root of the repository in which it is valid.
     Label(Arc<str>, Arc<Path>),
     Unknown(StackId, ScopeKey),
 }
@@ -113,14 +118,16 @@ impl Scope {
 pub(crate) struct ProviderUse {
     pub stack: StackId,
     login: Digest,
-    /// Usually one scope, but the two revisions and the state may know different things about it.
+    /// The configuration's scope. There is usually one entry, but the two revisions and the state
+    /// may each know something different.
     scopes: BTreeSet<Scope>,
-    /// False for an example, and if the user has set the scope to `null`.
+    /// `false` if the stack may just be an example, or if the user has set the scope to `null`.
     is_compared: bool,
 }
 
 impl ProviderUse {
-    /// `versions` contains the stack as it is before and after the change.
+    /// Describes how a stack uses the provider configuration `login`. `versions` contains the stack
+    /// before and after the change.
     pub(crate) fn new(
         stack: StackId,
         versions: &[&LazyStack],
@@ -138,7 +145,8 @@ impl ProviderUse {
                     .get(key.as_str())
                     .is_none_or(|setting| setting.value.is_some())
         };
-        // The project in a Google Cloud state only applies to new objects once there is a setting.
+        // A project that is only known from Google Cloud state isn't applied to new objects unless
+        // there is a setting. Add an unknown scope so that one is generated.
         let unplaced = place
             .scope
             .is_none()
@@ -151,8 +159,11 @@ impl ProviderUse {
         }
     }
 
-    /// Falls back on the scope of the object that the block has in the state. A data source can
-    /// read from another account, so treating its result like a managed object is an assumption too.
+    /// If no scope is known yet, falls back on the scope of the object that `address` has in the
+    /// state.
+    ///
+    /// A data source is treated like a managed resource here. That is an assumption too, since it
+    /// could be reading from another account.
     pub(crate) fn add_recorded_scope(&mut self, stack: &LazyStack, address: &Address) {
         if self.scopes.iter().any(Scope::is_known) {
             return;
@@ -184,8 +195,9 @@ impl ProviderUse {
 pub(crate) struct ScopeGroups(BTreeMap<&'static str, Vec<BTreeSet<Scope>>>);
 
 impl ScopeGroups {
-    /// Pairs a consumer with one of the `owners` that declare the object it refers to, if their
-    /// logins leave no other choice.
+    /// Assumes that `consumer` shares a scope with the stack that declares the object it refers to.
+    /// Does nothing unless exactly one stack among `owners` has the same credentials and a
+    /// compatible scope.
     pub(crate) fn pair<'a>(
         &mut self,
         provider: &'static str,
@@ -211,8 +223,9 @@ impl ScopeGroups {
         }
     }
 
-    /// Gives all members of a group its best-known scope. A group that spans two known scopes shows
-    /// that equal logins mean nothing there, so it is dropped.
+    /// Converts the groups into `scopes` settings that assign each group's most informative scope
+    /// to its members. A group that contains two contradictory scopes is dropped, because equal
+    /// credentials evidently don't imply the same account there.
     pub(crate) fn into_settings(self, stacks: &Stacks) -> AssumedScopes {
         let mut assumed = AssumedScopes::new();
         for (provider, groups) in self.0 {
@@ -239,7 +252,8 @@ fn is_consistent(group: &BTreeSet<Scope>) -> bool {
     !known().any(|own| known().any(|other| own.contradicts(other)))
 }
 
-/// Lists the provider configurations that must be reassigned when a scope joins another one.
+/// Lists the provider configurations that need a new setting when `scope` is merged into another
+/// scope.
 fn list_members<'a>(
     stacks: &'a Stacks,
     provider: &str,

@@ -1,7 +1,10 @@
-//! What does the workspace contain right now? A snapshot is the immutable result of one analysis.
+//! Defines [`Snapshot`], the immutable result of analyzing the workspace once. It holds the stacks,
+//! their parsed files and the indexes that relate stacks to each other.
 //!
-//! Checks and views ask it which stacks use `modules/db/main.tf`, or which block declares
-//! `aws_s3_bucket.logs`. A row is one resource instance of a stack.
+//! Checks and views query it to learn, for example, which stacks use `modules/db/main.tf` or which
+//! block declares `aws_s3_bucket.logs`. Many queries take a *row*, which is one resource instance
+//! in a stack. A row *claims* the cloud object that it manages, both as *recorded* in the state and
+//! as *planned* after the next apply.
 
 pub(crate) mod bases;
 mod cached_queries;
@@ -70,19 +73,19 @@ use crate::snapshot::skipped_files::is_skipped;
 use crate::snapshot::units::UnitIndex;
 use crate::snapshot::unplanned::{unplanned_address, unplanned_location};
 
-/// A map by path that is cheap to clone. Paths are slow to compare, so it has no order.
+/// A map keyed by path that is cheap to clone. It is unordered, because comparing paths is slow.
 pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, DefaultSharedPtr>;
 
-/// A module node of a stack.
+/// Identifies a node in a stack's module tree, which is either the root module or a module call.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ModuleNodeRef {
     pub stack: StackId,
-    /// Position in the stack's module tree.
+    /// The node's index in the stack's module tree.
     pub node: NodeId,
 }
 
 /// The immutable result of one analysis. Cloning is cheap, because snapshots share everything that
-/// did not change between them.
+/// didn't change between them.
 #[derive(Clone)]
 pub struct Snapshot {
     /// The root of the workspace. Stack names are relative to it.
@@ -92,30 +95,32 @@ pub struct Snapshot {
     pub stacks: Stacks,
     pub claims: ClaimIndex,
     pub(super) elsewhere: Option<Arc<Elsewhere>>,
-    /// The older revision that counts as applied.
+    /// The differences from the base revision, if that revision is assumed to have been applied.
     pub revision: Option<Arc<Revision>>,
-    /// Set if its files are those of a merge, which the user has not made yet.
+    /// Set if the snapshot's files come from an in-memory merge with the base branch, which the
+    /// user hasn't merged yet.
     pub merge: Option<Arc<Merge>>,
     pub(super) files: PathMap<Arc<ConfigFile>>,
     pub(super) edits: Edits,
-    /// The data files of all stacks.
+    /// The data files, such as YAML files, that any stack decodes.
     pub(super) data_files: Arc<DataFiles>,
-    /// The targets of files that are symbolic links.
+    /// Maps each file that is a symbolic link to its target.
     pub symlinks: Arc<HashMap<Arc<Path>, Arc<Path>>>,
-    /// The nodes of each module, by directory, sorted by stack.
+    /// For each module directory, the module tree nodes that use it, sorted by stack.
     pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
     pub(super) outputs: SharedOutputs,
-    /// All later snapshots can read it, also after it was saved.
+    /// The on-disk cache. Later snapshots can still read it after it has been saved.
     pub cache: Option<Arc<Cache>>,
-    /// The cached results of queries about all stacks. Each update starts without any.
+    /// Memoized results of queries that span all stacks. It is emptied on each update.
     pub(super) query_cache: Arc<QueryCache>,
-    /// The files and directories that could not be read.
+    /// The files and directories that couldn't be read.
     pub unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub missing_content: Arc<MissingContent>,
-    /// Sorted by path.
+    /// The module directories that no stack uses, sorted by path.
     pub unused_directories: Arc<[UnusedDirectory]>,
-    /// Second checkouts of a repository, and copies of stacks that git ignores.
+    /// Directories that were skipped as copies: additional checkouts of a repository, and copies of
+    /// stacks that Git ignores.
     pub skipped_copies: Arc<BTreeSet<Arc<Path>>>,
     pub(super) units: Arc<UnitIndex>,
     pub packages: Arc<PackageStore>,
@@ -124,7 +129,7 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// The files of the setting `provider_files` that could be read.
+    /// Returns the files listed in the `provider_files` setting that could be read.
     pub fn provider_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         self.sources
             .provider_files
@@ -132,23 +137,23 @@ impl Snapshot {
             .filter_map(|it| self.file(it))
     }
 
-    /// The files of the setting `provider_files` that could not be read.
+    /// Returns the files listed in the `provider_files` setting that couldn't be read.
     pub fn unreadable_provider_files(&self) -> impl Iterator<Item = &Path> {
         let paths = self.sources.provider_files.iter().map(|it| &**it);
         paths.filter(|path| self.file(path).is_none() && !is_skipped(self, path))
     }
 
-    /// The patterns of `provider_files` that match no file.
+    /// Returns the patterns in the `provider_files` setting that match no file.
     pub fn missing_provider_files(&self) -> &[String] {
         &self.sources.missing_provider_files
     }
 
-    /// Whether a provider with this source has identity rules.
+    /// Whether there are identity rules for the provider with this source address.
     pub fn supports(&self, source: Option<&str>) -> bool {
         source.is_some_and(|it| self.registry.supports(it))
     }
 
-    /// Objects that are claimed at more than one address, sorted by id.
+    /// Returns the objects that are managed at more than one address, sorted by ID.
     pub fn duplicates(&self) -> impl Iterator<Item = &Duplicate> {
         self.claims.duplicates.values().map(|it| &**it)
     }
@@ -161,22 +166,22 @@ impl Snapshot {
         self.claims.duplicates.get(key).map(|it| &**it)
     }
 
-    /// All dependencies between stacks, sorted by reader.
+    /// Returns all dependencies between stacks, sorted by consumer.
     pub fn dependencies(&self) -> impl Iterator<Item = &StackDependency> {
         self.claims.dependencies()
     }
 
-    /// The dependencies of the data sources of one stack.
+    /// Returns the dependencies that `stack` has on other stacks.
     pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.claims.dependencies_of(stack)
     }
 
-    /// The dependencies on the object that a row claims, sorted by reader.
+    /// Returns the dependencies on the object that `owner` manages, sorted by consumer.
     pub fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
         dependencies_on(&self.claims, owner)
     }
 
-    /// The dependencies of some data sources.
+    /// Returns the dependencies of the given data source instances.
     pub fn dependencies_of_rows(
         &self,
         readers: &[RowRef],
@@ -188,13 +193,13 @@ impl Snapshot {
         })
     }
 
-    /// The dependencies on the objects and on the state of a stack, sorted by reader.
+    /// Returns the dependencies on a stack's objects and state, sorted by consumer.
     pub fn dependencies_on_stack(&self, stack: StackId) -> impl Iterator<Item = &StackDependency> {
         self.dependencies()
             .filter(move |dependency| dependency.owner.stack == stack)
     }
 
-    /// The data source of a dependency, or the text in a unit that declares it.
+    /// Locates the data source behind a dependency, or its declaration in a Terragrunt unit.
     pub fn reader_location(&self, dependency: &StackDependency) -> Option<Location> {
         match self.find_declaration(dependency) {
             Some(declaration) => Some(declaration.location.clone()),
@@ -202,7 +207,8 @@ impl Snapshot {
         }
     }
 
-    /// The address of the data source of a dependency, or the name of its Terragrunt block.
+    /// Returns the address of the data source behind a dependency, or the name of the Terragrunt
+    /// block that declares it.
     pub fn reader_name(&self, dependency: &StackDependency) -> String {
         let label = self
             .find_declaration(dependency)
@@ -223,13 +229,14 @@ impl Snapshot {
         unit.dependencies.iter().find(|it| it.directory == *owner)
     }
 
-    /// The stacks that store their state at this address.
+    /// Returns the stacks that store their state at `address`.
     pub fn state_owners(&self, address: &StateAddress) -> &[StackId] {
         self.claims.states.owners(address)
     }
 
-    /// The identity that a dependency is about: the recorded one, or the planned one if the
-    /// dependency does not exist yet. `None` if a whole state is read.
+    /// Returns the identity of the object that a dependency refers to. It is taken from the state,
+    /// or from the plan if the dependency hasn't been applied yet. Returns `None` for a dependency
+    /// on a whole state.
     pub fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
         let owner = dependency.owner.row()?;
         let is_recorded = dependency.timing.is_recorded();
@@ -241,12 +248,13 @@ impl Snapshot {
         }
     }
 
-    /// A path relative to the workspace root, with `/`.
+    /// Formats a path relative to the workspace root, with `/` as the separator.
     pub fn relative(&self, path: &Path) -> Box<str> {
         relative(&self.root, path)
     }
 
-    /// Formats a location as `live/web/main.tf:12`, for the text that the user wrote.
+    /// Formats a location as `live/web/main.tf:12`. A location in generated code is first mapped to
+    /// the text that the user wrote.
     pub fn describe_line(&self, location: &Location) -> String {
         let Location { path, span } = self.written_location(location.clone());
         let position = self
@@ -259,19 +267,19 @@ impl Snapshot {
         )
     }
 
-    /// The configuration file with an absolute path.
+    /// Returns the parsed configuration file at an absolute path.
     pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let file = self.files.get(path);
         file.or_else(|| self.units.file(path))
             .or_else(|| self.packages.file(path))
     }
 
-    /// The path of an unreadable workspace file, and the reason.
+    /// If `gantrycd.hcl` couldn't be read, returns its path and the reason.
     pub fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
         self.sources.workspace_file.problem.as_ref()
     }
 
-    /// The settings files for GitHub, and the workflows.
+    /// Returns each repository's GitHub settings file and workflows.
     pub fn github(&self) -> &GithubRepositories {
         &self.sources.github
     }
@@ -280,28 +288,30 @@ impl Snapshot {
         self.sources.workspace_file.file.as_ref()
     }
 
-    /// The settings of `gantrycd.hcl`.
+    /// Returns the settings from the workspace's `gantrycd.hcl`.
     pub fn settings(&self) -> &Settings {
         &self.sources.workspace_file.settings
     }
 
-    /// `gantrycd.hcl`, with those of nested repositories.
+    /// Returns the workspace's `gantrycd.hcl`, along with those of nested repositories.
     pub fn settings_files(&self) -> &WorkspaceFile {
         &self.sources.workspace_file
     }
 
-    /// The settings of the repository with a path.
+    /// Returns the settings of the repository that contains `path`.
     pub fn settings_at(&self, path: &Path) -> &Settings {
         &self.settings_files().at(path).settings
     }
 
-    /// The `gantrycd.hcl` at a path, if it counts for the workspace or for a nested repository.
+    /// Returns the file at `path` if it is the `gantrycd.hcl` in effect for the workspace or a
+    /// nested repository.
     pub fn settings_file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let file = self.settings_files().at(path).file.as_ref();
         file.filter(|file| *file.path == *path)
     }
 
-    /// Whether a `gantrycd.hcl` in a directory counts for all stacks below it.
+    /// Whether a `gantrycd.hcl` in directory `top` would apply to all stacks below it, because no
+    /// repository is nested there.
     pub fn has_common_settings(&self, top: &Path) -> bool {
         self.settings_files()
             .nested
@@ -309,35 +319,36 @@ impl Snapshot {
             .all(|root| **root == *top || !root.starts_with(top))
     }
 
-    /// The files in the directories that the analysis reads, sorted.
+    /// Lists all files in the directories that the analysis reads, sorted by path.
     pub fn list_all_files(&self) -> Vec<PathBuf> {
         self.sources.layout.list_all_files(&self.root)
     }
 
-    /// The text of the configuration or data file with an absolute path.
+    /// Returns the text of the configuration or data file at an absolute path.
     pub fn source(&self, path: &Path) -> Option<&Source> {
         let configuration = self.file(path).map(|it| it.source());
         configuration.or_else(|| self.data_files.get(path))
     }
 
-    /// The tool that generated a file. `None` if the file is not generated.
+    /// Returns the tool that generated a file, or `None` if the file isn't generated.
     pub fn generator(&self, path: &Path) -> Option<Generator> {
         Generator::detect(self.source(path)?.text())
     }
 
-    /// The block at the start of a location, even if another block with its name overrides it.
+    /// Returns the block at the start of `location`, even if another block with the same name
+    /// overrides it.
     pub fn block_at(&self, location: &Location) -> Option<BlockRef> {
         let file = self.file(&location.path)?;
         let id = file.block_at(location.span.start)?.id;
         Some(BlockRef::new(file, id))
     }
 
-    /// The files that the user may edit, in any order. See [`is_editable`].
+    /// Returns the files that the user can edit, in no particular order. See [`is_editable`].
     pub fn editable_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         self.files.values().filter(|it| is_editable(&it.path))
     }
 
-    /// The nodes of the module that a file belongs to.
+    /// Returns the module tree nodes, across all stacks, that use the module containing `file`.
     pub fn nodes_of_file(&self, file: &ConfigFile) -> &[ModuleNodeRef] {
         let directory = file.path.parent();
         directory.map_or(&[], |it| self.nodes_of_directory(it))
@@ -347,19 +358,20 @@ impl Snapshot {
         self.module_nodes.get(directory).map_or(&[], |it| it)
     }
 
-    /// The target of a symbolic link, or the path itself.
+    /// Returns the target of a symbolic link, or `path` itself if it isn't one.
     pub fn resolve_symlink<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.symlinks.get(path).map_or(path, |it| it)
     }
 
-    /// The symbolic links to a file.
+    /// Returns the symbolic links that point to `target`.
     pub fn links_to(&self, target: &Path) -> impl Iterator<Item = &Arc<Path>> {
         let links = self.symlinks.iter().filter(move |(_, it)| ***it == *target);
         links.map(|(link, _)| link)
     }
 
-    /// The links through which stacks use a shared file, sorted. Empty if a stack uses the file
-    /// itself. Leaves out links that are open with another text.
+    /// Lists the symbolic links through which stacks use a shared file, sorted by path. The list is
+    /// empty if a stack uses the file directly. Links that are open in an editor with different
+    /// contents are left out.
     pub fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
         let Some(file) = self
             .file(path)
@@ -376,14 +388,16 @@ impl Snapshot {
         links
     }
 
-    /// The path through which stacks use a file: its first link, or else its own path.
+    /// Returns the path through which stacks use a file: the first symbolic link if it is only used
+    /// through links, and otherwise its own path.
     pub fn used_path<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.links_to_shared_file(path)
             .first()
             .map_or(path, |link| link)
     }
 
-    /// The nodes of all modules that have a file or a symbolic link to it. A node can occur twice.
+    /// Returns the nodes of all modules that contain `file` or a symbolic link to it. A node may be
+    /// returned more than once.
     pub fn nodes_of_linked_file<'a>(
         &'a self,
         file: &'a ConfigFile,
@@ -395,15 +409,17 @@ impl Snapshot {
         directories.flat_map(|it| self.nodes_of_directory(it))
     }
 
-    /// The stacks that use the text of a file, also through symbolic links.
+    /// Returns the stacks whose modules or Terragrunt configuration include `file`, directly or
+    /// through a symbolic link.
     pub fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
         let nodes = self.nodes_of_linked_file(file);
         let units = self.units_reading(&file.path).map(|(stack, _)| stack);
         nodes.map(|it| it.stack).chain(units).collect()
     }
 
-    /// The stacks that a change of a file may affect: those that contain it or take values of
-    /// variables from it.
+    /// Returns the stacks that changing a file may affect: those that include it or take values
+    /// from it. For a settings file, a GitHub file or a file that isn't loaded, that is every
+    /// stack.
     pub fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
         let is_for_all = self.settings_file(path).is_some();
         match self.file(path) {
@@ -416,7 +432,7 @@ impl Snapshot {
         }
     }
 
-    /// The stacks that have a file among their `var_files` or backend files.
+    /// Returns the stacks that are passed `path` as one of their `var_files` or backend files.
     pub fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
         let is_passed = self.sources.is_passed(path) || self.file(path).is_none();
         let stacks = self.stacks.iter_lazy().take_while(move |_| is_passed);
@@ -428,7 +444,7 @@ impl Snapshot {
         &tree.expect("a module that is used is in a tree").nodes()[at.node]
     }
 
-    /// The resource that a block declares in a module node.
+    /// Returns the ID of the resource that `block` declares in the module node `at`.
     pub fn resource_id(
         &self,
         at: ModuleNodeRef,
@@ -442,13 +458,13 @@ impl Snapshot {
         ))
     }
 
-    /// The rows of a resource block, sorted by stack.
+    /// Lists a resource block's instances in all stacks, sorted by stack.
     pub fn rows_of(&self, file: &ConfigFile, block: BlockId) -> Vec<RowRef> {
         self.rows_in_stacks(file, block, |_| true).collect()
     }
 
-    /// Lists the rows of a resource block in the wanted stacks. It plans only these, one after the
-    /// other.
+    /// Lists a resource block's instances in the stacks that satisfy `is_wanted`. Only those stacks
+    /// are planned, one at a time as the iterator advances.
     pub fn rows_in_stacks(
         &self,
         file: &ConfigFile,
@@ -471,8 +487,8 @@ impl Snapshot {
             })
     }
 
-    /// The number of instances that a resource block declares in all stacks. `None` if it is
-    /// unknown.
+    /// Returns the total number of instances that a resource block declares across all stacks, or
+    /// `None` if it is unknown.
     pub fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
             let resource_id = self.resource_id(*at, &block.file, &block.block())?;
@@ -486,7 +502,7 @@ impl Snapshot {
         self.symlinks.contains_key(path) || self.links_to(path).next().is_some()
     }
 
-    /// The address of a row after `moved` blocks.
+    /// Returns a resource instance's address after `moved` blocks have been applied.
     pub fn planned_address(&self, row: RowRef) -> &Address {
         self.row(row)
             .extras
@@ -495,7 +511,7 @@ impl Snapshot {
             .unwrap_or(self.address(row))
     }
 
-    /// The first stack with this name.
+    /// Returns the ID of the first stack with this name.
     pub fn stack_id(&self, name: &str) -> Option<StackId> {
         let stacks = self.stacks.iter_lazy().as_slice();
         stacks
@@ -504,7 +520,8 @@ impl Snapshot {
             .filter(|id| id.name() == name)
     }
 
-    /// A copy for work on all rows of one stack. It frees the rows that it unpacks there.
+    /// Returns a copy of the snapshot for visiting all resource instances in one stack. The
+    /// instances that get unpacked are freed with the copy instead of staying in memory.
     pub fn with_temporary(&self, stack: StackId) -> Self {
         Self {
             stacks: self.stacks.with_temporary(stack),
@@ -525,14 +542,15 @@ impl Snapshot {
         unplanned.unwrap_or_else(|| self.stack(row).address(row.row))
     }
 
-    /// The configured value of an argument of a resource. `None` if the resource does not have it.
+    /// Returns the configured value of a resource's argument, or `None` if the resource doesn't set
+    /// it.
     pub fn argument_value(&self, stack: StackId, address: &Address, name: &str) -> Option<Value> {
         let stack = self.stacks.plan(stack);
         argument_values(stack, [address], name).next()?
     }
 
-    /// The identity rules that were applied to a recorded row. `None` for a row that does not exist
-    /// yet.
+    /// Explains which identity rules were applied to a resource instance in the state. Returns
+    /// `None` if the instance hasn't been created yet.
     pub fn trace(&self, at: RowRef) -> Option<Trace> {
         let stack = self.stack(at);
         let resource_id = self.row(at).resource_id;
@@ -544,24 +562,27 @@ impl Snapshot {
         Some(rule_input(&self.registry, record, ignored).trace())
     }
 
-    /// The identity of a row after the next apply, the reason, and the configuration behind it.
+    /// Returns a resource instance's identity after the next apply, with the reason for it and the
+    /// configuration it is based on.
     pub fn planned_outcome(&self, at: RowRef) -> PlannedOutcome {
         let stack = self.stack(at);
         planned_outcome(stack, &self.registry, at.row)
     }
 
-    /// The configuration of a resource instance without a row. `None` if no block declares it.
+    /// Returns the configuration of a resource instance that has no row, or `None` if no block
+    /// declares it.
     pub fn declared_config(&self, stack: StackId, address: &Address) -> Option<ResourceConfig> {
         let stack = self.stacks.plan(stack);
         declared_config(stack, &self.registry, address)
     }
 
-    /// Whether a resource without a row certainly is not applied yet.
+    /// Whether the stack's state is fully known, so that a resource that is missing from it
+    /// certainly hasn't been created yet.
     pub fn knows_all_rows(&self, stack: StackId) -> bool {
         self.stacks.lazy(stack).knows_all_rows()
     }
 
-    /// Whether two stacks have the same state.
+    /// Whether two stacks use the same state.
     pub fn is_same_state(&self, a: StackId, b: StackId) -> bool {
         self.claims
             .facts(a)
@@ -569,18 +590,18 @@ impl Snapshot {
             .is_same(&self.claims.facts(b).state)
     }
 
-    /// All rows that claim or read an id, in any realm and of any type.
+    /// Finds all resource instances that manage or read an ID, regardless of realm and type.
     pub fn identity_matches(&self, id: &str) -> IdentityMatches {
         self.claims.identity_matches(id)
     }
 
-    /// Whether two rows have the same address in the same state.
+    /// Whether two resource instances have the same address in the same state.
     pub fn is_same_address(&self, a: RowRef, b: RowRef) -> bool {
         self.is_same_state(a.stack, b.stack) && self.address(a) == self.address(b)
     }
 
-    /// The duplicate that a row belongs to. If its recorded and its planned object both are
-    /// duplicates, returns the one with the greater key.
+    /// Returns the duplicate that a resource instance is part of. If both its current and its
+    /// planned object are duplicated, returns the one with the greater key.
     pub fn duplicate_of(&self, row: RowRef) -> Option<&Duplicate> {
         let groups = self.claims.duplicates_of_row(row).map(|(group, _)| group);
         let with_row =
@@ -588,9 +609,12 @@ impl Snapshot {
         with_row.max_by_key(|group| &group.key)
     }
 
-    /// The location to show for a row: the header of its block. For an installed module, which the
-    /// user cannot edit, it is the nearest editable `module` call. Without a block, it is the
-    /// `removed` or `import` block of the row, or the source of a unit whose blocks are unknown.
+    /// Returns the location to show for a resource instance, which is normally its block's header.
+    /// In an installed module, which the user can't edit, it is the nearest editable `module` call.
+    ///
+    /// If the instance has no `resource` block, falls back on its `removed` or `import` block, on
+    /// its module call if there is a saved plan, or on the `source` of a Terragrunt unit whose
+    /// blocks are unknown.
     pub fn location(&self, row: RowRef) -> Option<Location> {
         if let Some(location) = unplanned_location(self, row) {
             return Some(location);
@@ -613,15 +637,16 @@ impl Snapshot {
         }
     }
 
-    /// The location to show for a resource block. See [`Self::location`].
+    /// Returns the location to show for a resource block. See [`Self::location`].
     pub fn resource_location(&self, stack: &Stack, resource_id: ResourceId) -> Option<Location> {
         let location = stack.resource(resource_id).base().header_location();
         self.shown_location(stack, resource_id.module_node, location)
     }
 
-    /// The argument that replaces the object of a row, according to the table of its provider.
+    /// Locates the argument that forces replacement of a resource instance, according to its
+    /// provider's table.
     pub fn replacing_argument_location(&self, at: RowRef) -> Option<Location> {
-        // Most findings must not plan their stack.
+        // Check the outline first, so that most findings don't cause their stack to be planned.
         let stack = self.stacks.get_lazy(at.stack);
         let stack = stack.filter(|it| it.outline.has_replacements)?.force();
         let row = &stack.rows[at.row];
@@ -631,7 +656,7 @@ impl Snapshot {
         self.shown_location(stack, resource_id.module_node, location)
     }
 
-    /// The location to show for a block that reads an object, and that no state has yet.
+    /// Returns the location to show for a block that reads an object but isn't in the state yet.
     pub fn read_location(&self, stack: StackId, read: &NewRead) -> Option<Location> {
         let stack = self.stacks.plan(stack);
         self.shown_location(
@@ -641,7 +666,7 @@ impl Snapshot {
         )
     }
 
-    /// The nearest text that the user can edit, for a location in the module of `node`.
+    /// Maps a location in the module of `node` to the nearest text that the user can edit.
     fn shown_location(&self, stack: &Stack, node: NodeId, location: Location) -> Option<Location> {
         match stack.tree.as_ref()?.editable_location(node, location) {
             Some(location) => Some(self.written_location(location)),
@@ -649,7 +674,8 @@ impl Snapshot {
         }
     }
 
-    /// The location to open for a row or a stack: its block, or else its state file.
+    /// Returns the location to navigate to for a resource instance or a stack. An instance without
+    /// a block falls back on its state file. Returns `None` for a target in another repository.
     pub fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
         let target = target.into();
         match target.row() {
@@ -659,7 +685,8 @@ impl Snapshot {
         }
     }
 
-    /// The start of the state file that contains a row. A published or assumed state has no file.
+    /// Returns the start of the state file that contains a resource instance. Published and assumed
+    /// state have no file, so the stack's backend is returned instead.
     pub fn state_location(&self, row: RowRef) -> Option<Location> {
         let stack = self.stack(row);
         if stack.published.is_some() && stack.plan.is_none() || stack.assumed.is_some() {
@@ -671,12 +698,13 @@ impl Snapshot {
         ))
     }
 
-    /// The settings of `gantrycd.hcl`, with those of an editor on top.
+    /// Returns the settings from `gantrycd.hcl` with the editor's settings layered on top.
     pub fn merged_settings(&self, editor: &Settings) -> Settings {
         self.merged_settings_at(&self.root, editor)
     }
 
-    /// The settings of the repository that has a path, with those of an editor on top.
+    /// Returns the settings of the repository that contains `path`, with the editor's settings
+    /// layered on top.
     pub fn merged_settings_at(&self, path: &Path, editor: &Settings) -> Settings {
         let own = self.settings_files().at(self.top_of(path));
         match own.file {
@@ -685,7 +713,7 @@ impl Snapshot {
         }
     }
 
-    /// The number of stacks for each realm that is used after the next apply.
+    /// Counts the stacks that will use each realm after the next apply.
     pub fn realms(&self) -> &BTreeMap<Realm, usize> {
         self.query_cache.get_or_init(|| {
             let mut counts = BTreeMap::new();

@@ -1,4 +1,5 @@
-//! Gives a stack without a state the one that the older revision has written.
+//! Gives stacks that lack state an *assumed state*: the one that applying the base revision would
+//! have written.
 //!
 //! ```hcl
 //! # storage: the name was "logs". Neither stack has a stored state.
@@ -8,14 +9,16 @@
 //! data "aws_s3_bucket" "logs" { bucket = "logs" }
 //! ```
 //!
-//! Without states, both blocks look new. With assumed states, `storage` replaces a bucket that
-//! `app` has found.
+//! Without state, both blocks look new. With assumed state, it becomes clear that `storage`
+//! replaces a bucket that `app` reads.
 //!
-//! Planning all stacks with such a state would take too long. So an edited stack gets it if the
-//! planner finds a difference, and then the users of its changed objects get theirs.
+//! Planning every stack this way would take too long, so it happens in two passes. An edited stack
+//! receives an assumed state if the edit removes something or changes a value that other stacks may
+//! read. The consumers of the affected objects then receive theirs.
 //!
-//! The planner takes assumed rows like real ones, so no rule exists twice. The summary of a report
-//! comes from the snapshot without them.
+//! The planner treats an assumed row (a resource instance in the state) like a real one, so no rule
+//! has to be implemented twice. A report's summary is still computed from the snapshot without
+//! assumptions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,18 +40,20 @@ use crate::model::TruncatedSearches;
 use crate::revision::searches::ResolvedSearch;
 use crate::snapshot::Snapshot;
 
-/// The assumptions about all stacks, by today's id.
+/// Collects the assumptions about each stack, keyed by its ID in the current workspace.
 pub(super) struct AssumedStacks<'a> {
     older: &'a OlderSnapshot,
     pub all: BTreeMap<StackId, Assumptions>,
-    /// The older values that each reader of a changed value has read.
+    /// For each stack that reads a changed output or parameter, the values it would have read in
+    /// the base revision.
     value_readers: BTreeMap<StackId, GivenValues>,
 }
 
-/// All that the change takes from the users of one stack.
+/// The objects and exported values in one edited stack whose changes may affect its consumers.
 struct ChangedObjects {
     owner: StackId,
-    /// The objects that end, lose a name, or get another value.
+    /// The resource instances that are removed, give up a name, or are parameters whose value
+    /// changes.
     rows: Vec<RowRef>,
     values: ChangedValues,
 }
@@ -59,7 +64,7 @@ impl ChangedObjects {
             .revision
             .edited
             .par_iter()
-            // An edit with an effect has given its stack an assumed state.
+            // If the edit has any effect, the stack has either real or assumed state by this point.
             .filter(|(id, _)| planned.stacks.lazy(**id).state.is_some())
             .map(|(&owner, old)| {
                 let values = ChangedValues::find(old, older.current.stacks.lazy(owner));
@@ -105,8 +110,10 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// Gives assumed states to the users of the changed objects. Without one, a user looks new, and
-    /// has found no object. `planned` has the assumptions so far.
+    /// Assumes a state for each consumer of a changed object. Otherwise the consumer would look
+    /// like a new stack that has never read the object.
+    ///
+    /// `planned` is the snapshot that was planned with the assumptions about the edited stacks.
     pub(super) fn add_users(&mut self, planned: &Snapshot) {
         let older = self.older;
         if older
@@ -174,8 +181,9 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// Registers the reader of a changed value, and returns the older values that it has read so far.
-    /// Returns `None` if the reader needs no assumed state.
+    /// Registers a stack as a consumer of a changed value, and returns the base revision's values
+    /// collected for it so far. Returns `None` if no state can or needs to be assumed for the
+    /// stack.
     fn add_value_reader(&mut self, id: StackId) -> Option<&mut GivenValues> {
         self.assume(id)?;
         Some(self.value_readers.entry(id).or_default())
@@ -193,8 +201,9 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// Adds the older value of every parameter that a stack reads. One name can combine a changed
-    /// value with unchanged ones.
+    /// Adds the base revision's value of each parameter that `reader` looks up, such as an
+    /// `aws_ssm_parameter`. Unchanged parameters are needed too, because one resource name may be
+    /// built from both changed and unchanged values.
     fn add_parameters(&mut self, reader: StackId, given: &mut GivenValues) {
         let OlderSnapshot {
             snapshot: base,
@@ -228,7 +237,8 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// Records in their assumed states that data sources have found the changed objects by name.
+    /// Finds the data sources that look up a changed object by name, and records in their stacks'
+    /// assumed state that they found it.
     fn add_readers(&mut self, planned: &Snapshot, changed: &ChangedObjects) {
         for &row in &changed.rows {
             let Some(claim) = planned.row(row).recorded_claim() else {
@@ -237,7 +247,8 @@ impl<'a> AssumedStacks<'a> {
             let address = planned.address(row);
             let key = ObjectKey::new(address, claim);
             for (reader, read) in new_reads_of(&self.older.current.claims, &key) {
-                // No state has a row for an ephemeral resource.
+                // Only data sources matter here, since ephemeral resources are never stored in
+                // state.
                 if reader.id == row.stack
                     || read.block.data_source().is_none()
                     || read.address.resource_type != key.resource_type
@@ -260,8 +271,8 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// Returns the assumed state of a stack, and builds it at the first call. Returns `None` if the
-    /// stack has a state, or if nothing can be assumed about it.
+    /// Returns a stack's assumed state, building it on first use. Returns `None` if the stack has
+    /// real state, or if nothing can be assumed about it.
     fn assume(&mut self, id: StackId) -> Option<&mut AssumedState> {
         let older = self.older;
         let stacks = older.find_versions(id)?;
@@ -273,7 +284,8 @@ impl<'a> AssumedStacks<'a> {
     }
 }
 
-/// The other stacks for which the harm of a row's change depends on whether they are applied.
+/// Lists the other stacks for which the impact of changing `owner` depends on whether they have
+/// already been applied.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
     let stack = snapshot.stack(owner);
@@ -284,8 +296,8 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
                 Some(row.stack)
             }
             User::Reader(reader) => reader.party.row().map(|row| row.stack),
-            // A new object with the old id serves a new user, but not one that has data in the old
-            // object.
+            // Recreating the object with the same ID is fine for a consumer that hasn't been
+            // applied yet, but not for one that already keeps data in the old object.
             User::Argument(party, argument, confidence) => {
                 let is_open = argument.is_new && !confidence.is_possible();
                 (is_open && empties_object(&snapshot.claims, owner)).then_some(party.stack)
@@ -306,8 +318,8 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
 }
 
 impl OlderSnapshot {
-    /// Decides which state and which defaults to assume for an edited stack. Returns `None` if its
-    /// plan needs no assumption.
+    /// Decides which state and which variable defaults to assume for an edited stack. Returns
+    /// `None` if it can be planned without assumptions.
     fn assume_edited(&self, stacks: Versions<&LazyStack>) -> Option<Assumptions> {
         let new = stacks.new;
         let used_defaults = find_confirmed_defaults(self, stacks);
@@ -328,7 +340,8 @@ impl OlderSnapshot {
     fn assume(&self, stacks: Versions<&LazyStack>) -> Assumptions {
         let Versions { old, new } = stacks;
         let mut assumptions = assume_applied(stacks, &self.snapshot.registry);
-        // A real state could confirm an edited default only by an object that depends on it.
+        // Only trust an edited default if the edit removes something. Real state couldn't confirm a
+        // default either, unless an object depends on it.
         let edited = find_edited_values(old, new);
         if !edited.is_empty() && self.find_effect(stacks).lost.is_empty() {
             assumptions
@@ -342,7 +355,8 @@ impl OlderSnapshot {
         assumptions
     }
 
-    /// Whether the next apply changes something that only the older revision shows.
+    /// Whether the stack's next apply has an effect that can only be detected by assuming that the
+    /// base revision was applied.
     fn has_effect(&self, stacks: Versions<&LazyStack>) -> bool {
         let Versions { old, new } = stacks;
         let registry = &self.snapshot.registry;
@@ -366,7 +380,9 @@ impl OlderSnapshot {
             || effect.changes_outputs && (is_read || effect.has_parameters)
     }
 
-    /// The rows of an edited stack whose users may lose something because of the change.
+    /// Lists the resource instances in edited stack `id` whose next apply takes something away from
+    /// consumers, such as the object or its name. If both revisions are predicted from the same
+    /// state, losses that were already pending in the base revision are left out.
     pub(super) fn list_harmful_rows(&self, planned: &Snapshot, id: StackId) -> Vec<RowRef> {
         let old = &self.revision.edited[&id];
         let new = planned.stacks.lazy(id);
@@ -384,7 +400,8 @@ impl OlderSnapshot {
             .collect()
     }
 
-    /// The older and the current version of a stack. A new stack has none.
+    /// Returns the base and current versions of the stack whose current ID is `id`, or `None` if
+    /// the stack is new.
     pub(super) fn find_versions(&self, id: StackId) -> Option<Versions<&LazyStack>> {
         let mut successors = self.revision.successors.iter();
         let old = if self.diff.stacks.contains(&id) {
@@ -398,8 +415,8 @@ impl OlderSnapshot {
         })
     }
 
-    /// Whether no state shows the apply of the older version, and both versions write the same
-    /// state.
+    /// Whether the stack qualifies for an assumed state: its real state is missing or may predate
+    /// the base revision, and both versions of the stack use the same state address.
     pub(super) fn lacks_state(&self, stacks: Versions<&LazyStack>) -> bool {
         let Versions { old, new } = stacks;
         let may_lack_rows = |stack: &StackInput| {
@@ -414,7 +431,8 @@ impl OlderSnapshot {
         let has_one_state = || match [old, new].map(|stack| stack.find_state_address()) {
             [None, None] => old.id == new.id && old.backend == new.backend,
             [Some(before), Some(after)] => {
-                // Stacks with their own `workspace_key_prefix` share only the unused `default`.
+                // Stacks with different `workspace_key_prefix` values only share the state of the
+                // unused `default` workspace, so they aren't competing for this state.
                 let pattern = |id| &self.current.claims.facts(id).state.workspace_pattern;
                 let mut writers = self.current.claims.states.owners(&after).iter();
                 before == after
@@ -425,7 +443,8 @@ impl OlderSnapshot {
         may_lack_rows(old) && may_lack_rows(new) && has_one_state()
     }
 
-    /// The limits that hide objects of the older revision, or the users of a deleted stack.
+    /// Collects the exceeded limits that may have hidden objects in the base revision, or the
+    /// consumers of a deleted stack.
     pub(super) fn find_truncated_searches(&self) -> TruncatedSearches {
         let mut truncated = TruncatedSearches::default();
         for (&id, old) in &self.revision.edited {

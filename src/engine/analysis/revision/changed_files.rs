@@ -1,11 +1,14 @@
-//! Finds out what the changed files outside of modules mean for each stack.
+//! Works out which stacks and variables are affected by changed files outside of modules, such as
+//! variable files and Terragrunt files. The report uses this to list edits whose effect couldn't be
+//! checked.
 //!
 //! ```hcl
 //! # terragrunt.hcl: this was `outputs.name`.
 //! inputs = { bucket = dependency.storage.outputs.id }
 //! ```
 //!
-//! Without state, `var.bucket` is unknown in both revisions, so only the diff shows that it changed.
+//! Without state, `var.bucket` is unknown in both revisions, so comparing its values reveals
+//! nothing. Comparing the source text does.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -22,9 +25,11 @@ use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
 
 pub(super) struct ChangedFiles {
-    /// The changed files, except for lock files and loaded files with the same code.
+    /// The changed files, except for lock files and loaded files in which only comments or
+    /// formatting changed.
     pub(super) paths: BTreeSet<PathBuf>,
-    /// The names with an edited definition in each loaded file that isn't part of a module.
+    /// For each loaded file that isn't part of a module, the names whose definition was added,
+    /// removed or edited.
     edited_names: BTreeMap<Arc<Path>, BTreeSet<Box<str>>>,
 }
 
@@ -58,12 +63,14 @@ impl ChangedFiles {
         }
     }
 
+    /// Whether `stack` takes values from an edited variable, backend or Terragrunt file.
     pub(super) fn has_values_of(&self, stack: &LazyStack) -> bool {
         self.edited_names
             .keys()
             .any(|it| stack.takes_values_from(it))
     }
 
+    /// Finds the edits outside a stack's modules that may have changed its inputs.
     pub(super) fn find_input_edits(
         &self,
         snapshot: &Snapshot,
@@ -82,7 +89,7 @@ impl ChangedFiles {
                 files.flat_map(|it| list_definitions(it)).collect(),
             );
         }
-        // A value that only becomes unknown is listed by itself.
+        // A value that goes from known to unknown is reported separately.
         let is_known = |stack: &LazyStack, name: &str| {
             stack
                 .input_variables
@@ -97,8 +104,8 @@ impl ChangedFiles {
         }
     }
 
-    /// The edited variables of files that stacks load from outside their own directory. A stack
-    /// without `var_files` may be passed such a shared file too.
+    /// Lists the edited variables in files that some stack loads from outside its own directory. A
+    /// pipeline may also pass such a shared file to stacks that have no `var_files` setting.
     pub(super) fn list_shared_variables(&self, snapshot: &Snapshot) -> BTreeSet<&str> {
         let is_shared = |path: &Path| {
             snapshot.stacks.iter_lazy().any(|stack| {
@@ -114,7 +121,8 @@ impl ChangedFiles {
             .collect()
     }
 
-    /// The changed files that are neither part of a module nor known to be read by a stack.
+    /// Lists the changed files that are neither part of a module nor known to supply values to any
+    /// stack.
     pub(super) fn list_unassigned(&self, snapshot: &Snapshot) -> Vec<PathBuf> {
         let revision = snapshot.revision.iter();
         let older = revision.flat_map(|it| it.edited.values().chain(it.deleted.values()));
@@ -133,7 +141,7 @@ impl ChangedFiles {
                 && !is_module_file(path)
                 && !stacks.iter().any(|it| it.takes_values_from(path))
         });
-        // A real plan has the values of the files that were passed to it.
+        // A saved plan already reflects the variable files that were passed to it.
         let is_planned = |path: &Path| {
             let mut candidates = stacks
                 .iter()
@@ -146,7 +154,8 @@ impl ChangedFiles {
 }
 
 impl Revision {
-    /// Whether a changed HCL file differs in more than comments and formatting, or can't be read.
+    /// Whether a changed HCL file differs from the base revision in more than comments and
+    /// formatting. Also returns `true` if neither version can be read.
     pub fn edits_code_in(&self, path: &Path) -> bool {
         let [old, new] = [self.overlay.read(path), gantrycd_base::files::read(path)].map(|bytes| {
             let source = Source::from_bytes(&bytes.ok()?).ok()?;
@@ -162,7 +171,7 @@ fn has_same_code(old: Option<&ConfigFile>, new: Option<&ConfigFile>) -> bool {
     old == new
 }
 
-/// Removes the white space that formatting can change, which excludes that in quoted strings.
+/// Removes whitespace outside of quoted strings, so that reformatted code compares equal.
 fn without_spaces(code: &str) -> String {
     let mut kept = String::new();
     for (position, part) in code
@@ -178,7 +187,8 @@ fn without_spaces(code: &str) -> String {
     kept
 }
 
-/// Adds each name whose definition refers to one of `names`, as `local.NAME` does, transitively.
+/// Extends `names` with every definition that refers to one of them, directly or indirectly,
+/// through an expression such as `local.NAME`.
 fn add_dependents(names: &mut BTreeSet<Box<str>>, mut definitions: Vec<(Box<str>, String)>) {
     let mut pending: Vec<_> = names.iter().cloned().collect();
     while let Some(edited) = pending.pop() {
@@ -191,7 +201,8 @@ fn add_dependents(names: &mut BTreeSet<Box<str>>, mut definitions: Vec<(Box<str>
     }
 }
 
-/// The code of each argument, object entry and labeled block in a file, by its name.
+/// Maps the name of each argument, object entry and labeled block in a file to its code, without
+/// whitespace. Definitions that share a name are concatenated.
 fn list_definitions(file: &ConfigFile) -> BTreeMap<Box<str>, String> {
     let code = file.code();
     let mut definitions = BTreeMap::<_, String>::new();
@@ -209,7 +220,7 @@ fn visit_body(body: &Body, visit: &mut dyn FnMut(&str, Span)) {
     }
     for block in &body.blocks {
         match block.labels.first() {
-            // Mock outputs only stand in for a missing state.
+            // Ignore Terragrunt's mock outputs, which are only a substitute for missing state.
             Some(label) => {
                 let arguments = block
                     .body

@@ -1,4 +1,5 @@
-//! Finds the resources of an older revision whose creation may have failed.
+//! Finds the resources in the base revision whose creation may have failed because of a name
+//! collision.
 //!
 //! ```hcl
 //! # platform
@@ -8,8 +9,10 @@
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //! ```
 //!
-//! If two stacks create one object and the cloud refuses the second, only one state has it. The
-//! change that repairs such a collision then destroys nothing.
+//! If two stacks create the same object and the cloud rejects the second attempt, the object only
+//! ends up in one state. Deleting the failed resource then destroys nothing. When state is missing
+//! and we assume that the base revision was applied, these resources need special treatment, or the
+//! fix would look like a breaking change.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -23,8 +26,9 @@ use gantrycd_plan::{Action, Stack};
 use super::OlderSnapshot;
 
 impl OlderSnapshot {
-    /// The resources that may have failed, with their contents: Terraform creates no policy of a
-    /// bucket after the bucket has failed.
+    /// Lists the resources in `old` that may never have been created, along with the resources they
+    /// contain. For example, Terraform doesn't create a bucket's policy if creating the bucket
+    /// failed.
     pub(super) fn find_collided_resources(&self, old: &Stack) -> BTreeSet<Address> {
         let claims = &self.snapshot.claims;
         let mut found = BTreeSet::new();
@@ -42,7 +46,8 @@ impl OlderSnapshot {
         found
     }
 
-    /// The resources that want one name within their stack, if one of them still does.
+    /// Lists the resources that compete for the same unique name within one stack, provided that
+    /// the current version of the stack still creates a resource with that name.
     fn list_colliding_addresses<'a>(&self, old: &'a Stack) -> impl Iterator<Item = &'a Address> {
         let mut groups: HashMap<_, Vec<_>> = HashMap::new();
         for new in old.new_names.iter().filter(|new| new.is_exclusive) {
@@ -65,6 +70,8 @@ impl OlderSnapshot {
         groups.into_values().flatten()
     }
 
+    /// Whether creating `row` may have failed in the base revision because another resource in
+    /// `conflict` got there first.
     fn may_have_failed(&self, row: RowRef, conflict: &Conflict) -> bool {
         let older = &self.snapshot;
         let claims = &self.current.claims;
@@ -82,7 +89,7 @@ impl OlderSnapshot {
             Action::Create => !older.knows_all_rows(other.stack),
             _ => true,
         };
-        // If all stacks drop the object, then one of them destroys it.
+        // If no stack keeps the object, one of them does destroy it, whichever created it.
         conflict.harm == Some(Harm::Fails)
             && is_kept
             && others.any(|other| other != row && may_be_first(other))

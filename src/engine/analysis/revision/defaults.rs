@@ -1,4 +1,5 @@
-//! Finds the defaults that a change concerns, and that the state of their stack confirms.
+//! Decides whether the variable defaults that matter to an edit can be trusted, by checking them
+//! against the stack's state.
 //!
 //! ```hcl
 //! variable "env" { default = "live" }  # It was "prod".
@@ -7,8 +8,9 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "${var.env}-logs" }
 //! ```
 //!
-//! A pipeline may pass `-var`, so a default alone proves nothing. Here the state fits the old
-//! default. So the stack uses its default, and the edit replaces the bucket.
+//! A pipeline may override any default with `-var`, so a default alone proves nothing. Here,
+//! however, the state matches the old default. That confirms that the stack uses its default, and
+//! so the edit replaces the bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,15 +28,17 @@ use super::searches::list_retagged;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
 
-/// Finds the defaults that the older version of each edited stack may trust. If the user has
-/// applied the change before its merge, the state agrees with today's version, and the older one is
-/// like an edit of that.
+/// Finds the defaults that can be trusted in the base version of each edited stack.
+///
+/// If the change was applied before being merged, the state matches the current configuration
+/// rather than the base revision. The current version then confirms the defaults, and the base
+/// version is treated as an edit of it.
 pub(super) fn confirm_older_defaults(
     revision: &Revision,
     current: &Snapshot,
 ) -> BTreeMap<StackId, Assumptions> {
     let confirmed = revision.edited.par_iter().filter_map(|(id, old)| {
-        // The way back to the older revision is the edit.
+        // Swap the versions, so that going back to the base revision is the edit.
         let stacks = Versions::<&LazyStack> {
             old: current.stacks.lazy(*id),
             new: old,
@@ -53,14 +57,14 @@ pub(super) fn confirm_older_defaults(
     confirmed.collect()
 }
 
-/// Lists the variables whose defaults today's version of a stack may trust.
+/// Lists the variables whose defaults can be trusted in the current version of a stack.
 pub(super) fn find_confirmed_defaults(
     older: &OlderSnapshot,
     versions: Versions<&LazyStack>,
 ) -> BTreeSet<Box<str>> {
     let old = versions.old;
     let mut names = confirm(&older.current, versions, becomes_uncertain);
-    // Today's version has confirmed these.
+    // Include the defaults that `confirm_older_defaults` confirmed against the current version.
     names.extend(
         older
             .confirmed
@@ -71,7 +75,8 @@ pub(super) fn find_confirmed_defaults(
     names
 }
 
-/// Gets a row before and after the edit, and says whether it needs the values of its variables.
+/// Given a resource instance before and after an edit, decides whether predicting its change
+/// requires the values of the variables it depends on.
 type RowFilter = fn(before: &ResolvedRow, after: &ResolvedRow) -> bool;
 
 fn becomes_uncertain(before: &ResolvedRow, after: &ResolvedRow) -> bool {
@@ -88,12 +93,12 @@ fn gets_unknown_id(before: &ResolvedRow, after: &ResolvedRow) -> bool {
         && before.planned_claim().is_some()
 }
 
-/// The differences between two versions of a stack that no row of their plans shows.
+/// Differences between two versions of a stack that don't show up as planned resource changes.
 #[derive(Default)]
 struct UnplannedEdits {
-    /// The objects that lose a name, or enter or leave a search.
+    /// The objects that are renamed, or that start or stop matching a data source lookup.
     objects: BTreeSet<Address>,
-    /// The outputs that get another shape.
+    /// The outputs whose shape changes.
     outputs: Vec<ArcStr>,
 }
 
@@ -124,7 +129,8 @@ impl UnplannedEdits {
     }
 }
 
-/// Lists the variables that the edit from `old` to `new` concerns, and whose defaults are in use.
+/// Lists the variables that matter to the edit from `old` to `new`, and whose defaults are
+/// confirmed to be in use. `is_open` selects the resource instances whose variables matter.
 fn confirm(
     snapshot: &Snapshot,
     stacks: Versions<&LazyStack>,
@@ -137,7 +143,8 @@ fn confirm(
     }
     let mut names = find_edited_values(old, new);
     let edits = UnplannedEdits::find(snapshot, stacks);
-    // Most edits change no removal and no doubt, and need no plan here.
+    // Most edits don't affect which resources are removed or uncertain, so we can skip loading
+    // their plans.
     if names.is_empty() && edits.is_empty() && old.has_same_changes(new) {
         return names;
     }
@@ -151,7 +158,8 @@ fn confirm(
     names
 }
 
-/// The variables that keep an edited block from being compared. Both stacks have the same state.
+/// Lists the variables whose unconfirmed values prevent an edit from being compared with the state.
+/// `old` and `new` must have the same state.
 fn find_uncertain_variables(
     old: &Stack,
     new: &Stack,
@@ -165,13 +173,15 @@ fn find_uncertain_variables(
         is_open(before, after) || edits.objects.contains(&after.address)
     });
     let mut names = deciding_variables(new, &uncertain, &edits.outputs);
-    // The edited block may tell values apart that gave the same state before.
+    // The state has to pin down the value. Two values that produced the same state before the edit
+    // may produce different results after it.
     names.retain(|name| is_new_in_unit(old, name) || is_value_shown(old, name));
     names
 }
 
-/// Whether the module of a Terragrunt unit has lacked a variable before the edit. A unit has its
-/// values in `inputs`, so no pipeline sets a variable that its module has just got.
+/// Whether `old` is a Terragrunt unit whose module didn't declare the variable yet. Units receive
+/// their values through `inputs`, so we don't expect a pipeline to override a variable that was
+/// just added.
 fn is_new_in_unit(old: &Stack, name: &str) -> bool {
     old.unit.is_some()
         && old.has_all_files()
@@ -181,7 +191,8 @@ fn is_new_in_unit(old: &Stack, name: &str) -> bool {
             .is_some_and(|root| !root.variables.contains(name))
 }
 
-/// The variables with another default, or with another value that a further file may override.
+/// Lists the variables whose default was edited, or whose edited value could still be overridden by
+/// another variable file.
 pub(super) fn find_edited_values(old: &StackInput, new: &StackInput) -> BTreeSet<Box<str>> {
     let read = |stack: &StackInput, name: &str| {
         let variables = &stack.input_variables;

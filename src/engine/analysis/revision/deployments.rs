@@ -1,11 +1,12 @@
-//! Finds the reason why a stack may not fit the state of its predecessor.
+//! Checks whether a stack that looks like a moved copy of an older stack is really a different
+//! deployment, in which case reusing the old state could change or destroy objects.
 //!
 //! ```hcl
 //! # The change deletes eu/, and adds us/ with the same resources.
 //! provider "aws" { region = "us-east-1" }  # It was "eu-west-1".
 //! ```
 //!
-//! This looks like a renamed directory, but the old state has objects in another region.
+//! This looks like a renamed directory, but the objects in the old state are in a different region.
 
 use gantrycd_identity::CLOUDS;
 use gantrycd_plan::LazyStack;
@@ -16,6 +17,8 @@ use crate::model::DeploymentDifference;
 use crate::scopes::may_share_scope;
 
 impl DeploymentDifference {
+    /// Returns the first reason why the state of `old` may not suit `new`, or `None` if no
+    /// difference was found.
     pub(super) fn find(old: &LazyStack, new: &LazyStack) -> Option<Self> {
         let before = Deployment::new(old.force());
         let after = Deployment::new(new.force());

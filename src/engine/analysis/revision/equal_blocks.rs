@@ -1,4 +1,5 @@
-//! Pairs the blocks that a change deletes with the equal blocks that it adds to other stacks.
+//! Detects resources and module calls that were cut from one stack and pasted into another, by
+//! comparing the blocks that a change deletes with those it adds.
 //!
 //! ```hcl
 //! # app: the change deletes this block.
@@ -8,8 +9,9 @@
 //! resource "aws_kms_key" "orders" { description = "Encrypts the orders" }
 //! ```
 //!
-//! A state has few of the arguments of a key or a volume. So only the older text shows that a block
-//! with a new label is an old one.
+//! Unless the object is moved between the states too, `app` destroys the key and `keys` creates a
+//! new one. Cached state keeps few arguments of a key or a volume, so once the block is renamed,
+//! only its text in the base revision reveals the move.
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;
@@ -27,18 +29,19 @@ use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::PastedBlocks;
 
-/// A block that only one version of a stack has.
+/// A `resource` or `module` block that exists in only one version of a stack.
 struct ChangedBlock<'a> {
     stack: StackId,
     labels: BlockLabels,
     block: &'a MergedBlock,
-    /// Whether the call of its module is deleted or added too. That call then has its values.
+    /// Whether the block is in a module whose call was itself deleted or added. Its values then
+    /// come from that call, so matching text is weak evidence of a move.
     is_in_changed_call: bool,
     arguments: OnceCell<WrittenArguments>,
 }
 
 impl ChangedBlock<'_> {
-    /// The type of a `resource` block. A module call has none.
+    /// Returns the resource type, or `None` for a module call.
     fn resource_type(&self) -> Option<&str> {
         Some(self.block.base().resource()?.1)
     }
@@ -50,24 +53,31 @@ impl ChangedBlock<'_> {
     }
 }
 
-/// A property that two blocks of one type share.
+/// A property used to look up candidate pairs. A deleted and an added block of the same type are
+/// only compared if they share one.
 #[derive(PartialEq, Eq, Hash)]
 enum BlockKey<'a> {
     Arguments(u64),
     Labels(&'a BlockLabels),
-    /// The tag `Name`, or else the description, of an object with data.
+    /// The `Name` tag, or failing that the description, of an object whose contents would be lost
+    /// if it were recreated.
     Description(String),
-    /// A deleted block whose object has an unknown id, and a new one with an import.
+    /// Pairs a deleted block whose object has an unknown ID with an added block that is the target
+    /// of an `import` block.
     Import,
 }
 
 struct PasteSearch<'a> {
     current: &'a Snapshot,
     successors: &'a BTreeMap<StackId, Option<StackId>>,
-    /// The deleted blocks, by the stack that loses them.
+    /// The deleted blocks, grouped by the stack they were deleted from.
     deleted: BTreeMap<StackId, Vec<ChangedBlock<'a>>>,
 }
 
+/// Pairs the blocks deleted from the `changed` stacks with similar blocks added to other stacks.
+///
+/// If too many deleted blocks share a `BlockKey`, only those from similarly named stacks are
+/// compared, and the limit is recorded in `truncated`.
 pub(super) fn find_pasted_blocks(
     older: &Snapshot,
     current: &Snapshot,
@@ -91,7 +101,7 @@ pub(super) fn find_pasted_blocks(
     let deleted_blocks = search.index_deleted_blocks();
     let mut pasted = PastedBlocks::new();
     if deleted_blocks.is_empty() {
-        // Most changes delete no block, and need no list of their new ones.
+        // Most changes delete no blocks, so there is no need to list the added ones.
         return pasted;
     }
     let mut crowded = FxHashMap::default();
@@ -113,7 +123,8 @@ pub(super) fn find_pasted_blocks(
                     }
                     let neighbours = crowded.entry(origins.as_ptr()).or_insert_with(|| {
                         for old in origins {
-                            // A deleted stack has no place for a finding.
+                            // A deleted stack can't show a finding, so report it on the destination
+                            // stack.
                             let stack = current.stacks.get_lazy(old.stack).map_or(id, |it| it.id);
                             truncated.add_move(stack, Limit::MoveOrigins);
                         }
@@ -141,7 +152,7 @@ pub(super) fn find_pasted_blocks(
     pasted
 }
 
-/// The address of a resource or a module call that only the old version of a stack has.
+/// Returns the address of the first resource or module call that exists in `old` but not in `new`.
 pub(super) fn find_deleted_block(old: &StackInput, new: &StackInput) -> Option<String> {
     let blocks = list_own_blocks(old.id, old.tree.as_deref(), new.tree.as_deref());
     let block = blocks.first()?;
@@ -183,7 +194,7 @@ fn list_keys<'a>(block: &'a ChangedBlock, may_be_imported: bool) -> Vec<BlockKey
 type BlockIndex<'a> = FxHashMap<BlockKey<'a>, Vec<&'a ChangedBlock<'a>>>;
 
 impl PasteSearch<'_> {
-    /// Groups the deleted blocks by their resource type, and then by each of their keys.
+    /// Indexes the deleted blocks by resource type, and then by each of their `BlockKey`s.
     fn index_deleted_blocks(&self) -> FxHashMap<Option<&str>, BlockIndex<'_>> {
         let mut by_type = FxHashMap::<_, BlockIndex>::default();
         for block in self.deleted.values().flatten() {
@@ -196,7 +207,8 @@ impl PasteSearch<'_> {
         by_type
     }
 
-    /// Whether a deleted block has data, and only its missing state has the id.
+    /// Whether a deleted block manages an irreplaceable object whose ID can't be predicted, in a
+    /// stack whose state isn't fully known.
     fn has_unknown_id(&self, old: &ChangedBlock) -> bool {
         let current = self.current;
         let known = old.resource_type().map(ResourceType::find);
@@ -215,15 +227,16 @@ impl PasteSearch<'_> {
             .is_some_and(|(tree, address)| !tree.refactorings_of("import", &address).is_empty())
     }
 
-    /// Rates a deleted and a new block that share a key. Returns `None` if they are no pair.
+    /// Rates the similarity of a deleted and an added block that share `key`. Returns `None` if
+    /// they can't be a move.
     fn compare(
         &self,
         old: &ChangedBlock,
         new: &ChangedBlock,
         key: &BlockKey,
     ) -> Option<BlockSimilarity> {
-        // A new and a deleted unit can have one module. Its blocks are then in the same file as
-        // before.
+        // A deleted and an added Terragrunt unit may use the same module. Its blocks are then still
+        // in the same file, so nothing was pasted.
         if old.stack == new.stack || old.block.base().file.path == new.block.base().file.path {
             return None;
         }
@@ -234,7 +247,8 @@ impl PasteSearch<'_> {
             BlockKey::Labels(_) if old.block.has_other_description(new.block) => {
                 BlockSimilarity::OtherDescription
             }
-            // A stack that absorbs a deleted one replaces its variables by their values.
+            // When a deleted stack's blocks are merged into another stack, their variables are
+            // usually replaced with values, so only the labels still match.
             BlockKey::Labels(_)
                 if self.successors.get(&old.stack) == Some(&None) && !is_in_call =>
             {
@@ -245,7 +259,9 @@ impl PasteSearch<'_> {
             BlockKey::Arguments(_) => match old.arguments().detail {
                 _ if old.labels == new.labels => BlockSimilarity::Same,
                 WrittenDetail::Text => BlockSimilarity::Same,
-                // Many passwords have one length. If this one moves, then so does its user.
+                // Equal settings, such as a password's length, can be a coincidence. If a block
+                // that refers to this one was deleted too, a real move would include that block, so
+                // this pair isn't enough evidence on its own.
                 WrittenDetail::Settings if !self.has_deleted_user(old) => BlockSimilarity::Likely,
                 WrittenDetail::Settings | WrittenDetail::None => BlockSimilarity::Common,
             },
@@ -263,11 +279,12 @@ impl PasteSearch<'_> {
     }
 }
 
-/// Keeps the likest partners of each block. Among those, one with the same labels wins.
+/// Keeps only the most similar matches for each block, preferring one with the same labels. Pairs
+/// that are still tied are marked as ambiguous.
 fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
     let rank = |pair: &PastedBlock| (pair.similarity, pair.old == pair.new);
     pairs.sort_by_key(|pair| Reverse(rank(pair)));
-    // Two blocks can share several keys.
+    // Two blocks that share several `BlockKey`s were paired more than once.
     let mut seen = FxHashSet::default();
     pairs.retain(|pair| seen.insert((pair.old.clone(), pair.new.clone())));
     let mut best = [FxHashMap::default(), FxHashMap::default()];
@@ -290,8 +307,8 @@ fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
     }
 }
 
-/// The `resource` and `module` blocks of one version of a stack that the other one lacks. A new or
-/// deleted call of a downloaded module stands for all its blocks.
+/// Lists the `resource` and `module` blocks that exist in `own` but not in `other`. An added or
+/// deleted call to a downloaded module is listed without the blocks inside it.
 fn list_own_blocks<'a>(
     stack: StackId,
     own: Option<&'a ModuleTree>,

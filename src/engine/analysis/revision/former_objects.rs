@@ -1,7 +1,10 @@
-//! Finds the users of an object that only the older revision has, if no plan shows its loss.
+//! Finds the consumers that an edit breaks even though the plans don't reveal it, by looking at the
+//! objects and outputs that the edited stack had in the base revision.
 //!
-//! That happens if the module or the instances of the owner are unknown, or if only the state of a
-//! consumer contains the generated ID. `applied_edits` adds the edits that are already deployed.
+//! For example, a deleted resource may be in a module that isn't installed, its instances may be
+//! unknown, or its generated ID may only appear in a consumer's state. The edit may also have been
+//! applied already, which `applied_edits` handles. This module runs all of these searches and
+//! collects their results as [`FormerObject`]s.
 
 mod new_labels;
 mod possible_duplicates;
@@ -27,14 +30,17 @@ use super::unwritten_readers::add_unwritten_readers;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
+/// An object or output in stack `owner` whose removal or change since the base revision affects
+/// other stacks.
 pub struct FormerObject {
     pub owner: StackId,
     pub address: FormerAddress,
     pub change_kind: ObjectChange,
-    /// The harmed users, at least one. Each is a whole stack, because assumptions give its rows
-    /// other numbers.
+    /// The affected consumers, of which there is at least one. They are identified by stack rather
+    /// than by `RowId`, because assumed state renumbers a stack's resource instances.
     pub consumers: Vec<AffectedConsumer>,
-    /// The texts whose edit may have removed an object that is gone.
+    /// For `ObjectChange::Gone`, the source locations whose edit may have removed the object.
+    /// Otherwise empty.
     pub causes: Vec<Location>,
 }
 
@@ -62,22 +68,24 @@ impl fmt::Display for FormerAddress {
     }
 }
 
+/// What the edit does to a [`FormerObject`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ObjectChange {
-    /// The next apply takes it away.
+    /// The owner's next apply removes the object or output.
     Leaving,
-    /// The state of the owner no longer has it.
+    /// The edit has been applied, and the object is no longer in the owner's state.
     Gone,
-    /// It is the second result of a search.
+    /// The object has become a second match for a lookup that requires exactly one.
     SecondMatch,
-    /// With its new value, the victims lose their objects.
+    /// An already applied new value makes the consumers lose their own objects.
     NewValue,
-    /// The next apply destroys this row, and creates its object under another address.
+    /// The next apply destroys this resource instance and recreates its object at a different
+    /// address.
     Relabelled(RowRef),
 }
 
-/// Runs all searches for former objects on each edited stack. `reviewed` is today's snapshot with
-/// all assumptions.
+/// Runs every search for former objects on each edited stack. `reviewed` is the current snapshot,
+/// planned with all assumptions about the base revision.
 pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) -> Vec<FormerObject> {
     let mut found = Vec::new();
     let ownerless = LazyCell::new(|| list_ownerless_readers(&reviewed.claims));
@@ -122,7 +130,8 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
     found
 }
 
-/// Finds the removed objects whose data source gets a new name that no stack declares.
+/// Finds the removed objects whose data source in stack `reader` was edited to look up a name that
+/// no stack declares. This suggests that the two edits don't match.
 fn find_misnamed_objects(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
@@ -151,9 +160,9 @@ fn find_misnamed_objects(
 }
 
 impl<'a> StackEdit<'a> {
-    /// Adds the users of an ended name whose block is not planned, as in a module that is not
-    /// installed. An assumed state has no row for such a block, so each link to it is only
-    /// possible.
+    /// Adds the consumers of a removed name whose block can't be planned, for example because its
+    /// module isn't installed. The assumed state has no entry for such a block, so these consumers
+    /// are marked as uncertain.
     fn add_unplanned_users(&self, found: &mut ConsumersByAddress) {
         let rows = &applied_configuration(self.old, &self.current.registry).rows;
         for (address, names) in self.list_ended_names() {
@@ -188,8 +197,8 @@ impl<'a> StackEdit<'a> {
     }
 }
 
-/// The objects of the older revision whose users are harmed, although no plan shows it. The
-/// list is empty without a revision.
+/// Returns the base revision's objects whose consumers are affected in a way that the plans don't
+/// reveal. The list is empty unless the snapshot is being compared with a base revision.
 pub fn former_objects(snapshot: &Snapshot) -> &[FormerObject] {
     snapshot
         .query_cache

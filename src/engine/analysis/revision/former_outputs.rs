@@ -1,4 +1,4 @@
-//! Finds the readers of a deleted output whose plan is not known to fail.
+//! Finds the consumers of a deleted output whose plans aren't known to fail.
 //!
 //! ```hcl
 //! # keys: the change deletes this output.
@@ -10,8 +10,9 @@
 //! }
 //! ```
 //!
-//! The plan of `app` succeeds, but the queue silently loses its key. A reader also counts if it may
-//! read the owner's state: the `key` is the same, but the `bucket` is unknown.
+//! The plan of `app` succeeds, but the queue silently loses its key. We also include consumers that
+//! only possibly read the edited stack's state, for example when the backend's `key` matches but
+//! its `bucket` is unknown.
 
 use std::collections::BTreeSet;
 
@@ -44,7 +45,7 @@ pub(super) fn find_former_outputs(
     if deleted.is_empty() {
         return found;
     }
-    // A reader whose plan fails has a finding already.
+    // Skip consumers whose plans fail, since they already have a finding.
     let keys = facts.state.addresses().cloned().map(SharedKey::State);
     let conflicts = keys.flat_map(|key| find_conflicts(reviewed, &key));
     let failing = conflicts.filter(|it| it.output_name().is_some());
@@ -89,7 +90,9 @@ fn with_fallback(
     )
 }
 
-/// The readers of a state with the key of the owner, if another part of either address is unknown.
+/// Lists the consumers that read a `deleted` output from a state that may belong to `owner`: the
+/// key matches, but another part of either state address is unknown. A state that could also belong
+/// to another stack is skipped.
 fn list_possible_readers<'a>(
     snapshot: &'a Snapshot,
     owner: StackId,
@@ -122,8 +125,8 @@ fn list_possible_readers<'a>(
     readers
 }
 
-/// Whether a stack reads a state, and has one of the names in its text. This test spares most
-/// stacks an evaluation.
+/// Whether a stack reads another stack's state and contains one of `names` in its source text. This
+/// cheap test avoids evaluating most stacks.
 pub(super) fn may_name_output(stack: &LazyStack, names: &BTreeSet<&str>) -> bool {
     let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
     let mut texts = modules

@@ -1,4 +1,4 @@
-//! Finds the remote modules that only another revision lacks.
+//! Finds the stacks whose base revision uses a remote module that hasn't been downloaded.
 //!
 //! ```hcl
 //! module "vpc" {
@@ -7,8 +7,9 @@
 //! }
 //! ```
 //!
-//! Without the old version, it is unknown which resources the upgrade removes. Today's coverage
-//! does not count such a module.
+//! Without the old version of the module, we can't tell which resources the upgrade removes. The
+//! usual list of what wasn't checked only covers the current configuration, so these stacks are
+//! reported separately.
 
 use gantrycd_inputs::project::StackId;
 
@@ -16,7 +17,8 @@ use super::OlderSnapshot;
 use crate::snapshot::missing_modules::list_missing_modules;
 
 impl OlderSnapshot {
-    /// The older stacks with a module that is not downloaded, and that today's stack does not lack.
+    /// Lists the base revision's stacks that are missing a module, unless the current version of
+    /// the stack is missing the same one.
     pub fn stacks_with_missing_modules(&self) -> impl Iterator<Item = StackId> {
         self.diff.stacks.iter().copied().filter(|id| {
             let successor = self.revision.successor(*id);

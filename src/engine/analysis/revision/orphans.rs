@@ -1,4 +1,5 @@
-//! Finds the blocks that need an object whose stack was deleted.
+//! Finds the blocks that still depend on an object whose entire stack was deleted since the base
+//! revision.
 //!
 //! ```hcl
 //! # registry: the change deletes the whole directory.
@@ -8,8 +9,9 @@
 //! data "aws_ecr_repository" "web" { name = "web" }
 //! ```
 //!
-//! No plan shows a loss, because a deleted stack has no next apply. But `app` needs a repository
-//! that no stack manages, and fails as soon as that is destroyed.
+//! A deleted stack has no next apply, so no plan shows the object being removed. However, `app`
+//! depends on a repository that no stack manages anymore, and will fail as soon as someone destroys
+//! it.
 
 use std::collections::BTreeMap;
 
@@ -27,18 +29,19 @@ use crate::model::OrphanedUse;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
 
-/// An object that a stack of the older revision manages.
+/// An object that a stack managed in the base revision.
 pub(super) struct OlderObject<'a> {
-    /// The older id of the stack.
+    /// The managing stack's ID in the base revision.
     pub owner: StackId,
-    /// `None` if its ID is unknown.
+    /// The resource instance that managed the object, or `None` if the object's ID is unknown.
     pub row: Option<RowId>,
     pub address: &'a Address,
     pub key: ObjectKey,
 }
 
 impl<'a> OlderObject<'a> {
-    /// The objects with a known ID that a stack has after its apply.
+    /// Lists the objects that `stack` manages once it is applied, leaving out those with an unknown
+    /// ID.
     fn list(stack: &'a Stack) -> impl Iterator<Item = Self> {
         let rows = stack.rows.unpack_all().iter_enumerated();
         rows.filter_map(|(id, row)| {
@@ -51,7 +54,7 @@ impl<'a> OlderObject<'a> {
         })
     }
 
-    /// Lists the users of the object in today's workspace.
+    /// Lists everything in the current workspace that depends on the object.
     pub(super) fn find_users<'s>(
         &self,
         older: &'s Snapshot,
@@ -73,7 +76,8 @@ impl<'a> OlderObject<'a> {
     }
 }
 
-/// Lists the blocks that need an object of a deleted stack, sorted by user and address.
+/// Lists the blocks that depend on an object from a deleted stack, sorted by consumer stack and
+/// address.
 pub(super) fn find_orphaned_uses(
     revision: &Revision,
     older: &Snapshot,
@@ -86,7 +90,8 @@ pub(super) fn find_orphaned_uses(
     {
         let is_declared_elsewhere = revision.has_new_block(&object);
         for used in find_uses(current, &object, object.find_users(older, current)) {
-            // A reader asks for a name, whereas the move of the block decides about the id.
+            // If the resource has moved to another stack, the move determines whether its ID stays
+            // valid. A data source looks the object up by name, so it is listed either way.
             if used.is_read || !is_declared_elsewhere {
                 found
                     .entry((used.user, used.address.clone(), used.owner))
@@ -97,7 +102,8 @@ pub(super) fn find_orphaned_uses(
     found.into_values().collect()
 }
 
-/// The deleted stacks that lack a state, and whose configuration does not show all their objects.
+/// Lists the deleted stacks that have no state and whose configuration doesn't reveal all of their
+/// object IDs, so that some of their consumers can't be found.
 pub(super) fn find_stacks_without_ids(revision: &Revision, older: &Snapshot) -> Vec<StackId> {
     let mut deleted: Vec<_> = revision.deleted_stacks().collect();
     deleted.retain(|id| {
@@ -112,7 +118,8 @@ pub(super) fn find_stacks_without_ids(revision: &Revision, older: &Snapshot) -> 
 }
 
 impl Revision {
-    /// Whether another stack has got the block of a deleted stack's object.
+    /// Whether the resource that managed a deleted stack's object lives on in another stack,
+    /// because the block was pasted there or the whole stack was relocated.
     fn has_new_block(&self, object: &OlderObject) -> bool {
         let pasted = self
             .pasted
@@ -124,8 +131,8 @@ impl Revision {
     }
 }
 
-/// Lists the blocks that still need an older object, the readers first. The list is empty if
-/// another stack manages the object.
+/// Lists the blocks among `users` that still depend on an object from the base revision, starting
+/// with data sources. Returns an empty list if a current stack manages the object.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(super) fn find_uses(
     current: &Snapshot,
@@ -154,7 +161,7 @@ pub(super) fn find_uses(
                 }
                 _ => {}
             },
-            // Another object may match too, so it is unknown whether the plan fails.
+            // The lookup may match another object too, so we can't tell whether its plan fails.
             User::Search(row) => {
                 if let Some(search) = find_search(current.stack(row), row.row) {
                     found.extend(to_use(row, false, search.uncertainty));
@@ -176,7 +183,7 @@ pub(super) fn find_uses(
         found.extend(harmed.filter_map(|consumer| OrphanedUse::for_id(current, object, consumer)));
     }
     found.append(&mut contents);
-    // The change may delete the user too, and leave only its stored state.
+    // The change may have deleted the consumer too, leaving only its cached state.
     found.retain(|used| current.stacks.lazy(used.user).tree.is_some());
     found
 }
@@ -234,7 +241,8 @@ impl OrphanedUse {
     ) -> Option<Self> {
         let address = match consumer.party.row() {
             Some(row) => current.planned_address(row).to_string(),
-            // A reader by rule has this address too, and is listed once.
+            // Strip the argument name, so that a data source that was also found by its identity
+            // has the same address and is only listed once.
             None if consumer.is_read => consumer.part?.rsplit_once('.')?.0.to_owned(),
             None => consumer.part?.to_string(),
         };

@@ -1,13 +1,14 @@
-//! Finds the blocks that a change cuts from one stack and pastes into another.
+//! Finds the resources that a change adds to each stack, so that a block which was cut from one
+//! stack and pasted into another can be recognized as a move.
 //!
 //! ```hcl
 //! # The change cuts this block from app, and pastes it into storage, which has no stored state.
 //! resource "aws_s3_bucket" "uploads" { bucket = "uploads" }
 //! ```
 //!
-//! Without a state, all resources of `storage` look new. Only the older revision shows that the
-//! change adds this one. The revisions are compared by signs: hashes of the id, the name or the
-//! address of a resource.
+//! Without state, every resource in `storage` looks new, and only the base revision shows which
+//! ones the change really adds. The two revisions are compared by `MoveFingerprint`, a hash of a
+//! resource's ID, name or address.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +19,8 @@ use gantrycd_plan::moves::MoveFingerprint;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::AddedFingerprints;
 
+/// Maps the fingerprints of incoming resources to the `changed` stacks that have them now but
+/// didn't in the base revision. Fingerprints that only identify a resource type are ignored.
 pub(super) fn find_added_fingerprints(
     older: &Snapshot,
     current: &Snapshot,

@@ -1,4 +1,6 @@
-//! Finds the stacks that would use a changed object if they were in its owner's account.
+//! Finds the stacks that would depend on a changed object if they were in the same scope (account,
+//! project or subscription) as its owner. Many configurations never name their account, so these
+//! breaking changes would otherwise go unnoticed.
 //!
 //! ```hcl
 //! # vault: the change renames this secret. Neither provider block names an account.
@@ -8,8 +10,9 @@
 //! data "aws_secretsmanager_secret" "key" { name = "shop/key" }
 //! ```
 //!
-//! [`ScopeGroups`] decides which of these stacks are assumed to share a scope. Only they are planned
-//! again, so the cost depends on the change rather than on the size of the workspace.
+//! [`ScopeGroups`] decides which of these stacks are assumed to share a scope. Only those are
+//! planned again, so the cost depends on the size of the change rather than the size of the
+//! workspace.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +36,7 @@ use crate::harm::uses::configured_uses;
 use crate::scopes::{ProviderUse, ScopeGroups};
 use crate::snapshot::Snapshot;
 
+/// Returns the scopes to assume for the owners of changed objects and for their possible consumers.
 pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
     if older.revision.deleted.is_empty()
         && older
@@ -64,7 +68,7 @@ pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
         groups: ScopeGroups::default(),
     };
     let ownerless = LazyCell::new(|| list_ownerless_readers(&older.current.claims));
-    // An edit of a shared module changes the same name in many stacks.
+    // Editing a shared module changes the same name in many stacks, so process each name once.
     let mut seen = BTreeSet::new();
     for name in changes.iter().flat_map(|it| &it.names) {
         if seen.insert(name.owner.name) {
@@ -86,7 +90,7 @@ fn group_by_scope(snapshot: &Snapshot) -> BTreeMap<&str, BTreeSet<StackId>> {
     groups
 }
 
-/// The ways in which other stacks can refer to the changed objects of one stack.
+/// The names and tags through which other stacks may refer to one stack's changed objects.
 struct ChangedBlocks<'a> {
     names: Vec<ChangedName<'a>>,
     searchable: Vec<&'a WrittenObject>,
@@ -95,7 +99,7 @@ struct ChangedBlocks<'a> {
 struct ChangedName<'a> {
     provider: &'static str,
     owner: NameOwner<'a>,
-    /// The object's ID with a placeholder, if its scope is all that is unknown.
+    /// The object's ID with a placeholder for the scope, if that is the only unknown part.
     unscoped_id: Option<&'a str>,
 }
 
@@ -105,7 +109,8 @@ impl<'a> ChangedBlocks<'a> {
         let lost = list_lost(older, stacks);
         let mut names = Vec::new();
         if !lost.is_empty() || !ChangedValues::find(old, new).is_empty() {
-            // A parameter may pass on a lost ID or a new value.
+            // Include parameters, since they may pass a removed ID or a new value on to other
+            // stacks.
             names = list_names(older, old, |address| {
                 lost.contains(address)
                     || !ResourceType::find(&address.resource_type)
@@ -125,7 +130,8 @@ impl<'a> ChangedBlocks<'a> {
     }
 }
 
-/// Lists the resources whose object or name the edit removes, even if it is already applied.
+/// Lists the resources whose object or name the edit removes, even if the edit has already been
+/// applied.
 fn list_lost(older: &OlderSnapshot, stacks: Versions<&LazyStack>) -> BTreeSet<Address> {
     let Versions { old, new } = stacks;
     let names = |it: &LazyStack| -> BTreeSet<_> {
@@ -184,8 +190,8 @@ fn list_names<'a>(
     names
 }
 
-/// The cloud provider of a type. A cluster or server is never assumed, since most stacks have their
-/// own.
+/// Returns the cloud provider that a resource type belongs to. Returns `None` for a provider whose
+/// scope is a cluster or server. Most stacks have their own, so we don't assume that one is shared.
 fn find_cloud(resource_type: &str) -> Option<&'static str> {
     let name = ProviderRules::for_type(resource_type).scope_name();
     CLOUDS
@@ -200,14 +206,15 @@ struct ConsumerSearch<'a> {
     groups: ScopeGroups,
 }
 
-/// A block that declares or uses an object.
+/// The provider configuration, account and region of a block that declares or uses an object.
 struct Site {
     provider: ProviderUse,
     place: Place,
 }
 
 impl<'a> ConsumerSearch<'a> {
-    /// Lists the blocks that refer to a changed object if they share its scope.
+    /// Lists the blocks that would refer to a changed object if they turned out to share its
+    /// account and region.
     fn list_mentions(
         &self,
         name: &ChangedName,
@@ -217,7 +224,8 @@ impl<'a> ConsumerSearch<'a> {
         let configured = configured_uses(current);
         let mut mentions = list_blocks_mentioning(&current.claims, name.owner, configured);
         mentions.extend(select_readers_of_name(ownerless, &name.owner.name));
-        // States keep only the hash of an ARN, so each consumer's own account has to be tried.
+        // Cached state only keeps the hash of an ARN, so we have to complete the ID with each
+        // consumer's own account and look for that.
         if let Some(id) = name.unscoped_id {
             for (scope, stacks) in &self.stacks_by_scope {
                 let blocks = list_blocks_with_id(
@@ -316,6 +324,8 @@ impl<'a> ConsumerSearch<'a> {
         }
     }
 
+    /// Proposes that `consumer` shares a scope with the `owners` it might reach, unless it is
+    /// already known to share an account and region with one of them.
     fn pair(&mut self, provider: &'static str, consumer: &Site, owners: &[Site]) {
         if owners
             .iter()
@@ -352,8 +362,9 @@ impl<'a> ConsumerSearch<'a> {
     }
 }
 
-/// Whether two places may or may not be the same. Different labels can still mean one account, if
-/// they come from different repositories.
+/// Whether it is unknown if two places (an account and a region) are the same. Different scope
+/// labels don't settle the question, because two repositories may use different labels for one
+/// account.
 fn is_undecided(mut own: Place, other: Place) -> bool {
     if own.scope != other.scope {
         own.scope.take_if(|it| matches!(it, PlaceScope::Label(_)));

@@ -1,4 +1,5 @@
-//! Finds the stacks that have the configuration of an older stack, but another state address.
+//! Finds *relocated* stacks, which have the configuration of a stack from the base revision but a
+//! different state address.
 //!
 //! ```hcl
 //! terraform {
@@ -9,8 +10,8 @@
 //! }
 //! ```
 //!
-//! Such a stack is an heir of the older one. Unless the user migrates the state, the heir starts
-//! with an empty one, and creates all objects again.
+//! Unless the user migrates the state, the relocated stack starts with an empty one and tries to
+//! create all of its objects again.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -26,13 +27,14 @@ use crate::model::{AbandonedState, DeploymentDifference};
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
 
-/// A stack that the older revision lacks.
+/// A stack that doesn't exist in the base revision, with the IDs of the objects it manages.
 struct AddedStack<'a> {
     stack: &'a StackInput,
     ids: HashSet<&'a str>,
 }
 
-/// Lists the states that the change leaves behind, each with its heirs.
+/// Lists the states that the change leaves behind, each with the relocated stacks that took over
+/// its configuration.
 pub(super) fn find_unmigrated_states(
     revision: &Revision,
     older: &Snapshot,
@@ -70,7 +72,7 @@ pub(super) fn find_unmigrated_states(
                 uses_address_without_backend_config(relocated_stack, address)
                     || resource_count.is_none() && has_applied_workspace(current, relocated_stack)
             });
-        // After an exchange of two keys, each state has a writer, but the wrong one.
+        // If two stacks swap their state keys, each state is still in use, but by the wrong stack.
         let is_swapped = relocated_stacks == [former]
             && current
                 .claims
@@ -99,8 +101,8 @@ pub(super) fn find_unmigrated_states(
     states
 }
 
-/// Drops the states of deleted stacks that one heir absorbs. One stack cannot take several
-/// states. It must import the objects of the stacks that it absorbs.
+/// Removes the state of each deleted stack that is merged into a stack together with others. A
+/// stack can't take over several states, so it has to import their objects instead of migrating.
 fn drop_absorbed_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
     let relocated_stacks: Vec<_> = states
         .iter()
@@ -120,8 +122,8 @@ fn drop_absorbed_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
     });
 }
 
-/// Finds the states of Terraform workspaces that an edit of the backend leaves behind. A new
-/// `workspace_key_prefix` moves the states of all workspaces but `default`.
+/// Detects a backend edit that leaves the state of non-default Terraform workspaces behind.
+/// Changing `workspace_key_prefix` changes the state address of every workspace except `default`.
 fn find_abandoned_workspaces(
     current: &Snapshot,
     old: &LazyStack,
@@ -162,6 +164,9 @@ fn find_added_stacks<'a>(
     added.collect()
 }
 
+/// Lists the stacks that take over the configuration of `old`. These are its current version
+/// (`successor`), and any added stack that manages one of its objects or replaces it in the same
+/// directory.
 fn find_relocated_stacks(
     older: &Snapshot,
     current: &Snapshot,
@@ -190,8 +195,8 @@ fn find_relocated_stacks(
     relocated_stacks
 }
 
-/// Whether a similar stack has other objects than the old one. A change can delete one caller of a
-/// module and add another. Only their inputs differ.
+/// Whether `new` resembles `old` but manages different objects. This happens when a change deletes
+/// one caller of a module and adds another that only differs in its inputs.
 fn is_other_deployment(old: &LazyStack, new: &LazyStack, share_name: Option<bool>) -> bool {
     match (DeploymentDifference::find(old, new), share_name) {
         (Some(DeploymentDifference::Place), _) | (_, Some(false)) => true,
@@ -202,8 +207,8 @@ fn is_other_deployment(old: &LazyStack, new: &LazyStack, share_name: Option<bool
     }
 }
 
-/// Whether two stacks have an object with the same name. It compares only the names, because a
-/// predicted id may lack its account. Returns `None` if a stack has no id.
+/// Whether any object in `old` has the same name as one in `new`. Only the last segment of each ID
+/// is compared, because a predicted ID may lack its account. Returns `None` if either set is empty.
 fn share_name(old: &HashSet<&str>, new: &HashSet<&str>) -> Option<bool> {
     if old.is_empty() || new.is_empty() {
         return None;
@@ -215,8 +220,8 @@ fn share_name(old: &HashSet<&str>, new: &HashSet<&str>) -> Option<bool> {
     )
 }
 
-/// Whether a stack may have resources in a remote state. A directory without a backend and a state
-/// is usually an example.
+/// Whether a stack may have resources in a remote state. Local state is excluded, because a
+/// directory with neither a backend nor a state file is usually an example.
 fn may_have_remote_resources(stack: &StackInput, address: &StateAddress) -> bool {
     let declares_resources = stack.module().is_some_and(|module| {
         let mut resources = module
@@ -231,8 +236,9 @@ fn may_have_remote_resources(stack: &StackInput, address: &StateAddress) -> bool
         && (declares_resources || !stack.has_all_files())
 }
 
-/// Whether the stack of a backend file has this state address without `-backend-config`. A backend
-/// file can add an environment, while the first one is still applied without a file.
+/// Whether a stack that is defined by a backend file would use `address` if it were initialized
+/// without `-backend-config`. A new backend file may add a second environment, while the first is
+/// still applied without one.
 fn uses_address_without_backend_config(stack: &StackInput, address: &StateAddress) -> bool {
     let Some(block) = stack.module().and_then(|module| module.backend()) else {
         return false;
@@ -241,8 +247,8 @@ fn uses_address_without_backend_config(stack: &StackInput, address: &StateAddres
     stack.origin.is_backend_file() && !stack.has_siblings() && own.as_ref() == Some(address)
 }
 
-/// Whether another Terraform workspace of the same directory has resources. If the states of the
-/// other Terraform workspaces were moved, `default` is probably unused.
+/// Whether another Terraform workspace in the same directory has resources in its state. If the
+/// other workspaces have been migrated, the one left behind is probably an unused `default`.
 fn has_applied_workspace(snapshot: &Snapshot, stack: &StackInput) -> bool {
     stack.has_siblings()
         && snapshot.stacks.iter_lazy().any(|other| {

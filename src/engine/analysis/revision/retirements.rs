@@ -1,4 +1,5 @@
-//! Finds the edited stacks that have used an object which another stack now destroys.
+//! Finds *retirements*, where a single change destroys an object in one stack and stops using it in
+//! another. They determine a safe apply order.
 //!
 //! ```hcl
 //! # events: the change deletes this block.
@@ -10,8 +11,8 @@
 //!
 //! The deployed alarm needs the topic until `app` is applied, so `app` should be applied first.
 //!
-//! A state lacks many uses, such as an id in a script. After the edit, only the older revision has
-//! them.
+//! Many dependencies, such as an ID inside a script, don't appear in the cached state. Once the
+//! edit removes them from the configuration, they can only be found in the base revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +26,8 @@ use crate::model::Retirements;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
 
-/// Lists the pairs of an owner that destroys an object, and a user that gives it up. The user
-/// should be applied first, also in doubt.
+/// Lists `(owner, consumer)` pairs in which the owner destroys an object that the consumer stops
+/// using. The consumer should be applied first, even if the dependency is uncertain.
 pub fn list_retirements(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, StackId)> {
     snapshot
         .revision
@@ -35,8 +36,8 @@ pub fn list_retirements(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, S
         .copied()
 }
 
-/// Finds the older links between edited stacks whose object the change destroys. `assumed` is the
-/// current workspace, under the assumption that the older one was applied.
+/// Finds the base revision's dependencies between edited stacks on objects that the change
+/// destroys. `assumed` is the current workspace, planned as if the base revision had been applied.
 pub(super) fn find_retirements(
     revision: &Revision,
     older: &Snapshot,
@@ -44,7 +45,8 @@ pub(super) fn find_retirements(
     assumed: &Snapshot,
 ) -> Retirements {
     let mut found = Retirements::default();
-    // The rows of both revisions must be the same ones.
+    // Require the same stack ID and state in both revisions, so that a `RowRef` means the same
+    // resource instance in each.
     let edited = revision
         .edited
         .iter()
@@ -65,7 +67,9 @@ pub(super) fn find_retirements(
     let is_recorded =
         |row: &RowRef| row.row.index() < current.stacks.lazy(row.stack).record_count();
     let is_destroyed = |owner: RowOrStack, address: &str| {
-        // An edited default counts only under the assumption. Assumed rows have other numbers.
+        // An edited default only takes effect in `assumed`, so prefer that snapshot. It can't be
+        // used for a stack with assumed state, though, which numbers its resource instances
+        // differently.
         let has_same_rows = assumed
             .stacks
             .get_lazy(owner.stack)
@@ -95,7 +99,8 @@ pub(super) fn find_retirements(
     ) {
         let owner = link.owner.party;
         let user = link.user.party;
-        // A reader of an output that now has another object needs the owner's apply first.
+        // If the consumer still reads an output that now refers to a different object, the owner
+        // has to be applied first instead.
         let mut exported = configured_uses(current).exported_from(owner).iter();
         if !exported.any(|it| it.user == user && it.is_certain()) {
             found.stacks.insert((owner.stack, user.stack));
@@ -129,8 +134,9 @@ pub(super) fn find_retirements(
     found
 }
 
-/// Lists the addresses of the deleted objects of a stack without a state. The list is empty if the
-/// stack also adds something, because its users may need that first.
+/// Lists the addresses of the objects and the names of the outputs that were deleted from a stack
+/// whose state isn't fully known. Returns an empty set if the stack also adds something, because
+/// its consumers may need that first.
 fn list_deleted_blocks<'a>(
     stack: StackId,
     older: &'a Snapshot,

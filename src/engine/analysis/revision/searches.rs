@@ -1,4 +1,5 @@
-//! Finds the objects that a search by tags or filters means, if the state of one side is unknown.
+//! Works out which objects a data source lookup by tags or filters (a "search") found in the base
+//! revision, when either stack's state is missing.
 //!
 //! ```hcl
 //! # network: the tag was "shop".
@@ -8,9 +9,9 @@
 //! data "aws_vpc" "main" { tags = { Name = "shop" } }
 //! ```
 //!
-//! With both states, the id of the VPC links the two blocks. Otherwise the tags of the older
-//! revision do. The assumed states get that link, so the usual checks see that the search loses its
-//! result.
+//! If both stacks have state, the VPC's ID links the two blocks. Otherwise we match the lookup
+//! against the tags in the base revision, and record the result in the *assumed state* that
+//! substitutes for the missing one. The usual checks then see that the lookup loses its result.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,19 +28,23 @@ use super::OlderSnapshot;
 use crate::harm::uses::has_blocks_of_type;
 use crate::snapshot::Snapshot;
 
-/// A search of the older revision. Both stacks have today's ids.
+/// A lookup in the base revision, resolved to the stack that owns its result. `reader` and `owner`
+/// are stack IDs in the current workspace.
 pub(super) struct ResolvedSearch<'a> {
     pub reader: StackId,
     pub address: &'a Address,
     pub owner: StackId,
     pub read: AssumedRead,
-    /// The result in the state of the reader, each id with its object. Empty without that state.
+    /// The IDs that the lookup returned according to the consumer's state, each with the address of
+    /// its object in `owner`. Empty if there is no such state, or if the IDs can't be matched to
+    /// objects.
     pub recorded_ids: Vec<(&'a Address, IdHash)>,
-    /// The stacks whose change concerns the search.
+    /// The stacks that changed an object which the lookup matches.
     pub edited: BTreeSet<StackId>,
 }
 
-/// The searches that find an object before or after its edit, or a `lost` one.
+/// Resolves the lookups that match an edited object, either before or after the edit, or one of the
+/// `lost` objects.
 pub(super) fn resolve_searches<'a>(
     older: &'a OlderSnapshot,
     lost: &BTreeSet<(StackId, &Address)>,
@@ -68,8 +73,8 @@ pub(super) fn resolve_searches<'a>(
                 && let Some(reader_today) = older.revision.successor(reader.id)
                 && let Some(owner) = older.revision.successor(result.owner)
             {
-                // It is unknown which id of a list belongs to which object. That matters unless all
-                // change.
+                // When a lookup returns a list, we can't tell which ID belongs to which object.
+                // That only stops mattering if all of the objects change.
                 let has_clear_ids = !search.search_type.is_list
                     || result
                         .objects
@@ -94,7 +99,7 @@ pub(super) fn resolve_searches<'a>(
     resolved
 }
 
-/// The objects that a search finds by the configurations.
+/// The result of a lookup, as predicted from the configuration.
 struct WrittenResult<'a> {
     owner: StackId,
     objects: Vec<&'a Address>,
@@ -102,8 +107,9 @@ struct WrittenResult<'a> {
 }
 
 impl<'a> WrittenResult<'a> {
-    /// Pairs the found objects with the ids in the state of the reader. The list is empty unless
-    /// the reader has recorded a result that fits, and that no state owns.
+    /// Pairs the matched objects with the IDs that the lookup recorded in the state of `reader`.
+    /// Returns an empty list unless that state has the expected number of results, none of which
+    /// has a known owner yet.
     fn pair_recorded_ids(
         &self,
         snapshot: &Snapshot,
@@ -128,7 +134,7 @@ impl<'a> WrittenResult<'a> {
             .mentioned_ids()
             .map(|it| it.id)
             .collect();
-        // A single object can have several ids.
+        // A lookup for a single object may still record several IDs for it.
         let count = if search.search_type.is_list {
             ids.len()
         } else {
@@ -150,7 +156,8 @@ impl<'a> WrittenResult<'a> {
     }
 }
 
-/// The objects that the other version of a stack lacks, or has with other properties.
+/// Lists the objects in `stack` that its `other` version either lacks or declares with different
+/// tags or attributes.
 pub(super) fn list_own_objects<'a>(
     stack: &'a LazyStack,
     other: &'a LazyStack,
@@ -162,7 +169,7 @@ pub(super) fn list_own_objects<'a>(
     })
 }
 
-/// The objects that a search of another stack finds in only one version of their stack.
+/// Lists the edited objects that start or stop matching a lookup in another stack.
 pub(super) fn list_retagged(
     snapshot: &Snapshot,
     stacks: Versions<&LazyStack>,
@@ -172,7 +179,7 @@ pub(super) fn list_retagged(
         stack: new.id,
         row: row.into(),
     });
-    // No search has found an object of most stacks, and the evaluation of their tags is slow.
+    // Evaluating tags is slow, and most stacks have no object that a lookup has found.
     let may_be_found = snapshot.stacks.iter_lazy().any(|it| it.state.is_none())
         || snapshot.claims.has_stack(new.id)
             && rows.any(|row| searches_of(&snapshot.claims, row).next().is_some());
@@ -201,8 +208,8 @@ pub(super) fn list_retagged(
     retagged
 }
 
-/// Lists all searches of a stack, if it searches for one of these types. Any other stack needs no
-/// evaluation, and gives an empty list.
+/// Lists all of a stack's lookups, provided that at least one is for one of `types`. Otherwise
+/// returns an empty list without evaluating the stack.
 pub(super) fn list_searches<'a>(
     stack: &'a LazyStack,
     types: &BTreeSet<&str>,
@@ -217,7 +224,7 @@ pub(super) fn list_searches<'a>(
     }
 }
 
-/// The objects of all stacks that a search may find.
+/// Lists the objects in all stacks' configurations that a lookup may match.
 pub(super) fn list_candidates<'a>(
     snapshot: &'a Snapshot,
     search: &WrittenSearch,
@@ -236,8 +243,8 @@ pub(super) fn list_candidates<'a>(
     candidates
 }
 
-/// Finds the result of a search in the configurations. Returns `None` unless one stack has the
-/// whole result, because environments repeat their tags.
+/// Predicts the result of a lookup from the configuration. Returns `None` unless the whole result
+/// belongs to a single stack, because different environments often reuse the same tags.
 fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<WrittenResult<'a>> {
     let (mut found, undecided): (Vec<_>, Vec<_>) = list_candidates(snapshot, search)
         .into_iter()

@@ -1,4 +1,5 @@
-//! Recognises a duplicate of the older revision whose conflict has another harm now.
+//! Recognizes a duplicate that already existed in the base revision, so that it isn't reported as
+//! new just because its predicted effect (its `Harm`) differs.
 //!
 //! ```hcl
 //! # app: the stack legacy manages this role too, in both revisions.
@@ -11,9 +12,9 @@
 //! }
 //! ```
 //!
-//! Without a state, a resource looks new after its `import` block is deleted. With an assumed
-//! state, it no longer looks new. In both cases the harm differs, but the change has not added the
-//! duplicate.
+//! Without state, a resource looks new as soon as its `import` block is deleted. Conversely, it
+//! stops looking new when we assume a state for its stack. Either way the predicted effect changes,
+//! but the edit didn't introduce the duplicate.
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
 use gantrycd_identity::placeholder::is_placeholder;
@@ -23,8 +24,8 @@ use super::OlderSnapshot;
 use crate::snapshot::Snapshot;
 
 impl OlderSnapshot {
-    /// Whether all parties of a conflict in `snapshot` had its object in the older revision, and
-    /// only a missing state changes the harm.
+    /// Whether every resource in `conflict` already managed its object in the base revision, and
+    /// missing state explains why the predicted effect differs.
     pub fn was_shared(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
         if conflict.harm.is_none_or(Harm::is_loss) || !conflict.is_about_managed_object() {
             return false;
@@ -42,8 +43,9 @@ impl OlderSnapshot {
         imports.is_some_and(|imports| imports.contains(&true))
     }
 
-    /// Finds the action of a resource in the older revision. Returns `None` if that revision lacks
-    /// the resource, or if the resource had another object.
+    /// Returns the action that the base revision plans for a resource instance in `snapshot`.
+    /// Returns `None` if the instance didn't exist then, or if it managed something other than
+    /// `subject`.
     fn find_older_action(
         &self,
         snapshot: &Snapshot,
@@ -57,7 +59,8 @@ impl OlderSnapshot {
             .iter_enumerated()
             .find(|(_, old)| old.address == *snapshot.address(row))?;
         let has_subject = match subject {
-            // An import has the id of the scope, where a new resource has its label.
+            // An imported ID contains the real account ID, whereas an ID predicted for a new
+            // resource may contain a placeholder for the scope's label.
             ConflictSubject::Duplicate(object) => {
                 may_be_same_id(&object.id, &old.planned_claim()?.id)
             }
@@ -70,7 +73,7 @@ impl OlderSnapshot {
     }
 }
 
-/// Whether two ids differ only where the first has a stand-in.
+/// Whether two IDs are equal, except for segments where `new` has a placeholder.
 fn may_be_same_id(new: &str, old: &str) -> bool {
     let new = new.split([':', '/']).collect::<Vec<_>>();
     let old = old.split([':', '/']).collect::<Vec<_>>();

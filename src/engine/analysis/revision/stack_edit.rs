@@ -1,4 +1,9 @@
-//! Compares both versions of an edited stack, for the searches that can't rely on its plan.
+//! Shared helpers for finding the consumers that an edit breaks when the edited stack's plan
+//! doesn't reveal it, for example because its state is missing or the edit has already been
+//! applied.
+//!
+//! [`StackEdit`] compares the stack's base and current versions directly. The `former_objects` and
+//! `applied_edits` modules extend it with one method per kind of consumer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,10 +25,11 @@ use crate::revision::former_objects::FormerAddress;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
-/// The victims by the address of their object.
+/// Affected consumers, keyed by the address of the object or output that they depend on.
 pub(crate) type ConsumersByAddress = BTreeMap<FormerAddress, Vec<AffectedConsumer>>;
 
-/// Both versions of one owner.
+/// An edited stack in the base revision (`old`) and in the current workspace (`new`), with the
+/// snapshot that contains each.
 pub(crate) struct StackEdit<'a> {
     pub(crate) older: &'a OlderSnapshot,
     pub(crate) current: &'a Snapshot,
@@ -32,7 +38,8 @@ pub(crate) struct StackEdit<'a> {
 }
 
 impl<'a> StackEdit<'a> {
-    /// The names and ids of the older revision that no state and no block has now, by their block.
+    /// Lists the names and IDs that the stack declared in the base revision but that no longer
+    /// appear in any state or configuration, grouped by the address of the declaring block.
     pub(crate) fn list_ended_names(&self) -> BTreeMap<&'a ArcStr, Vec<&'a DeclaredName>> {
         let mut ended = BTreeMap::<_, Vec<_>>::new();
         let kept: BTreeSet<_> = self
@@ -75,8 +82,9 @@ impl<'a> StackEdit<'a> {
             .collect()
     }
 
-    /// Whether the change ends the object, the name or the key of a resource. A `removed` block can
-    /// take an object out of a state and keep it.
+    /// Whether the edit removes a resource's object, or makes it give up a name or an overlap key
+    /// (such as a bucket's only policy). Being absent from the state doesn't prove this, since a
+    /// `removed` block can forget an object without destroying it.
     pub(crate) fn is_lost(&self, address: &Address) -> bool {
         let effect = self.older.find_effect(Versions {
             old: self.old,
@@ -114,6 +122,8 @@ pub(crate) fn to_affected_consumer(
     }
 }
 
+/// Marks a consumer as uncertain for the given reason, so that it warrants a note rather than a
+/// warning.
 pub(crate) fn weaken(consumer: AffectedConsumer, reason: WeakUse) -> AffectedConsumer {
     AffectedConsumer {
         uncertainty: Some(HarmUncertainty::Weak(reason)),

@@ -1,4 +1,5 @@
-//! Recognises a stack of an older revision in the workspace, also if its directory has moved.
+//! Matches each stack in the base revision with its *successor*, the same stack in the current
+//! workspace, even if its directory has moved.
 //!
 //! ```hcl
 //! # The change moves this file from app/ to live/app/.
@@ -10,8 +11,9 @@
 //! }
 //! ```
 //!
-//! The state address stays, so `live/app` is the successor of `app`, and no stack is deleted. The
-//! remaining stacks are paired by their names, and then by the blocks that they share.
+//! The state address is unchanged, so `live/app` is the successor of `app`, and no stack is
+//! considered deleted. Stacks that can't be matched by state address are matched by name, and
+//! finally by how many blocks they have in common.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
@@ -22,13 +24,14 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::snapshot::Snapshot;
 
-/// Whether a stack has code, and not only a state. A state alone is the same in both revisions, so
-/// it shows nothing about either.
+/// Whether a stack has a configuration, as opposed to just state. State is the same in both
+/// revisions, so it says nothing about which of them contains the stack.
 pub(super) fn has_configuration(stack: &StackInput) -> bool {
     stack.tree.is_some()
 }
 
-/// Today's id of each older stack among `changed`. `None` if it was deleted.
+/// Maps each of the base revision's stacks in `changed` to its current ID, or to `None` if it was
+/// deleted.
 pub(super) fn find_successors(
     snapshots: Versions<&Snapshot>,
     changed: &BTreeSet<StackId>,
@@ -48,7 +51,8 @@ pub(super) fn find_successors(
             })
             .collect::<Vec<_>>()
     });
-    // Without its backend file, the stored state of `a@prod` looks like a Terraform workspace.
+    // If the change adds a backend file, the cached state of `a@prod` looks like a Terraform
+    // workspace in the base revision. Drop such a stack, since it didn't really exist then.
     older.retain(|old| {
         let new = snapshots.new.stacks.get_lazy(old.stack.id);
         old.stack.foreign_state.is_none() && !old.stack.is_never_applied()
@@ -64,7 +68,7 @@ pub(super) fn find_successors(
     pairs.join_swapped();
     pairs.join_equal(|it| it.address.clone());
     pairs.join_equal(|it| Some(it.stack.id));
-    // A stack that was not read is neither moved nor deleted.
+    // A stack that we may have failed to read must not be treated as moved or deleted.
     pairs
         .older
         .retain(|old| !snapshots.new.may_hide_stack(&old.stack.directory));
@@ -79,7 +83,7 @@ struct UnpairedStack<'a> {
     address: Option<StateAddress>,
 }
 
-/// The stacks of both revisions that have no partner yet, and the pairs so far.
+/// The matching in progress: the unmatched stacks in each revision, and the pairs found so far.
 struct StackPairs<'a> {
     older: Vec<UnpairedStack<'a>>,
     current: Vec<UnpairedStack<'a>>,
@@ -87,6 +91,7 @@ struct StackPairs<'a> {
 }
 
 impl StackPairs<'_> {
+    /// Pairs the unmatched stacks for which `key` returns the same value.
     fn join_equal<Key: Ord>(&mut self, key: impl Fn(&UnpairedStack) -> Option<Key>) {
         let current = self.current.iter().rev();
         let current = current.filter_map(|new| Some((key(new)?, new.stack.id)));
@@ -98,9 +103,9 @@ impl StackPairs<'_> {
         self.join(pairs.collect());
     }
 
-    /// Joins the stacks that keep their directories and their blocks, but exchange their addresses.
+    /// Pairs the stacks that keep their directories and blocks but swap their state addresses.
     fn join_swapped(&mut self) {
-        // Equal blocks at the old address mean that the directory has moved.
+        // If a state address still belongs to the same blocks, it was the directory that moved.
         self.join_equal(|it| Some((it.address.clone()?, hash_content(it.stack))));
         let list = |stacks: &[UnpairedStack]| -> BTreeSet<_> {
             stacks.iter().filter_map(|it| it.address.clone()).collect()
@@ -113,7 +118,8 @@ impl StackPairs<'_> {
         });
     }
 
-    /// Joins the stacks that share at least half of their content, the most similar ones first.
+    /// Pairs the stacks that have at least half of their content in common, starting with the most
+    /// similar.
     fn join_similar(&mut self) {
         let mut owners: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
         let contents: Vec<_> = self
@@ -133,7 +139,8 @@ impl StackPairs<'_> {
             for (position, count) in shared.into_iter().enumerate() {
                 let new = self.current[position].stack;
                 let percent = 100 * count / content.len().max(contents[position].len()).max(1);
-                // Without its last unit, a module with a `provider` block looks like a stack.
+                // Once its last Terragrunt unit is deleted, a module with a `provider` block looks
+                // like a new stack, but it isn't the unit's successor.
                 let is_its_module = old
                     .module()
                     .is_some_and(|it| old.unit.is_some() && it.directory == new.directory);
@@ -146,8 +153,8 @@ impl StackPairs<'_> {
         self.join(pairs.into_iter().map(|(_, old, new)| (old, new)).collect());
     }
 
-    /// Records pairs of an older and a current stack. Skips each pair with a stack that has a
-    /// partner already.
+    /// Records `(old, new)` pairs of stacks, skipping any pair in which either stack is already
+    /// matched.
     fn join(&mut self, pairs: Vec<(StackId, StackId)>) {
         let mut taken = BTreeSet::new();
         for (old, new) in pairs {
@@ -160,7 +167,8 @@ impl StackPairs<'_> {
     }
 }
 
-/// The hashes of the names that a root module declares, and of the source of a unit.
+/// Hashes the names of a root module's resources, module calls and outputs. If a Terragrunt unit
+/// has none of these, its `source` is hashed instead.
 fn hash_content(stack: &StackInput) -> BTreeSet<u64> {
     let mut parts = BTreeSet::new();
     if let Some(module) = stack.module() {
@@ -172,14 +180,14 @@ fn hash_content(stack: &StackInput) -> BTreeSet<u64> {
     if let Some(unit) = stack.unit.as_ref()
         && parts.is_empty()
     {
-        // The same change may select another `?ref=`.
+        // Ignore the query string, since the same change may also select a different `?ref=`.
         let module = unit.source.as_ref().and_then(|it| it.split('?').next());
         parts.insert(FxBuildHasher.hash_one(module));
     }
     parts
 }
 
-/// The number of directory names that the paths of both stacks have.
+/// Counts the path components that two stacks' names have in common.
 fn count_common_names(old: &StackInput, new: &StackInput) -> usize {
     let names = old.base_name().split('/');
     let common = names.filter(|name| new.base_name().split('/').any(|other| other == *name));

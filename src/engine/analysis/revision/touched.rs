@@ -1,4 +1,5 @@
-//! Finds the objects and outputs that a change edits, and that other stacks use.
+//! Finds the objects and outputs that a change edits and that other stacks use, so that a report
+//! can show how far the change reaches.
 //!
 //! ```hcl
 //! # network: the states show that other stacks use the security group.
@@ -8,8 +9,9 @@
 //! }
 //! ```
 //!
-//! No rule can say whether a narrower firewall rule hurts. The reviewer can, and needs the users
-//! for that. The change is that since a revision, or that of the real plans.
+//! No rule can tell whether changing a firewall rule breaks anything. A reviewer can, but needs to
+//! know which stacks use the security group. The edits come from a stack's saved plan if there is
+//! one, and otherwise from comparing it with the base revision.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,37 +37,42 @@ use crate::harm::uses::{configured_uses, users_of};
 use crate::revision::unchecked_edits::{OtherStacks, find_gap};
 use crate::snapshot::Snapshot;
 
-/// Everything that a change may affect.
+/// Everything that a change may affect, including the edits that couldn't be checked.
 #[derive(Default)]
 pub struct ChangeReach {
-    /// The object with the most users comes first.
+    /// The edited objects and outputs that other stacks use, those with the most consumers first.
     pub touched: Vec<TouchedObject>,
     pub unchecked: Vec<UncheckedEdit>,
-    /// The changed files of any kind that are outside of modules, and that no stack is known to use.
+    /// The changed files of any kind that are outside of modules and that no stack is known to
+    /// read.
     pub unassigned_files: Vec<PathBuf>,
-    /// Whether it may edit or remove an object or an output. Otherwise no stack can lose one.
+    /// Whether the change may edit or remove an object or output. If not, it can't take anything
+    /// away from another stack.
     changes_objects: bool,
     stacks: BTreeSet<StackId>,
-    /// The gaps that have one of its resources.
+    /// The reasons for not checking a resource that are new with this change, or that apply to a
+    /// resource it edits.
     own_gaps: BTreeSet<(StackId, GapReason)>,
 }
 
+/// An edited object or output that other stacks use.
 pub struct TouchedObject {
     pub stack: StackId,
-    /// The address of an output starts with `output.`.
+    /// The resource's address, or `output.NAME` for an output.
     pub address: String,
     /// See [`ResourceEdit::action`].
     pub action: Action,
-    /// The edited arguments, and the addresses of its edited parts, such as the rules of a group.
+    /// The edited arguments, and the addresses of edited resources that are part of the object,
+    /// such as a security group's rules.
     pub edits: Vec<String>,
-    /// Sorted, and never empty.
+    /// The stacks that use the object or output. Sorted, and never empty.
     pub users: Vec<StackId>,
     pub location: Option<Location>,
 }
 
 impl ChangeReach {
-    /// Collects the touched objects and the unchecked edits of all changed stacks. Returns `None`
-    /// without a revision and without a plan.
+    /// Collects the touched objects and unchecked edits in all changed stacks. Returns `None` if
+    /// there is neither a base revision nor a saved plan.
     pub fn find(snapshot: &Snapshot) -> Option<Self> {
         let revision = snapshot.revision.as_deref();
         let files = ChangedFiles::new(snapshot);
@@ -108,7 +115,8 @@ impl ChangeReach {
         files: &ChangedFiles,
         others: &OtherStacks,
     ) -> Self {
-        // Both versions of a stack are equal if the change only edits values that stay unknown.
+        // If the change only edits values that remain unknown, the stack isn't listed as edited,
+        // and serves as its own base version.
         let old = snapshot
             .revision
             .as_ref()
@@ -166,8 +174,9 @@ impl ChangeReach {
         }
     }
 
-    /// Whether a gap can hide an effect of the change. `stack` is `None` for a gap of the
-    /// workspace, which can hide the edit itself.
+    /// Whether something that wasn't checked for the given reason could hide an effect of the
+    /// change. `stack` is `None` if the reason applies to the whole workspace, in which case even
+    /// the edit itself may be hidden.
     pub(crate) fn is_hidden_by(&self, reason: GapReason, stack: Option<StackId>) -> bool {
         let Some(stack) = stack else {
             return true;
@@ -191,13 +200,14 @@ impl ChangeReach {
     }
 }
 
-/// Finds the users of the objects of one stack.
+/// Finds the other stacks that use one stack's objects and outputs.
 struct UserSearch<'a> {
     snapshot: &'a Snapshot,
     stack: &'a Stack,
-    /// The readers of each output.
+    /// The stacks that read each output.
     readers: BTreeMap<&'a str, BTreeSet<StackId>>,
-    /// The users that no row shows, by the address of the object.
+    /// The consumers of objects that have no resource instance (row) to look them up by, keyed by
+    /// the object's address.
     without_row: BTreeMap<String, BTreeSet<StackId>>,
     parents: BTreeMap<OverlapKey, RowId>,
 }
@@ -255,7 +265,8 @@ impl<'a> UserSearch<'a> {
         };
         let mut edits = StackEdits::between(&older, self.stack, |edit| self.is_wanted(edit));
         if has_newly_unread_code(self.snapshot, new.id) {
-            // Any value may only seem to differ, and any block may only seem to be gone.
+            // Part of the code has become unreadable, so values and blocks may only appear to have
+            // changed or vanished. Keep just the removals that are certain.
             edits
                 .resources
                 .retain(|edit| edit.row.is_some() && edit.action.removes_object());
@@ -325,8 +336,8 @@ impl<'a> UserSearch<'a> {
             .collect()
     }
 
-    /// Lists the other stacks that read an output. A stack that passes on all outputs as one value
-    /// reads each of them.
+    /// Lists the other stacks that read the output `name`, including those that pass all of the
+    /// outputs on as a single value.
     fn find_readers(&self, name: &str) -> Vec<StackId> {
         let claims = &self.snapshot.claims;
         let mut stacks = self.readers.get(name).cloned().unwrap_or_default();
@@ -337,13 +348,14 @@ impl<'a> UserSearch<'a> {
         self.others(stacks)
     }
 
-    /// The objects of which a resource is a part.
+    /// Lists the objects that the edited resource is part of, such as the security group that
+    /// contains a rule.
     fn list_parents(&self, edit: &ResourceEdit) -> impl Iterator<Item = &RowId> {
         let uses = edit.row.map_or(&[][..], |row| {
             overlap_uses_of_row(&self.stack.overlap_uses, row)
         });
-        // A subnet is in its VPC too, but is an object of its own, which the cloud does not delete
-        // with it.
+        // Require that the cloud deletes the resource along with its parent. A subnet is inside a
+        // VPC too, but it is a separate object.
         let parts = uses
             .iter()
             .filter(|it| it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes);
@@ -355,7 +367,8 @@ impl<'a> UserSearch<'a> {
         })
     }
 
-    /// Whether an edit of a resource could need a line in the report.
+    /// Whether an edit to a resource may need to appear in the report, either because another stack
+    /// uses the object or because the edit couldn't be checked.
     fn is_wanted(&self, edit: &ResourceEdit) -> bool {
         let parents = self
             .list_parents(edit)
@@ -383,8 +396,8 @@ impl<'a> UserSearch<'a> {
         }
     }
 
-    /// Lists the other stacks that use an object. New tags concern only a stack that searches for
-    /// one of them.
+    /// Lists the other stacks that use an object. If only its tags changed (`is_only_tagged`),
+    /// lists just the stacks whose data source lookup may stop finding it.
     #[deny(clippy::wildcard_enum_match_arm)]
     fn find_users(
         &self,
@@ -424,7 +437,8 @@ impl<'a> UserSearch<'a> {
         self.others(stacks)
     }
 
-    /// Whether an object certainly meets all criteria of a search after the next apply.
+    /// Whether the object managed by `row` will certainly still match the data source lookup
+    /// `reader` after the next apply.
     fn is_still_found(&self, row: Option<RowId>, reader: RowRef) -> bool {
         let object = searchable_objects(self.stack)
             .all
@@ -448,10 +462,11 @@ impl<'a> UserSearch<'a> {
     }
 }
 
-/// Whether a content is a setting of its parent, such as the policy of a bucket, or an entry in one
-/// of its lists, such as the rule of a group. A zone in a resource group is an object of its own.
+/// Whether a contained resource is part of its parent, either as a setting (a bucket's policy) or
+/// as an entry in one of its lists (a security group's rule). In contrast, a DNS zone in a resource
+/// group is a separate object.
 fn is_part(content: &OverlapRule, own_type: &str, parent_type: &str) -> bool {
-    // Its own readers count as those of the parent, as for the version of a secret.
+    // This type's data source is treated as reading the parent, as with a secret's version.
     if ResourceType::find(own_type)
         .reads
         .is_some_and(|(read, _)| read == parent_type)
@@ -465,7 +480,7 @@ fn is_part(content: &OverlapRule, own_type: &str, parent_type: &str) -> bool {
         ids.map(|id| id.rule())
     };
     if rules(own_type).any(|rule| rule.role == OverlapRole::Parent) {
-        // It has contents of its own, like a subnet.
+        // A resource that can contain others, such as a subnet, is a separate object.
         return false;
     }
     let key: BTreeSet<_> = content.naming_attributes().collect();
@@ -473,7 +488,8 @@ fn is_part(content: &OverlapRule, own_type: &str, parent_type: &str) -> bool {
         OverlapRole::Slot => {
             !key.is_empty() && rule.naming_attributes().collect::<BTreeSet<_>>() == key
         }
-        // The list of `google_storage_bucket_iam_member` has a resource type of its own.
+        // Check the type's prefix too. The list that `google_storage_bucket_iam_member` adds to is
+        // managed by a separate resource type rather than by the bucket.
         OverlapRole::Child => {
             own_type.starts_with(parent_type) || rules(parent_type).any(|list| list.may_meet(rule))
         }

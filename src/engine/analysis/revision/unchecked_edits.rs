@@ -1,4 +1,5 @@
-//! Accounts for every edit of a change, and lists those whose effect on other stacks is unknown.
+//! Goes through every edit in a change and lists those whose effect on other stacks couldn't be
+//! checked, so that a clean report isn't mistaken for proof that they are safe.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" {
@@ -7,8 +8,8 @@
 //! }
 //! ```
 //!
-//! An edit is listed unless it is irrelevant to other stacks, like that of `force_destroy`, or the
-//! checks had everything they need to judge it.
+//! An edit is listed unless it is irrelevant to other stacks, like the one to `force_destroy`, or
+//! the checks had all the information they need to judge it.
 
 mod other_stacks;
 mod resources;
@@ -28,7 +29,7 @@ pub(super) use other_stacks::OtherStacks;
 pub(super) use resources::find_gap;
 
 pub struct UncheckedEdit {
-    /// The address of the edited block, or the path of an edited file.
+    /// What was edited: a block's address, the name of a variable or output, or a file's path.
     pub subject: String,
     pub stack: Option<StackId>,
     pub obstacle: EditObstacle,
@@ -37,15 +38,16 @@ pub struct UncheckedEdit {
 /// Why an edit couldn't be checked.
 #[derive(PartialEq, Eq)]
 pub enum EditObstacle {
-    /// Something is unknown about the edited stack.
+    /// Information about the edited stack is missing.
     Gap(GapReason),
-    /// Something is unknown about these other stacks, which may use the edited object.
+    /// Information is missing about these other stacks, which may use the edited object.
     GapElsewhere(GapReason, Vec<StackId>),
-    /// Only the configuration was searched for consumers, because these stacks have no state.
+    /// These stacks have no state, so only their configuration could be searched for consumers.
     UsesInState(Vec<StackId>),
-    /// The edited or the read state can't be matched with a stack.
+    /// The state that the edited stack writes or reads can't be matched with the stack on the other
+    /// side.
     UnknownStateAddress,
-    /// A provider may now deploy to another account, region or server.
+    /// The edited provider configuration may deploy to a different account, region or server.
     ProviderTarget,
     /// No stack in the workspace calls the edited module.
     NoCaller,
@@ -57,11 +59,11 @@ impl From<GapReason> for EditObstacle {
     }
 }
 
-/// Everything that decides whether the edits of one stack were checked.
+/// The context needed to decide whether each edit in one stack was checked.
 pub(super) struct EditAudit<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) stack: &'a Stack,
-    /// `None` for a new stack.
+    /// The stack's version in the base revision, or `None` if it has none.
     pub(super) old: Option<&'a LazyStack>,
     pub(super) files: &'a ChangedFiles,
     pub(super) others: &'a OtherStacks<'a>,
@@ -70,7 +72,8 @@ pub(super) struct EditAudit<'a> {
 
 impl EditAudit<'_> {
     pub(super) fn list_unchecked(&self, edits: &StackEdits) -> Vec<UncheckedEdit> {
-        // Naming every field makes the compiler ask for a verdict on any new kind of edit.
+        // Destructure every field, so that adding a new kind of edit is a compile error until it is
+        // handled here.
         let StackEdits {
             resources,
             outputs,
@@ -139,7 +142,7 @@ impl EditAudit<'_> {
     }
 
     fn audit_import(&self, target: &str) -> Option<EditObstacle> {
-        // A target with a computed key stands for all instances of its block.
+        // If the target's instance key is computed, match all instances of its block.
         let exact = Address::parse(target).map(|it| it.to_string());
         let prefix = target.split_inclusive('[').next()?;
         let rows = self.stack.rows.unpack_all().iter_enumerated();
@@ -155,7 +158,8 @@ impl EditAudit<'_> {
             return Some(GapReason::UnknownValue.into());
         }
         rows.find_map(|(id, row)| {
-            // An assumed state may already contain the resource, which hides its import.
+            // An assumed state may already contain the resource, in which case no import is planned
+            // for it.
             let is_unknown = row.planned_claim().is_none() || self.stack.record(id).is_some();
             if is_unknown && self.stack.real_state().is_none() {
                 return Some(GapReason::NoState.into());
@@ -168,14 +172,15 @@ impl EditAudit<'_> {
         })
     }
 
-    /// Why the blocks of a Terragrunt unit may be missing, so that no edit of its files is checked.
+    /// Returns the reason why a Terragrunt unit's blocks may be missing in either revision, which
+    /// leaves edits to its files unchecked. Returns `None` if the unit has a saved plan.
     fn find_unit_gap(&self) -> Option<GapReason> {
         let older = self.old.and_then(|it| it.unit.as_ref());
         let gap = self.stack.unit.iter().chain(older).find_map(|it| it.gap)?;
         self.stack.plan.is_none().then(|| gap.into())
     }
 
-    /// The outputs that the stack starts to read from a state without a known owner.
+    /// Lists the outputs that the stack starts reading from a state that no known stack owns.
     fn list_unresolved_reads(&self) -> Vec<&str> {
         if self.stack.plan.is_some() || self.stack.state_readers().next().is_none() {
             return Vec::new();
@@ -198,7 +203,8 @@ impl EditAudit<'_> {
         reads.into_iter().map(|(_, name)| name.as_str()).collect()
     }
 
-    /// The variables that lose their known value, as after a new workflow.
+    /// Lists the variables whose value was known in the base revision but no longer is, for example
+    /// because a workflow was added.
     fn list_lost_values(&self) -> Vec<Box<str>> {
         let new = self.current();
         let Some(old) = self
@@ -223,8 +229,8 @@ impl EditAudit<'_> {
     }
 }
 
-/// Lists the edits that no stack's blocks reflect: those of incomplete backends, of directories
-/// that no stack uses, and of shared variable files.
+/// Lists the unchecked edits that don't show up in any stack's blocks: edits to incomplete
+/// backends, to modules that no stack uses, and to shared variable files.
 pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
     let backends = snapshot
         .revision
@@ -261,8 +267,9 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
     backends.chain(directories).chain(variables).collect()
 }
 
-/// Lists the edited variables of shared files for each stack that needs a value for them, but isn't
-/// known to be passed any file.
+/// Lists the variables edited in shared variable files, once for each stack that lacks a value for
+/// them and has no `var_files` setting. The pipeline may be passing the shared file to that stack
+/// too.
 fn list_unassigned_variables(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
     let edited = files.list_shared_variables(snapshot);
     let mut found = Vec::new();

@@ -1,4 +1,5 @@
-//! Finds the data sources that only a state has.
+//! Finds the consumers of a removed object whose data source appears in their state, but not in
+//! their configuration.
 //!
 //! ```hcl
 //! # config: the change deletes this block.
@@ -8,8 +9,9 @@
 //! data "aws_ssm_parameter" "host" { name = "/db/host" }
 //! ```
 //!
-//! Either their removal awaits its apply, or a colleague has applied a branch that is not merged
-//! yet.
+//! The block's deletion may simply not have been applied yet. However, a colleague may also have
+//! applied a branch that isn't merged, in which case the dependency is real. These consumers are
+//! therefore reported as uncertain.
 
 use gantrycd_claims::{RowRef, User, WeakUse};
 use gantrycd_inputs::project::StackId;
@@ -19,7 +21,8 @@ use crate::harm::uses::users_of;
 use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
-/// Adds the data sources without a block that have read an object which the change takes away.
+/// Adds the data sources that exist only in another stack's state, and that read an object which
+/// the change removes from stack `owner`.
 pub(super) fn add_unwritten_readers(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
@@ -64,7 +67,8 @@ fn lacks_block(snapshot: &Snapshot, reader: RowRef) -> bool {
     let Some(stack) = snapshot.stacks.get_lazy(reader.stack) else {
         return false;
     };
-    // In these cases, the other rules take the state's word, and report the reader.
+    // If some of the stack's code couldn't be read, the other rules trust the state and already
+    // report this consumer.
     let is_unread =
         stack.tree.is_none() || stack.outline.coverage.gaps.keys().any(|it| it.hides_code());
     !is_unread

@@ -1,7 +1,8 @@
-//! The revision with which each repository is compared.
+//! Records each repository's base revision, which the current files are compared with to tell what
+//! a change does.
 //!
-//! One window of an editor can have a repository with `origin/main`, and another with
-//! `origin/master`.
+//! `--since` names one revision for everything. An editor window, however, can contain one
+//! repository that is based on `origin/main` and another that is based on `origin/master`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,24 +14,24 @@ use crate::snapshot::Snapshot;
 
 #[derive(Clone, Default, PartialEq)]
 pub struct BaseRevision {
-    /// The revision as the user knows it.
+    /// The revision's name as the user knows it, such as `origin/main`.
     pub name: String,
-    /// The submodules whose checkout is older than the commit that the repository records.
+    /// The submodules whose checkout is older than the commit recorded in the parent repository.
     pub outdated_submodules: Vec<PathBuf>,
-    /// The time at which the revision has reached this clone. A state that was stored earlier may
-    /// lack its objects.
+    /// When the revision arrived in this clone. State that was cached before then may lack the
+    /// revision's objects.
     pub arrived_at: Option<SystemTime>,
-    /// Whether a state from before `arrived_at` is assumed to contain the revision's objects too.
-    /// Only editors assume that, so that the verdict of a pipeline doesn't depend on timestamps.
+    /// Whether state cached before `arrived_at` is assumed to contain the revision's objects too.
+    /// Only editors assume this, so that the result in CI doesn't depend on timestamps.
     pub extends_old_states: bool,
 }
 
-/// The base of each repository, by its root.
+/// The base revision of each repository, keyed by the repository's root.
 #[derive(Clone, Default, PartialEq)]
 pub struct BaseRevisions(pub BTreeMap<PathBuf, BaseRevision>);
 
 impl BaseRevisions {
-    /// One revision for all repositories, as `--since` names it.
+    /// Uses the same revision for all repositories, as `--since` does.
     pub fn named(name: &str) -> Self {
         Self::for_all(BaseRevision {
             name: name.to_owned(),
@@ -42,7 +43,7 @@ impl BaseRevisions {
         Self([(PathBuf::new(), base)].into())
     }
 
-    /// The base of the innermost repository with a path.
+    /// Returns the base revision of the innermost repository that contains `path`.
     pub fn find(&self, path: &Path) -> Option<&BaseRevision> {
         self.0.get(self.find_root(path)?)
     }
@@ -53,7 +54,7 @@ impl BaseRevisions {
 }
 
 impl Snapshot {
-    /// The revision with which a file or a directory is compared.
+    /// Returns the name of the revision that a file or directory is compared with.
     pub fn base_at(&self, path: &Path) -> Option<&str> {
         let bases = match &self.revision {
             Some(revision) => &revision.bases,
@@ -62,12 +63,13 @@ impl Snapshot {
         Some(&bases.find(path)?.name)
     }
 
-    /// The revision with which a stack is compared.
+    /// Returns the name of the revision that a stack is compared with.
     pub fn base_of(&self, stack: StackId) -> Option<&str> {
         self.base_at(&self.directory_of(stack))
     }
 
-    /// The base of a stack, if the checkout of its repository lacks commits of that base.
+    /// Returns the name of a stack's base revision if it has commits that the checked-out branch
+    /// lacks.
     pub fn unmerged_base_of(&self, stack: StackId) -> Option<&str> {
         let merge = self.merge.as_ref()?;
         let root = merge.bases.find_root(&self.directory_of(stack))?;
@@ -77,7 +79,7 @@ impl Snapshot {
             .then(|| &*merge.bases.0[root].name)
     }
 
-    /// An outdated submodule from which a stack takes code.
+    /// Returns an outdated Git submodule that contains one of the stack's modules, if there is one.
     pub fn find_outdated_submodule(&self, stack: StackId) -> Option<&Path> {
         let stack = self.stacks.get_lazy(stack)?;
         let base = self.revision.as_ref()?.bases.find(&stack.directory)?;
@@ -94,7 +96,7 @@ impl Snapshot {
     fn directory_of(&self, stack: StackId) -> PathBuf {
         match self.stacks.get_lazy(stack) {
             Some(stack) => stack.directory.to_path_buf(),
-            // A deleted stack has only its name, which starts with its directory.
+            // All that is left of a deleted stack is its name, which starts with its directory.
             None => self.root.join(stack.name()),
         }
     }

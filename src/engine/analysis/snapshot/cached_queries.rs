@@ -1,8 +1,8 @@
-//! Keeps the answers of a stack to questions that depend on other stacks, so that it is planned
-//! again only for a new question.
+//! Caches the results of per-stack queries whose inputs come from other stacks, so that a stack is
+//! only planned again when those inputs change.
 //!
-//! One such question is which resources of `app` are replaced if an output of `network` gets a
-//! certain value.
+//! One such query is which resources in `app` are replaced if an output of `network` takes a
+//! particular value. Recent results are kept in memory, in front of the on-disk cache.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -16,13 +16,15 @@ use serde::de::DeserializeOwned;
 use super::file_entries::{FileEntries, Lookup};
 use crate::snapshot::Snapshot;
 
-/// The answers of one type that a version of a stack keeps in memory. A review and the trials of
-/// fixes ask other questions than the current snapshot.
+/// How many results of each type one version of a stack keeps in memory. One isn't enough, because
+/// comparing with the base revision and validating fixes run different queries than the current
+/// snapshot does.
 const RECENT_ANSWERS: usize = 8;
 
 impl Snapshot {
-    /// Returns the kept answer of a stack to a question, or computes and keeps it. `question` must
-    /// stand for everything that the answer needs besides the stack.
+    /// Returns the cached result of a query about `stack`, or computes and caches it. `question` is
+    /// the cache key, and must cover everything that `compute` depends on apart from the stack
+    /// itself.
     pub fn query<T>(&self, question: impl Hash, stack: &LazyStack, compute: impl FnOnce() -> T) -> T
     where
         T: Clone + Send + Serialize + DeserializeOwned + 'static,
@@ -36,7 +38,7 @@ impl Snapshot {
         }
         let answer = self.query_cache(question, stack, || {
             let answer = compute();
-            // The parsed bodies of all stacks would need too much memory.
+            // Keeping the parsed block bodies of every stack would use too much memory.
             stack.drop_inactive_bodies();
             answer
         });
@@ -58,7 +60,8 @@ impl Snapshot {
         let entries = FileEntries { cache, stack };
         match entries.look_up(Digest::new((question, digest))) {
             Lookup::Found { result, files, .. } => {
-                // An edit of these files must still reach the stack.
+                // Record the files that the cached result depends on, so that editing them still
+                // updates the stack.
                 stack.read_log.extend(&files);
                 result
             }
@@ -71,7 +74,8 @@ impl Snapshot {
         }
     }
 
-    /// Saves the cache after the first checks.
+    /// Writes the cache to disk, including each file's syntax errors. Call this after the first
+    /// round of checks.
     pub fn save_cache(&self) {
         if let Some(cache) = &self.cache {
             for file in self.files.values() {

@@ -1,5 +1,5 @@
-//! Lists the stacks, files and shared objects that an update has touched, so that only their
-//! findings are recomputed after an edit of `app/main.tf`.
+//! Records which stacks, files and shared objects changed between two snapshots. After an edit to
+//! `app/main.tf`, for example, only the findings that depend on those need to be recomputed.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,20 +12,21 @@ use gantrycd_plan::Stacks;
 /// The differences between two successive snapshots.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct SnapshotDiff {
-    /// Stacks were added or removed.
+    /// Whether any stack was added or removed.
     pub stack_list_changed: bool,
     /// Stacks that were added, planned again or removed.
     pub stacks: BTreeSet<StackId>,
     /// Configuration and data files that were added, changed or removed.
     pub files: BTreeSet<Arc<Path>>,
-    /// Objects and states whose uses changed, or one of whose stacks was planned again.
+    /// Objects and states whose uses changed, or that involve a stack which was planned again.
     pub shared: BTreeSet<SharedKey>,
-    /// Stacks that keep their plans, although their stored states have new dates.
+    /// Stacks whose plans are unchanged, but whose cached state has a new timestamp.
     pub renewed: BTreeSet<StackId>,
 }
 
 impl SnapshotDiff {
-    /// Adds the differences of an update that has only planned some stacks again.
+    /// Merges in the diff from an update that only planned some stacks again, without changing any
+    /// files.
     pub(crate) fn add_replanned(&mut self, other: &Self) {
         self.stacks.extend(&other.stacks);
         self.shared.extend(other.shared.iter().cloned());

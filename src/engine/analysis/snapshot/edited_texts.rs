@@ -1,7 +1,8 @@
-//! Compares files with earlier texts, and finds the lines that were edited or deleted.
+//! Diffs files against an earlier version, such as the saved file or the base revision, to find the
+//! lines that were edited or deleted.
 //!
-//! A deleted `resource` block has no text for its finding. So the finding appears at the line where
-//! the block was.
+//! This lets a finding appear at the edit that caused it. A deleted `resource` block has no text
+//! left to attach a finding to, so we use the line where the block was.
 
 use std::collections::HashSet;
 use std::ops::Bound;
@@ -16,14 +17,15 @@ use imbl::OrdMap;
 
 use super::line_diff::find_changed_lines;
 
-/// The blocks whose deletion can hurt another stack.
+/// The block types whose deletion can break another stack.
 const KEYWORDS: [&str; 5] = ["resource", "module", "output", "removed", "moved"];
 
 /// The files that differ from an earlier version. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct EditedTexts(pub(super) OrdMap<Arc<Path>, Arc<EditedText>>);
 
-/// Two versions of a file. A new file lacks the first, and a deleted one the second.
+/// Two versions of a file, with a lazily computed diff. `old` is `None` for an added file, and
+/// `new` is `None` for a deleted one.
 pub(crate) struct EditedText {
     pub(super) old: Option<Arc<ConfigFile>>,
     new: Option<Arc<ConfigFile>>,
@@ -31,13 +33,13 @@ pub(crate) struct EditedText {
     deleted: OnceLock<Vec<DeletedBlock>>,
 }
 
-/// Whole lines that were replaced. Either side can be empty.
+/// A run of whole lines in the old text, and the lines that replaced it. Either side may be empty.
 struct Hunk {
     old: Span,
     new: Span,
 }
 
-/// A block whose header only the old text has.
+/// A block whose header appears in the old text but not in the new one.
 struct DeletedBlock {
     /// See [`list_words`].
     words: Vec<Box<str>>,
@@ -60,7 +62,8 @@ impl EditedTexts {
         self.0.insert(path.clone(), edited.into());
     }
 
-    /// Both versions of each file. A file that the workspace doesn't load has neither.
+    /// Returns both versions of each changed file. Both are `None` for a file that the workspace
+    /// doesn't load.
     pub(crate) fn versions(
         &self,
     ) -> impl Iterator<Item = (&Arc<Path>, Versions<Option<&ConfigFile>>)> {
@@ -124,7 +127,8 @@ impl EditedText {
         !self.deleted_blocks().is_empty()
     }
 
-    /// The span of a deleted header in the old text.
+    /// Finds a deleted block by its keyword and labels, and returns the span of its header in the
+    /// old text.
     fn find_deleted(&self, header: &[&str]) -> Option<Span> {
         let has_header = |block: &&DeletedBlock| {
             let words = block.words.iter().map(|word| &**word);
@@ -133,14 +137,14 @@ impl EditedText {
         Some(self.deleted_blocks().iter().find(has_header)?.header)
     }
 
-    /// The text after the header of a deleted block.
+    /// Returns the old text of a deleted block, without its header.
     pub(super) fn deleted_body(&self, header: &[&str]) -> Option<&str> {
         let old = self.old.as_ref()?;
         let block = old.block_at(self.find_deleted(header)?.start)?;
         Some(old.source().slice(block.header.end..block.span.end))
     }
 
-    /// The start of the line that has taken the place of a deleted block.
+    /// Returns an empty span at the start of the line that is now where a deleted block was.
     pub(super) fn locate_deletion(&self, header: &[&str]) -> Option<Span> {
         let header = self.find_deleted(header)?;
         let hunk = self.hunks().iter().find(|it| it.old.contains(header))?;
@@ -148,14 +152,14 @@ impl EditedText {
             return Some(Span::empty_at(0));
         };
         let offset = skip_block(new, hunk.follow(header.start, self.texts()));
-        // Neither Neovim nor a forge has a line after the last line end.
+        // Neither Neovim nor code hosts such as GitHub show a line after the final newline.
         let last = new.source().text().len().saturating_sub(1) as u32;
         let start = new.source().line_start(offset.min(last));
         Some(Span::empty_at(start as usize))
     }
 
-    /// Returns `location` if its text was edited, or the argument or block that starts there. If
-    /// that block has only one edited line, the result is this line.
+    /// Returns `location` if its text was edited, or if the argument or block that starts there
+    /// was. For a block header with only one edited line in its body, returns that line instead.
     pub(super) fn locate_edit(&self, location: &Location) -> Option<Location> {
         let file = self.new.as_ref()?;
         let extent = find_extent(file, location.span);
@@ -168,7 +172,7 @@ impl EditedText {
             .block_at(extent.start)
             .is_some_and(|block| block.header == location.span);
         if is_header {
-            // A new comment changes nothing in its block.
+            // Adding a comment doesn't change the block.
             inside.retain(|hunk| {
                 !hunk.old.is_empty() || find_code(file.source().text(), hunk.new).is_some()
             });
@@ -189,8 +193,8 @@ impl EditedText {
         }
     }
 
-    /// The first line of each edit. It is empty for a deletion. Comments and empty lines do not
-    /// count.
+    /// Returns the first line of code in each edit, or an empty span for a deletion. Edits that
+    /// only touch comments and blank lines are skipped.
     pub(super) fn list_edits(&self) -> Vec<Span> {
         let Versions { old, new } = self.texts();
         let edits = self.hunks().iter().filter_map(|hunk| {
@@ -206,7 +210,8 @@ impl EditedText {
     }
 }
 
-/// The first of some lines that has more than a comment or closing brackets.
+/// Finds the first line in `lines` that isn't blank and doesn't start with a comment or a closing
+/// bracket. The span excludes surrounding whitespace.
 fn find_code(text: &str, lines: Span) -> Option<Span> {
     let mut start = lines.range().start;
     for line in text[lines.range()].split_inclusive('\n') {
@@ -225,16 +230,18 @@ fn find_code(text: &str, lines: Span) -> Option<Span> {
 }
 
 impl Hunk {
-    /// The offset in the new text for one in the old. If each line was replaced by one, it is that
-    /// line.
+    /// Maps an offset in this hunk's old text to the new text. If the hunk replaces its lines one
+    /// for one, the result is the start of the corresponding line. Otherwise it is generally the
+    /// start of the hunk.
     fn follow(&self, offset: u32, texts: Versions<&str>) -> u32 {
         let Versions { old, new } = texts;
         let before = &old[self.old.range().start..offset as usize];
-        // A diff can take the empty line above a block in place of the one below it.
+        // The diff may include the blank line above a block instead of the one below it.
         if before.trim().is_empty() && new[self.new.range().start..].starts_with(before) {
             return self.new.start + before.len() as u32;
         }
-        // An `allow` comment above that line must not move it.
+        // Don't count `allow` comments, so that adding one above the line doesn't move the finding
+        // it suppresses.
         let is_counted =
             |line: &str| !(line.trim_start().starts_with(['#', '/']) && line.contains(ALLOW));
         let count_lines = |text: &str| {
@@ -258,8 +265,8 @@ impl Hunk {
     }
 }
 
-/// The keyword and the labels. A `removed` or `moved` block has the text of its `from` as its
-/// label.
+/// Returns the keyword and labels that identify a block. `removed` and `moved` blocks have no
+/// labels, so the text of their `from` argument is used instead.
 fn list_words<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str> {
     let mut words = vec![block.keyword];
     words.extend(block.labels.iter().map(|label| label.text));
@@ -271,8 +278,8 @@ fn list_words<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str>
     words
 }
 
-/// Moves an offset out of a block, to the next text after it. Blocks end with equal lines, so a
-/// diff can put a deletion into its neighbour.
+/// If `offset` is inside a block, moves it to the first text after that block. Blocks tend to end
+/// with identical lines, so a diff may place a deletion inside a neighboring block.
 fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
     let text = file.source().text();
     match file.block_at(offset) {
@@ -283,8 +290,8 @@ fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
     }
 }
 
-/// Finds the changed lines. It ignores the spaces within lines, because `fmt` aligns the neighbours
-/// of an edit.
+/// Diffs two texts line by line. Whitespace within lines is ignored, because `terraform fmt`
+/// realigns the lines around an edit.
 fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
     let [(old_lines, old_starts), (new_lines, new_starts)] = [old, new].map(|text| {
         let mut lines = Vec::new();
@@ -305,7 +312,8 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
     hunks.collect()
 }
 
-/// The block, the argument or the input of a unit that starts at a span. Otherwise the span itself.
+/// Extends `span` to cover the block, argument or Terragrunt input that starts there. Returns it
+/// unchanged if there is none.
 fn find_extent(file: &ConfigFile, span: Span) -> Span {
     let item = file
         .items_at(span.start)

@@ -1,10 +1,11 @@
-//! Knows the user's edits in an editor, so that a finding can appear at its edit.
+//! Tracks what the user has changed in an editor, so that a finding can be shown at the edit that
+//! caused it.
 //!
-//! If the user deletes `output "vpc_id"` and another stack reads it, the finding appears where the
-//! block was.
+//! For example, if the user deletes `output "vpc_id"` and another stack reads it, the finding
+//! appears where the block was.
 //!
-//! Each file is compared with its saved text and with its text in the base. The order of the key
-//! presses never counts, so a new server shows the same.
+//! Each file is compared with its saved contents and with the base revision. The order of
+//! keystrokes plays no part, so restarting the language server gives the same result.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -18,17 +19,19 @@ use gantrycd_language::eval::Location;
 use super::edited_texts::{EditedText, EditedTexts};
 use crate::snapshot::Snapshot;
 
-/// The edits in an editor. A command has none. Cheap to clone.
+/// The unsaved edits in an editor, and the edits since its base revision. Empty on the command
+/// line. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Edits {
     unsaved: EditedTexts,
-    /// `None` without a base.
+    /// The edits since the base revision, or `None` if there is no base.
     since_base: Option<EditedTexts>,
 }
 
 impl Edits {
-    /// Forgets the files that were saved. Their text is the same, but a finding at a deleted or
-    /// typed block may move, so such a file counts as changed.
+    /// Stops tracking files that no longer have unsaved edits. Saving doesn't change the text, but
+    /// it can move a finding that was shown at a deleted or edited block, so such files are marked
+    /// as changed.
     pub(crate) fn drop_saved_files(&mut self, workspace: &mut Workspace) {
         for (path, edited) in self.unsaved.0.clone() {
             if workspace.has_unsaved_edit(&path) {
@@ -41,7 +44,8 @@ impl Edits {
         }
     }
 
-    /// Keeps the lines right in a copy of the snapshot that has another text of a file.
+    /// Replaces the current version of a tracked file, so that line positions stay correct in a
+    /// copy of the snapshot where the file has different contents.
     pub(crate) fn follow_file(&mut self, file: &Arc<ConfigFile>) {
         for texts in [&mut self.unsaved].into_iter().chain(&mut self.since_base) {
             if let Some(old) = texts.0.get(&file.path).map(|it| it.old.clone()) {
@@ -56,7 +60,8 @@ impl Edits {
 }
 
 impl Snapshot {
-    /// Sets the texts of the base. A file with another base text than before counts as changed.
+    /// Sets the file contents of the base revision, and marks each file whose base version differs
+    /// from before as changed.
     pub(crate) fn set_base(&mut self, workspace: &mut Workspace, base: Option<&Overlay>) {
         let mut previous = self.edits.since_base.take().unwrap_or_default();
         let mut changed = Vec::new();
@@ -76,14 +81,16 @@ impl Snapshot {
             self.edits.since_base = Some(texts);
         }
         for path in changed.into_iter().chain(previous.0.keys().cloned()) {
-            // A stack whose variables keep their values would keep its findings too.
+            // Mark the stacks explicitly. Otherwise a stack whose variables keep their values would
+            // keep its old findings too.
             let stacks = self.stacks_affected_by(&path);
             workspace.pending_changes.stacks.extend(stacks);
             workspace.pending_changes.files.insert(path);
         }
     }
 
-    /// Records the new version of a file. The snapshot must still have the previous one.
+    /// Records a new version of a file. Must be called while the snapshot still contains the
+    /// previous version.
     pub(crate) fn track_edit(&mut self, path: &Arc<Path>, file: Option<&TrackedConfigFile>) {
         let previous = self.files.get(path);
         let new = file.and_then(|it| it.file());
@@ -96,19 +103,19 @@ impl Snapshot {
         if let Some(texts) = &mut self.edits.since_base
             && !is_same_arc(previous, new)
         {
-            // A file without an entry has had the text of the base until now.
+            // A file that isn't tracked yet has matched the base revision until this edit.
             let old = texts.0.get(path).map_or(previous, |it| it.old.as_ref());
             texts.insert(path, old.cloned(), new.cloned());
         }
     }
 
-    /// Whether an editor knows the edits since its base.
+    /// Whether edits are being tracked against an editor's base revision.
     pub fn has_base(&self) -> bool {
         self.edits.since_base.is_some()
     }
 
-    /// The line of a file in `directory` at which the user of an editor deleted a block. `header`
-    /// has the keyword and the labels.
+    /// Locates the line where a block was deleted in the editor from a file in `directory`.
+    /// `header` is the block's keyword followed by its labels.
     pub fn deleted_block_location(&self, directory: &Path, header: &[&str]) -> Option<Location> {
         let files = self.edits.all().flat_map(|it| it.in_directory(directory));
         files
@@ -116,8 +123,9 @@ impl Snapshot {
             .find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(header)?)))
     }
 
-    /// The location for the harm of a row's change: its block, or the line at which the user
-    /// deleted it, or the backend of its stack.
+    /// Returns the location at which to report a resource instance's breaking change. In order of
+    /// preference, that is the argument that forces replacement, the block, the line where the
+    /// block was deleted, or the stack's backend.
     pub fn change_location(&self, row: RowRef) -> Option<Location> {
         self.replacing_argument_location(row)
             .or_else(|| self.location(row))
@@ -125,8 +133,8 @@ impl Snapshot {
             .or_else(|| self.stack(row).backend_location())
     }
 
-    /// The line at which the user deleted the block of a row, the call of its module, or the block
-    /// that has kept its object.
+    /// Locates the line where the user deleted a resource instance's block, its module call, or a
+    /// `removed` or `moved` block that was keeping its object alive.
     pub fn deletion_location(&self, row: RowRef) -> Option<Location> {
         let tree = self.stack(row).tree.as_ref()?;
         let address = self.planned_address(row);
@@ -152,7 +160,8 @@ impl Snapshot {
         )
     }
 
-    /// Whether a block has the body of a deleted one in its file, so that only its header is new.
+    /// Whether `block` was merely renamed from `old_header`, meaning that its body is identical to
+    /// that of the deleted block in the same file.
     pub fn is_relabelled(
         &self,
         file: &ConfigFile,
@@ -164,7 +173,8 @@ impl Snapshot {
         versions.any(|edited| edited.deleted_body(&old_header) == Some(body))
     }
 
-    /// Whether the user of an editor has written the text or the argument at a location.
+    /// Whether the text or argument at `location` was edited in the editor, either since the base
+    /// revision or, without one, since the last save.
     pub fn is_typed(&self, location: &Location) -> bool {
         let edited = self
             .edits
@@ -176,8 +186,8 @@ impl Snapshot {
         edited.is_some_and(|it| it.locate_edit(location).is_some())
     }
 
-    /// The files that the user of an editor has edited: since the base, or else since they were
-    /// saved.
+    /// Returns the files that were edited in the editor, either since the base revision or, without
+    /// one, since they were last saved.
     pub fn typed_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         let edited = self
             .edits
@@ -187,7 +197,7 @@ impl Snapshot {
         edited.0.keys().filter_map(|path| self.file(path))
     }
 
-    /// The first line of code that the user of an editor has edited in a file.
+    /// Locates the first line of code in a file that was edited in the editor.
     pub fn first_typed_line(&self, path: &Arc<Path>) -> Option<Location> {
         let edited = self
             .edits
@@ -200,19 +210,21 @@ impl Snapshot {
         ))
     }
 
-    /// Whether the user of an editor has deleted a block in a directory.
+    /// Whether a block was deleted in the editor from a file in `directory`.
     pub fn has_deleted_blocks_in(&self, directory: &Path) -> bool {
         let mut files = self.edits.all().flat_map(|it| it.in_directory(directory));
         files.any(|(_, edited)| edited.has_deleted_blocks())
     }
 
-    /// Whether the location of a finding can depend on the edits in an editor.
+    /// Whether any block was deleted in the editor, in which case a finding's location may depend
+    /// on the tracked edits.
     pub fn has_deleted_blocks(&self) -> bool {
         let mut files = self.edits.all().flat_map(|it| it.0.values());
         files.any(|edited| edited.has_deleted_blocks())
     }
 
-    /// The change since the base of an editor, or since the revision of a command.
+    /// Returns the files that changed since the base revision, whether that comes from the editor
+    /// or from the command line.
     fn changed_texts(&self) -> Option<&EditedTexts> {
         let since_revision = self.revision.as_ref().map(|it| &it.edited_files);
         self.edits.since_base.as_ref().or(since_revision)
@@ -223,14 +235,14 @@ fn has_old_text(edited: &EditedText, file: Option<&ConfigFile>) -> bool {
     edited.old.as_ref().map(|it| it.source().text()) == file.map(|it| it.source().text())
 }
 
-/// The edited text at a location. `None` unless the change since a revision has edited it.
+/// Returns the edited text at `location`, or `None` if it hasn't changed since the base revision.
 pub fn locate_edit(snapshot: &Snapshot, location: &Location) -> Option<Location> {
     let edited = snapshot.changed_texts()?.0.get(&location.path)?;
     edited.locate_edit(location)
 }
 
-/// The start of the line at which the change since a revision has deleted a block from a file in
-/// `directory`. `header` has the keyword and the labels.
+/// Locates the start of the line where a block was deleted from a file in `directory` since the
+/// base revision. `header` is the block's keyword followed by its labels.
 pub fn locate_deletion(
     snapshot: &Snapshot,
     directory: &Path,
@@ -243,7 +255,8 @@ pub fn locate_deletion(
         .find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(&header)?)))
 }
 
-/// The first line of each edit since a revision, in the wanted files.
+/// Lists the first line of each edit since the base revision, in the files that satisfy
+/// `is_wanted`.
 pub fn list_edits(snapshot: &Snapshot, is_wanted: impl Fn(&Path) -> bool) -> Vec<Location> {
     let files = snapshot.changed_texts().into_iter().flat_map(|it| &it.0);
     let edits = files

@@ -1,4 +1,5 @@
-//! Compares the stacks of the workspace with those of other repositories.
+//! Compares the workspace's stacks with those "elsewhere", meaning in other repositories that
+//! publish to the organization index.
 //!
 //! ```hcl
 //! # This repository: the block is deleted.
@@ -8,10 +9,12 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! A second [`ClaimIndex`] has the facts of both, and finds the broken reader. So the findings
-//! within the workspace never depend on the organization index.
+//! A second [`ClaimIndex`] combines the facts from both sides and finds the broken consumer.
+//! Keeping it separate ensures that findings within the workspace never depend on the organization
+//! index.
 //!
-//! A stack of another repository has a `StackId` and facts, but no `Stack`.
+//! A stack in another repository has a `StackId` and `StackFacts` (a summary of what it manages and
+//! uses), but no `Stack`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,14 +33,15 @@ use gantrycd_plan::uses::FutureUse;
 use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
 
-/// The stacks of other repositories, and their relations to those of the workspace.
+/// The stacks in other repositories, and an index that relates them to the workspace's stacks.
 pub(crate) struct Elsewhere {
     pub(crate) others: Arc<OtherStacks>,
     claims: ClaimIndex,
 }
 
 impl Snapshot {
-    /// Follows the changes in `diff` and in `others`, and adds the results to `diff`.
+    /// Updates the cross-repository index for the local stacks in `diff` and the published stacks
+    /// in `others`, then adds the affected objects and states to `diff`.
     pub(crate) fn update_elsewhere(&mut self, others: &Arc<OtherStacks>, diff: &mut SnapshotDiff) {
         let previous = self.elsewhere.take();
         if others.stacks.is_empty() {
@@ -71,32 +75,33 @@ impl Snapshot {
         self.elsewhere = Some(Arc::new(Elsewhere { others, claims }));
     }
 
-    /// The index that compares the workspace with other repositories. `None` if they share nothing.
+    /// Returns the index that compares the workspace with other repositories, or `None` if no
+    /// stacks from other repositories are loaded.
     pub fn claims_elsewhere(&self) -> Option<&ClaimIndex> {
         Some(&self.elsewhere.as_ref()?.claims)
     }
 
-    /// The index of the workspace, then that for other repositories.
+    /// Returns the workspace's own index, followed by the cross-repository one if it exists.
     pub fn claim_indexes(&self) -> impl Iterator<Item = &ClaimIndex> {
         [&self.claims].into_iter().chain(self.claims_elsewhere())
     }
 
-    /// The index that a conflict comes from.
+    /// Returns the index that produced `conflict`.
     pub fn claims_of(&self, conflict: &Conflict) -> &ClaimIndex {
         let is_between = |_: &_| conflict.parties().any(|party| party.stack.is_elsewhere());
         let elsewhere = self.claims_elsewhere().filter(is_between);
         elsewhere.unwrap_or(&self.claims)
     }
 
-    /// The published form of a row of another repository. Returns `None` for a row of the
-    /// workspace.
+    /// Returns the published record of a resource instance in another repository, or `None` for one
+    /// in the workspace.
     pub fn row_elsewhere(&self, row: RowRef) -> Option<&Arc<IndexRow>> {
         let stack = self.elsewhere.as_ref()?.others.stacks.get(&row.stack)?;
         Some(&stack.uses[row.row.index()].row)
     }
 
-    /// The first published row of a stack of another repository. Returns `None` for a stack of the
-    /// workspace.
+    /// Returns the first published record of a stack in another repository, or `None` for a stack
+    /// in the workspace.
     pub fn first_row_elsewhere(&self, stack: StackId) -> Option<&IndexRow> {
         self.row_elsewhere(RowRef {
             stack,
@@ -105,7 +110,8 @@ impl Snapshot {
         .map(|row| &**row)
     }
 
-    /// The address of a row, also in another repository. `None` if that repository is hidden.
+    /// Formats the address of a resource instance, which may be in another repository. Returns
+    /// `None` if that repository's details are hidden.
     pub fn address_text(&self, row: RowRef) -> Option<String> {
         match self.row_elsewhere(row) {
             Some(published) => published.shown_address().map(String::from),
@@ -113,7 +119,7 @@ impl Snapshot {
         }
     }
 
-    /// The first use of a subject by a stack of another repository.
+    /// Finds the first published record in which a stack in another repository uses `subject`.
     pub fn use_elsewhere(&self, stack: StackId, subject: &IndexSubject) -> Option<RowRef> {
         let row = self
             .elsewhere
@@ -128,7 +134,8 @@ impl Snapshot {
         Some(RowRef { stack, row })
     }
 
-    /// The stacks of other repositories that write a state, each with its published rows.
+    /// Returns the stacks in other repositories that write to a state address, each with its
+    /// published records.
     pub(crate) fn writers_elsewhere(
         &self,
         address: &StateAddress,
@@ -142,14 +149,17 @@ impl Snapshot {
             })
     }
 
-    /// The [`FutureUse`] of a mention in another repository, whose next apply is unknown.
+    /// Returns the [`FutureUse`] of an ID or name that a resource in another repository mentions.
+    /// We can't predict that stack's next apply, so the use is assumed to stay unless it was
+    /// published as ignored.
     pub(crate) fn published_use(&self, row: RowRef, mention: &Mention) -> FutureUse {
         let stack = self
             .elsewhere
             .as_ref()
             .and_then(|it| it.others.stacks.get(&row.stack));
         let address = self.row_elsewhere(row).and_then(|it| it.resource_address());
-        // A hidden mention is a resource of its own, so it is the first of these rows.
+        // A mention whose address is hidden is treated as a resource of its own, so it is the first
+        // of these records.
         let mut rows = stack.into_iter().flat_map(|it| &it.uses[row.row.index()..]);
         let is_ignored = rows.find_map(|OtherUse { row, .. }| match row.details.usage {
             IndexUsage::MentionsId { id, is_ignored, .. }
@@ -167,7 +177,8 @@ impl Snapshot {
         }
     }
 
-    /// The row itself, or for a whole stack of another repository the row of its backend.
+    /// Returns the resource instance that `target` refers to. For a whole stack in another
+    /// repository, returns the published record of its backend instead.
     pub fn published_target(&self, target: RowOrStack) -> Option<RowRef> {
         target.row().or_else(|| {
             let address = self
@@ -180,12 +191,14 @@ impl Snapshot {
         })
     }
 
-    /// The age of the last answer in words, while the organization index does not answer.
+    /// While the organization index isn't responding, returns the age of its last response,
+    /// formatted for display.
     pub fn index_outdated_by(&self) -> Option<&str> {
         self.elsewhere.as_ref()?.others.outdated_by.as_deref()
     }
 
-    /// The word for the object of a row, also for a row of another repository.
+    /// Returns the noun to use in messages for a resource instance's object, such as "bucket". The
+    /// instance may be in another repository.
     pub fn noun(&self, row: RowRef) -> &str {
         let address = if row.stack.is_elsewhere() {
             self.claims_elsewhere().and_then(|it| it.address(row))

@@ -1,11 +1,12 @@
-//! Cache entries for results that depend on the files which expressions read.
+//! Caches results that depend on files read during evaluation. For example, a plan that uses
+//! `yamldecode(file("teams.yaml"))` is only valid while `teams.yaml` is unchanged.
 //!
-//! With `yamldecode(file("teams.yaml"))`, a cached plan is valid only while `teams.yaml` keeps its
-//! content.
+//! We only learn which files are read by evaluating the stack, so they can't be part of the initial
+//! cache key. Instead, the entry under that key lists the files, and hashing their contents yields
+//! the next key in a chain that ends at the result.
 //!
-//! Only the evaluation shows which files it reads. So the entry at the key of the other inputs
-//! lists them, and their contents lead to the next key. No entry is ever replaced: after an edit of
-//! such a file, that next key gets a list of its own.
+//! Entries are never replaced. If one of the files is edited, the chain reaches a new key, which
+//! gets its own list of files.
 
 use std::path::PathBuf;
 
@@ -21,7 +22,7 @@ enum Entry<T> {
     Files(Vec<PathBuf>),
 }
 
-/// The entries of one stack.
+/// Reads and writes the file-dependent cache entries for one stack.
 #[derive(Clone, Copy)]
 pub(crate) struct FileEntries<'a> {
     pub(crate) cache: &'a Cache,
@@ -29,19 +30,21 @@ pub(crate) struct FileEntries<'a> {
 }
 
 pub(crate) enum Lookup<T> {
-    /// The key covers the contents of the files.
+    /// The result was cached. `key` is the final key, which covers the contents of `files`.
     Found {
         result: T,
         key: Digest,
         files: ReadLog,
     },
-    /// Holds the key for [`FileEntries::insert`].
+    /// The result isn't cached. Holds the key to pass to [`FileEntries::insert`].
     Missing(Digest),
-    /// A file is too new to be trusted, or has an unsaved version.
+    /// A file was modified too recently for its timestamp to be trusted, or is shadowed by an
+    /// in-memory version such as an unsaved edit.
     Uncacheable,
 }
 
 impl FileEntries<'_> {
+    /// Follows the chain of entries from `key` until it reaches a result or a missing entry.
     pub(crate) fn look_up<T: DeserializeOwned>(self, mut key: Digest) -> Lookup<T> {
         let mut files = ReadLog::default();
         loop {
@@ -50,7 +53,8 @@ impl FileEntries<'_> {
                 Some(Entry::Result(result)) => return Lookup::Found { result, key, files },
                 Some(Entry::Files(paths)) => paths,
             };
-            // An earlier list is from other contents, so it can have files that are no longer read.
+            // Start over, because an earlier list was recorded for different contents and may name
+            // files that are no longer read.
             files = ReadLog::default();
             paths.iter().for_each(|path| files.record(path));
             match self.add_contents(key, &files) {
@@ -60,9 +64,10 @@ impl FileEntries<'_> {
         }
     }
 
-    /// Stores a result that depends on all files that the stack has read so far. Returns its key.
+    /// Stores a result that depends on every file the stack has read so far. Returns its final key,
+    /// or `None` if it can't be cached.
     pub(crate) fn insert<T: Serialize>(self, key: Digest, result: &T) -> Option<Digest> {
-        // Another query of the stack may read further files meanwhile.
+        // Take a copy, because a concurrent query on the same stack may read more files.
         let files = ReadLog::default();
         files.extend(&self.stack.read_log);
         let last = self.add_contents(key, &files)?;
@@ -74,8 +79,8 @@ impl FileEntries<'_> {
         Some(last)
     }
 
-    /// Extends a key with the contents of some files. Without files, the key stays as it is.
-    /// Returns `None` if a file cannot be cached.
+    /// Derives the next key from `key` and the contents of `files`. Returns `key` itself if there
+    /// are no files, and `None` if one of them can't be cached.
     pub(crate) fn add_contents(self, key: Digest, files: &ReadLog) -> Option<Digest> {
         let stamps = files.stamps();
         if stamps.is_empty() {
@@ -89,7 +94,8 @@ impl FileEntries<'_> {
             if overlay.affects(&path) {
                 return None;
             }
-            // The cache must not get the hash of a file that no function may read.
+            // Don't let the cache store the hash of a file that Terraform functions aren't allowed
+            // to read.
             let is_readable = boundary.contains(&path, overlay);
             let content = match stamp {
                 Some(stamp) if is_readable => Some(self.cache.content_digest(&path, stamp)?),

@@ -1,7 +1,8 @@
-//! Updates the indexes over all stacks after some stacks were planned again.
+//! Incrementally updates the cross-stack indexes after some stacks have been planned again.
 //!
-//! If an edit gives a bucket another name, the index of claims gets its new ARN. The diff lists the
-//! objects whose findings may change.
+//! For example, if an edit renames a bucket, its new ARN is added to the `ClaimIndex`, which
+//! records the objects that each stack manages and uses. The resulting `SnapshotDiff` lists the
+//! objects whose findings may have changed.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,8 +18,8 @@ use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
 
 impl Snapshot {
-    /// Updates the indexes, which still describe the `previous` stacks. `facts` are those of the
-    /// stacks that were added or planned again. Returns the differences.
+    /// Brings the indexes up to date and returns what changed. They must still describe the
+    /// `previous` stacks. `facts` summarizes each stack that was added or planned again.
     pub(crate) fn update_indexes(
         &mut self,
         previous: &Stacks,
@@ -51,8 +52,8 @@ impl Snapshot {
     }
 }
 
-/// Gives the index the changed rows of each stack in which a search has found an object. Returns
-/// the keys of their findings.
+/// For each stack with an object that a data source lookup has found, tells the index which
+/// resource instances may stop matching lookups. Returns the keys of the findings to recompute.
 pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
     let stacks = unexamined_searched_stacks(&snapshot.claims).into_par_iter();
     let rows = stacks.map(|stack| {

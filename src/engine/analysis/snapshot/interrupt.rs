@@ -1,16 +1,19 @@
-//! Stops work between two stacks, if an edit has made its result useless.
+//! Cancels an analysis that a newer edit has made obsolete.
 //!
-//! A key press in a shared module can start the plans of hundreds of stacks. The next key press in
-//! that module makes them outdated.
+//! One keystroke in a shared module can cause hundreds of stacks to be planned, and the next
+//! keystroke makes those plans obsolete. Workers check for this between stacks, and cancel by
+//! unwinding to [`Interrupt::catch`].
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
-/// A test for whether the running work is outdated. The default never stops anything.
+/// A callback that reports whether the running work is obsolete. The default value never
+/// interrupts.
 #[derive(Clone, Default)]
 pub struct Interrupt(Option<Arc<dyn Fn() -> bool + Send + Sync>>);
 
-/// Unwinds the work from any thread of a pool.
+/// The unwind payload that signals cancellation. Like a panic, it propagates from any thread in the
+/// pool.
 struct Outdated;
 
 impl Interrupt {
@@ -18,14 +21,14 @@ impl Interrupt {
         Self(Some(Arc::new(is_outdated)))
     }
 
-    /// Unwinds the work if it is outdated. The caller must run within [`Self::catch`].
+    /// Unwinds if the work is obsolete. Must be called from within [`Self::catch`].
     pub fn stop_if_outdated(&self) {
         if self.0.as_ref().is_some_and(|is_outdated| is_outdated()) {
             resume_unwind(Box::new(Outdated));
         }
     }
 
-    /// Runs work that an interrupt may stop. Returns `None` if it was stopped.
+    /// Runs `work`, returning `None` if it was interrupted. Real panics are propagated.
     pub fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
         match catch_unwind(AssertUnwindSafe(work)) {
             Ok(result) => Some(result),

@@ -1,4 +1,4 @@
-//! Finds the ids that the labels in `scopes` stand for.
+//! Resolves the labels in the `scopes` setting to real account, project or subscription IDs.
 //!
 //! ```hcl
 //! # gantrycd.hcl: "prod" is a label, a name for an account whose id the user leaves out.
@@ -7,9 +7,9 @@
 //! }
 //! ```
 //!
-//! The state of a stack shows the id of its account, which wins over its label. So the other stacks
-//! with that label need this id, or their ARNs would never equal those of that stack. The same
-//! holds for the id in an `import` block.
+//! When a stack's state or provider block reveals its account ID, that ID takes precedence over the
+//! label. The other stacks with the same label then need the ID too, or their ARNs would never
+//! match that stack's. The same applies to an ID that appears in an `import` block.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,18 +24,24 @@ use rustc_hash::FxHashMap;
 
 use crate::snapshot::Snapshot;
 
-/// A setting that a provider block or a state contradicts.
+/// A `scopes` setting that contradicts the ID found in a provider block or in the state.
 pub struct ScopeContradiction<'a> {
     pub stack: StackId,
     pub shown: &'a ShownScope,
-    /// For a label: a stack that shows another id for it, and that id.
+    /// If the setting is a label, a stack in which the same label resolves to a different ID, along
+    /// with that ID.
     pub other: Option<(StackId, &'a str)>,
 }
 
-/// The first stack that shows each id, by provider and label.
+/// For each provider and label, the IDs found for that label, each with the first stack that
+/// revealed it.
 type ShownIds<'a> = BTreeMap<(&'a str, &'a Arc<str>), BTreeMap<&'a Arc<str>, StackId>>;
 
-/// The labels for which all stacks show the same id. `new_facts` are not in the claims yet.
+/// Resolves each label for which all stacks reveal the same ID. `import` blocks are only consulted
+/// if no provider block or state reveals one.
+///
+/// `new_facts` describes the stacks that were just planned and aren't in the snapshot's
+/// `ClaimIndex` yet.
 pub(crate) fn find_label_ids(snapshot: &Snapshot, new_facts: &[Arc<StackFacts>]) -> LabelIds {
     let mut labels = group_by_label(list_certain_scopes(snapshot));
     for (key @ (_, label), ids) in group_by_label(list_shown_scopes(snapshot)) {
@@ -57,14 +63,16 @@ pub(crate) fn find_label_ids(snapshot: &Snapshot, new_facts: &[Arc<StackFacts>])
     ids.collect()
 }
 
-/// Whether only `import` blocks show the id of a label. An edit of any stack can then change it.
+/// Whether some label's ID is only known from `import` blocks. If so, an edit to any stack may
+/// change how it resolves.
 pub(crate) fn has_imported_labels(snapshot: &Snapshot) -> bool {
     group_by_label(list_shown_scopes(snapshot)).len()
         > group_by_label(list_certain_scopes(snapshot)).len()
 }
 
-/// Whether another setting, or a stack without this label, has the id of a scope. An import may
-/// be copied from there, so it must not join the two scopes.
+/// Whether a scope ID also appears in a setting, or in a stack that doesn't use `label`. An
+/// `import` block may have been copied from there, so it isn't evidence that the two scopes are the
+/// same.
 fn occurs_without_label(
     snapshot: &Snapshot,
     id: &str,
@@ -109,13 +117,14 @@ pub fn find_scope_contradictions(snapshot: &Snapshot) -> Vec<ScopeContradiction<
     contradictions.collect()
 }
 
-/// All values of `scopes` in the settings.
+/// Lists every value of `scopes` in the settings, including those of nested repositories.
 pub fn list_set_scopes(snapshot: &Snapshot) -> BTreeSet<&str> {
     let files = snapshot.settings_files().with_nested();
     files.flat_map(|it| it.settings.all_scopes()).collect()
 }
 
-/// The scopes that provider blocks and states show.
+/// Lists the scope IDs revealed by provider blocks and state, leaving out those from `import`
+/// blocks.
 fn list_certain_scopes(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &ShownScope)> {
     list_shown_scopes(snapshot).filter(|(_, shown)| !shown.is_imported)
 }

@@ -1,5 +1,7 @@
-//! Compares two lists of lines with bounded work. A deadline would let the load of the machine
-//! decide where a finding is shown.
+//! A line-based diff with bounded cost, used to map findings between two versions of a file.
+//!
+//! The bound is a number of edits rather than a timeout, so that machine load can't affect where a
+//! finding is shown.
 
 use std::iter::zip;
 use std::ops::Range;
@@ -7,11 +9,12 @@ use std::ops::Range;
 use gantrycd_base::versions::Versions;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
-/// The work of a diff grows with the square of the number of deleted and added lines.
+/// The maximum number of deleted and added lines to diff precisely. The cost is quadratic in this
+/// number.
 const MAX_EDITS: usize = 2000;
 
-/// The old and the new lines of each change. Beyond [`MAX_EDITS`], one change reaches from the
-/// first difference to the last.
+/// Returns the old and new line ranges of each change. If there are more than [`MAX_EDITS`] edits,
+/// returns a single change from the first difference to the last.
 pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<Versions<Range<usize>>> {
     if !has_few_edits(old, new) {
         let start = count_equal(old.iter(), new.iter());
@@ -32,11 +35,11 @@ pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<Versions<Range<
         .collect()
 }
 
-/// Whether at most [`MAX_EDITS`] lines are deleted or added. This is the first pass of Myers'
-/// algorithm, with one round for each edit.
+/// Whether at most [`MAX_EDITS`] lines were deleted or added. This is the forward pass of Myers'
+/// algorithm, with one iteration per edit.
 fn has_few_edits(old: &[String], new: &[String]) -> bool {
-    // The number of equal lines that the edits so far can pass, by the number of deletions among
-    // them.
+    // `equal[d]` is the greatest number of matching lines that can be reached with the edits so
+    // far, if `d` of them are deletions.
     let mut equal = vec![0; MAX_EDITS + 1];
     for edits in 0..=MAX_EDITS {
         for deletions in (edits.saturating_sub(new.len())..=edits.min(old.len())).rev() {

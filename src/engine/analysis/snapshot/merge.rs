@@ -1,4 +1,8 @@
-//! Describes a snapshot whose files include the commits that the checked-out branch lacks.
+//! Describes how a snapshot differs from the user's checkout when their branch is behind its base.
+//!
+//! Such a branch is analyzed as if it had been merged with the *tip*, the latest commit on the base
+//! branch. That way, deleting an output is still reported if a colleague has since added a consumer
+//! on the base branch. [`Merge`] records what the merge changed and what it had to leave out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,29 +13,31 @@ use gantrycd_inputs::project::{FileVersions, StackId};
 use crate::snapshot::Snapshot;
 use crate::snapshot::bases::BaseRevisions;
 
-/// The result of merging the tip into the checkout. It exists only in memory.
+/// The result of merging the tip of the base branch into the user's checkout. It only exists in
+/// memory.
 pub struct Merge {
     pub(crate) bases: BaseRevisions,
-    /// The repositories whose tips have newer files.
+    /// The roots of the repositories whose checkout lacks changes from the tip.
     pub(crate) roots_behind: BTreeSet<PathBuf>,
     pub(crate) checkout: Snapshot,
     /// The merged version of each file that differs from the checkout.
     pub(crate) files: FileVersions,
-    /// The version in the tip of each file that differs from the merge.
+    /// The tip's version of each file that differs from the merge.
     pub older: FileVersions,
-    /// The new path of each file that the user edits and the tip moves.
+    /// The new path of each file that the user edited and the tip moved.
     pub renamed: BTreeMap<Arc<Path>, Arc<Path>>,
-    /// The files in which some edits of the tip are left out, because the user has edited the same
+    /// The files in which some of the tip's edits were left out, because the user edited the same
     /// text.
     pub conflicts: BTreeSet<PathBuf>,
-    /// The files in which the user edits a block that the tip no longer has there.
+    /// The files in which the user edited a block that the tip has removed from that file.
     pub(crate) displaced: BTreeSet<PathBuf>,
-    /// The files of the tip that are left out, because their stacks would lose an installed module.
+    /// The files whose version in the tip was left out, because it would leave a stack calling a
+    /// module that isn't installed.
     pub upgrades: BTreeSet<PathBuf>,
 }
 
 impl Merge {
-    /// Selects the stacks of the checkout that the tip changes.
+    /// Returns those of `stacks` that use a file which the tip changes.
     pub fn select_changed(&self, stacks: impl Iterator<Item = StackId>) -> BTreeSet<StackId> {
         let paths = self
             .files
@@ -41,7 +47,7 @@ impl Merge {
         self.select_users(stacks, &paths.cloned().collect())
     }
 
-    /// Whether the merge lacks edits of the tip for one of some stacks.
+    /// Whether any of `stacks` uses a file in which edits from the tip were left out.
     pub fn is_partial_for(&self, stacks: impl Iterator<Item = StackId>) -> bool {
         let left_out = &self.conflicts | &self.upgrades;
         !left_out.is_empty() && !self.select_users(stacks, &left_out).is_empty()

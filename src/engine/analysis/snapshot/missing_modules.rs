@@ -1,4 +1,9 @@
-//! Lists the module calls of a stack whose code isn't available.
+//! Finds the remote modules that a stack calls but that aren't installed, or are only installed in
+//! an outdated version.
+//!
+//! We can't see the resources in such a module. Comparing this list between two versions of a stack
+//! helps to tell a resource that was deleted from one that has merely become invisible, for example
+//! after a module's `version` was bumped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -6,7 +11,8 @@ use std::path::Path;
 use gantrycd_inputs::project::StackInput;
 use gantrycd_plan::GapReason;
 
-/// Whether the first version of a stack has a remote module that the second calls, but lacks.
+/// Whether a remote module that was available in `old` is still called in `new`, but is no longer
+/// available.
 pub(crate) fn loses_module(old: &StackInput, new: &StackInput) -> bool {
     let lacked = find_missing_modules(old);
     find_missing_modules(new).into_keys().any(|call| {
@@ -51,8 +57,9 @@ fn find_missing_modules(stack: &StackInput) -> BTreeMap<Call<'_>, SourceAndVersi
     missing
 }
 
-/// The directory and the name of a module call. `None` stands for the source of a unit.
+/// A module call, identified by the calling module's directory and the call's name. `None` stands
+/// for a Terragrunt unit's `source`.
 type Call<'a> = Option<(&'a Path, &'a str)>;
 
-/// The source and the version of a module.
+/// The `source` and `version` arguments of a module call.
 type SourceAndVersion<'a> = (&'a str, Option<&'a str>);

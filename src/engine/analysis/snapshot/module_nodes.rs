@@ -1,7 +1,7 @@
-//! An index of module nodes by the directory of their module.
+//! Maintains an index from each module directory to the stacks that use it.
 //!
-//! Each call with `source = "../modules/db"` is one node in the module tree of its stack. After an
-//! edit in `modules/db`, the index gives the stacks to plan again.
+//! Every call with `source = "../modules/db"` is a *node* in its stack's module tree. After an edit
+//! in `modules/db`, the index tells us which stacks have to be planned again.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -14,7 +14,8 @@ use rustc_hash::FxHashMap;
 use crate::snapshot::{ModuleNodeRef, PathMap, Snapshot};
 
 impl Snapshot {
-    /// Updates the index, which still describes the `previous` stacks.
+    /// Updates the index for the `changed` stacks, or rebuilds it if stacks were added or removed.
+    /// It must still describe the `previous` stacks.
     pub(crate) fn update_node_index(&mut self, previous: &Stacks, changed: &BTreeSet<StackId>) {
         if !previous.has_same_ids(&self.stacks) {
             self.module_nodes = index_module_nodes(&self.stacks);
@@ -28,7 +29,7 @@ impl Snapshot {
     }
 }
 
-/// The directories of a stack's modules, with their node.
+/// Lists the nodes in a stack's module tree, each with its module's directory.
 fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
     let in_stack = |node| ModuleNodeRef {
         stack: stack.id,
@@ -40,7 +41,8 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
         .flat_map(|it| it.nodes().iter_enumerated());
     let directories = nodes.map(|(node, it)| (it.module.directory.clone(), in_stack(node)));
     let mut directories: Vec<_> = directories.collect();
-    // The root module of a unit also has generated files, and files beside `terragrunt.hcl`.
+    // A Terragrunt unit's root module also contains generated files and the files next to
+    // `terragrunt.hcl`, which may be in other directories.
     for file in stack.unit.iter().flat_map(|unit| &unit.module.files) {
         if let Some(directory) = file.path.parent()
             && !directories
@@ -53,9 +55,10 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
     directories
 }
 
-/// Builds the index from all stacks. The nodes of a module are sorted by stack.
+/// Builds the index from scratch. Each module's nodes are sorted by stack.
 fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
-    // The nodes of a module share its path. A pointer is much faster to hash.
+    // Group by pointer first. Nodes of the same module share one `Arc<Path>`, and a pointer is much
+    // faster to hash than a path.
     let mut by_target_types = FxHashMap::default();
     for (directory, node) in stacks.iter_lazy().flat_map(|it| nodes_by_directory(it)) {
         let entry = by_target_types.entry(Arc::as_ptr(&directory));
@@ -72,7 +75,7 @@ fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
     sorted.collect()
 }
 
-/// Updates the index after the stack at position `at` changed.
+/// Updates the index after stack `at` has changed from `before` to `after`.
 fn update_module_nodes(
     module_nodes: &mut PathMap<Arc<[ModuleNodeRef]>>,
     at: StackId,

@@ -1,7 +1,8 @@
-//! Keeps the files that a cached stack has read, because they could change before its plan.
+//! Keeps in-memory copies of the files that a stack read when its results were cached.
 //!
-//! A cached stack is planned only when a query needs it. `file("names.json")` must then return the
-//! text from which the cached facts were computed.
+//! A stack that is loaded from the cache isn't planned until a query needs it, and by then the
+//! files on disk may have changed. To stay consistent with the cached results, `file("names.json")`
+//! must still return the text they were computed from.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -16,7 +17,8 @@ use gantrycd_base::text::Source;
 use gantrycd_inputs::project::StackInput;
 use gantrycd_plan::PinnedFiles;
 
-/// Reads the files of cached stacks. Many stacks can read one file, so it keeps each content once.
+/// Loads the files that cached stacks depend on. Many stacks may read the same file, so identical
+/// contents are only stored once.
 pub(crate) struct FilePinner<'a> {
     cache: &'a Cache,
     contents: DashMap<Digest, Arc<[u8]>>,
@@ -32,8 +34,8 @@ impl<'a> FilePinner<'a> {
         }
     }
 
-    /// Copies the files that a stack has read into memory. Returns `None` if a file or a directory
-    /// has changed already.
+    /// Copies the files that a stack has read into memory. Returns `None` if a file or directory
+    /// can't be read or has already changed.
     pub(crate) fn pin(
         &self,
         stack: &StackInput,
@@ -70,8 +72,8 @@ impl<'a> FilePinner<'a> {
         Some(pinned)
     }
 
-    /// Lists a directory. Returns `None` if it has changed, and also with a broken link, because
-    /// `fileset` then has no result.
+    /// Lists a directory's entries. Returns `None` if it has changed, or if it contains a broken
+    /// symbolic link, in which case `fileset` has no result.
     fn read_directory(&self, path: &Path, stamp: FileStamp) -> Option<FileVersion> {
         let entries = files::read_directory(path).ok()?;
         let is_same = Digest::new(&entries) == self.cache.content_digest(path, stamp)?;
@@ -79,7 +81,8 @@ impl<'a> FilePinner<'a> {
             .then(|| FileVersion::Directory(entries.into()))
     }
 
-    /// The bytes that the digest of the file stands for.
+    /// Returns the contents that match the file's cached digest, or `None` if the file has changed,
+    /// is too large or can't be read.
     fn read_content(&self, path: &Path, stamp: FileStamp) -> Option<Arc<[u8]>> {
         let digest = self.cache.content_digest(path, stamp)?;
         if let Some(known) = self.contents.get(&digest) {

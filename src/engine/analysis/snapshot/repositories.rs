@@ -1,7 +1,8 @@
-//! One repository within the snapshot of a window.
+//! Views one repository within a snapshot that spans several.
 //!
-//! An editor can have the repositories `infra` and `apps` in one window. Its stack `infra/live/db`
-//! is `live/db` for the settings and the commands of `infra`.
+//! An editor window may contain both the `infra` and `apps` repositories. The stack that the
+//! snapshot calls `infra/live/db` is then named `live/db` in the settings of `infra`, and in
+//! commands that are run there.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use gantrycd_plan::{LazyStack, Stacks};
 use crate::snapshot::Snapshot;
 
 impl Snapshot {
-    /// The root of the workspace, or in a window the root of each repository.
+    /// Returns the workspace root, or each repository's root if an editor window contains several.
     pub fn tops(&self) -> Vec<&Path> {
         self.sources.layout.repositories.extent.tops(&self.root)
     }
@@ -26,7 +27,7 @@ impl Snapshot {
             .top_of(&self.root, path)
     }
 
-    /// The name that a stack has in the settings and the commands of its own repository.
+    /// Returns a stack's name as used by the settings and commands in its own repository.
     pub fn name_in_repository(&self, stack: &StackInput) -> String {
         match stack.origin.below(&self.relative(&stack.root)) {
             Some(origin) => origin.to_string(),
@@ -34,8 +35,9 @@ impl Snapshot {
         }
     }
 
-    /// The stacks and the settings of one repository, as `refresh` sees them there. Like
-    /// [`Self::without_plans`], it serves no check.
+    /// Returns a snapshot with the stacks and settings of the repository at `top`, as `refresh`
+    /// would see them there. Like [`Self::without_plans`], the result isn't suitable for running
+    /// checks.
     pub fn of_repository(&self, top: &Arc<Path>) -> Self {
         if *top == self.root {
             return self.clone();

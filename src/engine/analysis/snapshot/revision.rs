@@ -1,4 +1,8 @@
-//! Records which stacks a change edits, adds, moves and deletes. The `revision` module computes this.
+//! Records which stacks a change edits, adds, moves and deletes, compared with the base revision.
+//! The crate's top-level `revision` module computes this.
+//!
+//! A stack's ID can differ between the revisions, for example when its directory moves. The current
+//! version of a base revision's stack is called its *successor*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,62 +17,67 @@ use crate::model::{AbandonedState, OrphanedUse, Retirements, TruncatedSearches};
 use crate::snapshot::bases::BaseRevisions;
 use crate::snapshot::edited_texts::EditedTexts;
 
-/// The differences between the stacks of an older revision and those of the workspace.
+/// The differences between the stacks in the base revision and those in the current workspace.
 #[derive(Clone)]
 pub struct Revision {
     pub bases: BaseRevisions,
-    /// Today's id of each older stack that may differ. `None` if it was deleted.
+    /// Maps each of the base revision's stacks that may have changed to its current ID, or to
+    /// `None` if it was deleted.
     pub(crate) successors: BTreeMap<StackId, Option<StackId>>,
-    /// The older version of each stack whose configuration or variables have changed, by today's
-    /// id.
+    /// The base version of each stack whose configuration or variables have changed, keyed by
+    /// current ID.
     pub(crate) edited: BTreeMap<StackId, Arc<LazyStack>>,
-    /// The older stacks without a successor.
+    /// The base revision's stacks that have no successor.
     pub(crate) deleted: BTreeMap<StackId, Arc<LazyStack>>,
-    /// The stacks that the revision lacks.
+    /// The current stacks that don't exist in the base revision.
     pub(crate) added_stacks: Vec<StackId>,
     pub(crate) edited_files: EditedTexts,
-    /// The older version of each changed file.
+    /// The base revision's version of each changed file.
     pub(crate) overlay: Overlay,
-    /// The stacks whose state location was edited, and is incomplete in one of the versions.
+    /// The stacks whose backend or directory changed, but whose state address isn't fully known in
+    /// at least one revision.
     pub(crate) unresolved_backends: Vec<StackId>,
-    /// The state addresses that stacks have certainly given up, each with the older id.
+    /// The state addresses that a stack has certainly stopped using, each with that stack's ID in
+    /// the base revision.
     pub(crate) abandoned_states: BTreeMap<StateAddress, StackId>,
-    /// Those of these states whose configuration lives on at another address.
+    /// The abandoned states whose configuration still exists, but at a different state address.
     pub(crate) inherited_states: Vec<AbandonedState>,
     pub(crate) added: AddedFingerprints,
     pub(crate) pasted: PastedBlocks,
-    /// The stacks whose blocks `pasted` may lack.
+    /// The stacks for which a limit truncated the search for `pasted` blocks.
     pub(crate) truncated_paste_searches: TruncatedSearches,
-    /// The limits that have hidden objects from the assumed states.
+    /// The exceeded limits that may have kept objects out of the assumed states.
     pub(crate) truncated_assumptions: TruncatedSearches,
     pub(crate) retirements: Retirements,
     pub orphaned_uses: Vec<OrphanedUse>,
-    /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
+    /// The deleted stacks that manage objects with unknown IDs, so that their consumers can't all
+    /// be found.
     pub(crate) deleted_without_ids: Vec<StackId>,
 }
 
 impl Revision {
-    /// Today's id of an older stack. `None` if it was deleted.
+    /// Returns the current ID of a stack from the base revision, or `None` if it was deleted.
     pub fn successor(&self, older: StackId) -> Option<StackId> {
         self.successors.get(&older).copied().unwrap_or(Some(older))
     }
 
-    /// The older version of a stack that the change deletes.
+    /// Returns the base version of a stack that the change deletes.
     pub fn find_deleted(&self, id: StackId) -> Option<&Arc<LazyStack>> {
         self.deleted.get(&id)
     }
 
-    /// Whether the change edits the configuration or the variables of a stack, or adds it.
+    /// Whether the change adds a stack, or edits its configuration or variables.
     pub fn edits(&self, stack: StackId) -> bool {
         self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)
     }
 
-    /// The older stacks that have no successor.
+    /// Returns the base revision's stacks that the change deletes.
     pub fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
         self.deleted.keys().copied()
     }
 
-    /// The stacks that have the configuration of an older stack now.
+    /// Returns the current stacks that have taken over the configuration of stack `older` from the
+    /// base revision. Unless its state was left behind, that is just its successor.
     pub fn relocated_stacks(&self, older: StackId) -> Vec<StackId> {
         match self.inherited_states.iter().find(|it| it.former == older) {
             Some(state) => state.relocated_stacks.clone(),
@@ -76,29 +85,32 @@ impl Revision {
         }
     }
 
-    /// Today's id of a stack that had this name, if the change has touched it.
+    /// Returns the current ID of the stack that had this name in the base revision. Returns `None`
+    /// if the change deletes the stack or doesn't touch it.
     pub fn successor_by_name(&self, name: &str) -> Option<StackId> {
         *self.successors.get(&StackId::new(name))?
     }
 
-    /// Whether the change adds a resource with this sign, such as the hash of its id, to a stack.
+    /// Whether the change adds a resource with this fingerprint, such as the hash of its ID, to
+    /// `stack`.
     pub(crate) fn adds(&self, stack: StackId, fingerprint: &MoveFingerprint) -> bool {
         self.added
             .get(fingerprint)
             .is_some_and(|it| it.contains(&stack))
     }
 
-    /// The older stack that had a state address, and has certainly given it up.
+    /// Returns the base revision's stack that used a state address and has certainly stopped using
+    /// it.
     pub fn former_owner(&self, address: &StateAddress) -> Option<StackId> {
         self.abandoned_states.get(address).copied()
     }
 
-    /// Whether the change adds a stack that is no older one under another name.
+    /// Whether the change adds a stack that isn't just an existing stack under a new name.
     pub fn is_new_stack(&self, stack: StackId) -> bool {
         self.added_stacks.contains(&stack) && !self.successors.values().any(|it| *it == Some(stack))
     }
 
-    /// Whether the change gives an older stack another state.
+    /// Whether the change points an existing stack at a different state.
     pub fn edits_address(&self, stack: &LazyStack) -> bool {
         self.edited.get(&stack.id).is_some_and(|old| {
             old.find_state_address() != stack.find_state_address()
@@ -106,7 +118,8 @@ impl Revision {
         })
     }
 
-    /// Keeps the resources that the base declares too, with the same name and the same import.
+    /// Returns those of `addresses` that the base revision also declares, with the same object name
+    /// and import ID.
     pub(crate) fn select_older_resources<'a>(
         &self,
         stack: &LazyStack,
@@ -128,9 +141,11 @@ impl Revision {
     }
 }
 
-/// The stacks that gain a new resource with each sign.
+/// For each `MoveFingerprint`, the stacks to which the change adds a resource with that
+/// fingerprint.
 pub(crate) type AddedFingerprints = BTreeMap<MoveFingerprint, BTreeSet<StackId>>;
 
-/// The pairs of blocks by today's ids of the old and the new stack, the most alike first. A deleted
-/// stack has its older id.
+/// The blocks that may have been cut from one stack and pasted into another, most similar first.
+/// The key holds the current IDs of the source and destination stacks, except that a deleted stack
+/// keeps its ID from the base revision.
 pub(crate) type PastedBlocks = BTreeMap<(StackId, StackId), Vec<PastedBlock>>;

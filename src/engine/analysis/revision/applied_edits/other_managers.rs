@@ -1,4 +1,9 @@
-//! Finds the stacks that still manage or import an object that an applied edit has destroyed.
+//! Finds the stacks that still manage or import an object that an already applied edit may have
+//! destroyed.
+//!
+//! Suppose two stacks manage the same bucket, and a branch deletes the resource from one of them
+//! and is applied before it is merged. The bucket is then missing from that stack's state, so its
+//! plan is empty. Only the base revision shows that the other stack has lost its bucket.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -10,8 +15,8 @@ use gantrycd_plan::Action;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, weaken};
 
 impl StackEdit<'_> {
-    /// Adds the stacks that manage or import an object whose block the change deletes, and whose
-    /// row is gone.
+    /// Adds the other stacks that manage or import an object which the edit removes from this
+    /// stack, and which is no longer in this stack's state.
     pub(crate) fn add_other_managers(&self, found: &mut ConsumersByAddress) {
         let older = &self.older.snapshot;
         let unrecorded: BTreeSet<_> = self
@@ -34,7 +39,9 @@ impl StackEdit<'_> {
                     continue;
                 }
                 let key = ObjectKey::new(address, claim);
-                // After a finished move, only today's code of the other stack has the object.
+                // Find the stacks that also managed the object in the base revision. If a stack
+                // only declares it in the current configuration and no longer needs to import it,
+                // the object has been moved successfully.
                 let earlier: BTreeSet<_> = older
                     .claims
                     .rows_with_object(&key)
@@ -61,8 +68,9 @@ impl StackEdit<'_> {
         }
     }
 
-    /// The resources of which the state contains neither version, as after a failed apply. The
-    /// edit hasn't been applied to them, so it can't have destroyed their old objects.
+    /// Lists the resource instances that the current configuration has yet to create, for example
+    /// after a failed apply. If the state contains neither the old nor the new object, the edit
+    /// hasn't been applied to the resource, so it can't have destroyed the old one.
     fn list_uncreated(&self) -> BTreeSet<&Address> {
         let rows = self.new.force().rows.unpack_all().iter();
         rows.filter(|row| row.change.action == Action::Create)

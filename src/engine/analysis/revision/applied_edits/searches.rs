@@ -1,4 +1,5 @@
-//! Finds the searches by tags that the change breaks, if no plan of the owner shows that.
+//! Finds the data source lookups ("searches") that are broken by an edit which was applied before
+//! being merged.
 //!
 //! ```hcl
 //! data "aws_vpc" "main" {  # In b. It fails unless exactly one VPC has this tag.
@@ -6,8 +7,9 @@
 //! }
 //! ```
 //!
-//! The change breaks this search if it deletes that VPC, edits its tag, or gives the tag to a
-//! second VPC. No plan shows that if the owner has applied the change already.
+//! An edit in another stack breaks this lookup if it deletes the VPC, changes its tag, or adds the
+//! same tag to a second VPC. Once that stack has been applied, its plan is empty, so we compare its
+//! state and its current configuration with the base revision instead.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +24,9 @@ use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
 impl<'a> StackEdit<'a> {
-    /// Whether the state has other tags or objects than the older revision, because of the change.
+    /// Whether the state already reflects an edit that affects lookups. That is the case if
+    /// reapplying the base revision would add, remove or retag an object that applying the current
+    /// configuration wouldn't.
     pub(crate) fn has_applied_tags(&self) -> bool {
         let undone = self.old.search_changes();
         let pending = self.new.search_changes();
@@ -44,7 +48,8 @@ impl<'a> StackEdit<'a> {
                 .any(|row| pending.leaving.found.binary_search(row).is_err())
     }
 
-    /// Adds the searches that find an object of the older revision, and none today.
+    /// Adds the lookups that matched one of this stack's objects in the base revision, but no
+    /// longer match anything in its state or in the current configuration.
     pub(crate) fn add_searches(&self, found: &mut ConsumersByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.old, self.new) {
@@ -72,7 +77,8 @@ impl<'a> StackEdit<'a> {
         }
     }
 
-    /// Adds the searches that find one object in the older revision, and a second one today.
+    /// Adds the lookups that require exactly one result and had one in the base revision, but that
+    /// the applied edit has given a second match.
     pub(crate) fn add_second_matches(&self, found: &mut ConsumersByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.new, self.old) {
@@ -81,7 +87,8 @@ impl<'a> StackEdit<'a> {
                 .iter()
                 .find(|it| it.row.address == object.address);
             for (reader, search) in self.list_searches_for(object) {
-                // Before the apply, a plan with a state shows the new object.
+                // If the edit hasn't been applied yet, the stack's plan already reveals the second
+                // match.
                 let is_applied =
                     record.is_some_and(|it| search.matches(&ObjectProperties::recorded(&it.row)));
                 if search.needs_one
@@ -101,7 +108,8 @@ impl<'a> StackEdit<'a> {
         }
     }
 
-    /// The searches of other stacks that find an object.
+    /// Lists the lookups in other stacks that match `object` and run in its account and region,
+    /// each with the stack that contains it.
     pub(crate) fn list_searches_for(
         &self,
         object: &WrittenObject,
@@ -123,7 +131,8 @@ impl<'a> StackEdit<'a> {
     }
 }
 
-/// The objects that a search may find, without those of other environments.
+/// Lists the objects that a lookup in stack `reader` may match, leaving out those that seem to
+/// belong to a different account or environment.
 fn list_reachable<'a>(
     snapshot: &'a Snapshot,
     reader: &LazyStack,

@@ -1,4 +1,5 @@
-//! Finds the readers of an object whose block gets another address, but no `moved` block.
+//! Finds the data sources in other stacks that read an object whose resource is renamed without a
+//! `moved` block.
 //!
 //! ```hcl
 //! resource "aws_sns_topic" "returns_v1" {  # It was "returns".
@@ -6,7 +7,8 @@
 //! }
 //! ```
 //!
-//! The apply destroys and creates the topic at the same time. Only luck leaves it to its readers.
+//! Terraform destroys the old resource and creates the new one in no particular order. Both refer
+//! to the same topic, so whether it still exists for its consumers afterward is a matter of luck.
 
 use gantrycd_claims::{AffectedConsumer, RowRef, User, WeakUse, broken_readers};
 use gantrycd_inputs::project::StackId;
@@ -44,8 +46,9 @@ pub(super) fn find_relabelled_objects(
     found
 }
 
-/// Lists the data sources of other stacks that read the object. The list is empty if the
-/// destruction harms a stack in any order, because that has its own finding and fix.
+/// Lists the data sources in other stacks that read the object managed by `owner`. Returns an empty
+/// list if destroying the object affects another stack regardless of the order, because that case
+/// has its own finding and fix.
 fn list_consumers(snapshot: &Snapshot, owner: RowRef) -> Vec<AffectedConsumer> {
     let mut readers = Vec::new();
     for user in users_of(snapshot, owner) {
@@ -53,7 +56,7 @@ fn list_consumers(snapshot: &Snapshot, owner: RowRef) -> Vec<AffectedConsumer> {
             User::Manager(row) | User::Content(row, _) if row.stack != owner.stack => {
                 return Vec::new();
             }
-            // The readers of other repositories are in an index of their own.
+            // Consumers in other repositories are kept in a separate index.
             User::Reader(reader) if reader.name.is_some() && !reader.party.stack.is_elsewhere() => {
                 readers.push(reader)
             }

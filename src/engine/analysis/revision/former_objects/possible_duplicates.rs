@@ -1,11 +1,13 @@
-//! Finds the stacks that may manage an object whose resource the change removes.
+//! Finds the other stacks that may also manage an object which an edit destroys, when an unknown
+//! scope (account, project or subscription) prevents us from proving that it is the same object.
 //!
 //! ```hcl
 //! # Stacks `a` and `b` both had this block, and their accounts are unknown. The change deletes it in `a`.
 //! resource "aws_sns_topic" "alerts" { name = "alerts" }
 //! ```
 //!
-//! Deleting one copy looks like the way to resolve a duplicate, but it destroys the shared topic.
+//! Deleting one copy looks like the way to resolve a duplicate, but if both stacks use the same
+//! account, it destroys the shared topic.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +41,8 @@ impl StackEdit<'_> {
             .filter(|it| removed.contains(&it.address))
         {
             for other in self.current.stacks.iter_lazy() {
-                // If only the change gives the other stack its resource, this is a move.
+                // Require the copy in the base revision too. If the same change adds it to the
+                // other stack, this is a move.
                 if let Some(copy) = self.find_copy(other, name)
                     && let Some(versions) = self.older.find_versions(other.id)
                     && self.find_copy(versions.old, name).is_some()
@@ -57,7 +60,8 @@ impl StackEdit<'_> {
         }
     }
 
-    /// Finds a resource that only an unknown scope keeps from being a duplicate of `name`.
+    /// Finds a resource in stack `other` that would be a duplicate of `name` if their scopes were
+    /// known to be the same.
     fn find_copy<'s>(&self, other: &'s LazyStack, name: &WrittenName) -> Option<&'s WrittenName> {
         let resource_type = &name.address.resource_type;
         let is_candidate = other.directory != self.old.directory

@@ -1,4 +1,5 @@
-//! Finds the rows of other stacks that have an object whose own row is missing.
+//! Finds the data sources in other stacks' state that read an object which an edit removes or
+//! renames, when that object isn't in its owner's state.
 //!
 //! ```hcl
 //! data "aws_secretsmanager_secret" "key" {  # In b. The change renames the secret of a.
@@ -6,8 +7,8 @@
 //! }
 //! ```
 //!
-//! The state of `b` has the generated id. No configuration shows that id, so only the name links
-//! them.
+//! The state of `b` contains the secret's generated ID. That ID can't be predicted from the
+//! configuration of `a`, so the name is the only thing that connects the two.
 
 use std::ops::Deref;
 
@@ -20,8 +21,10 @@ use crate::revision::stack_edit::{ConsumersByAddress, StackEdit};
 use crate::scopes::may_share_scope;
 
 impl StackEdit<'_> {
-    /// Adds the recorded data sources that ask for a name which the change ends. `ownerless` has
-    /// the data sources whose object no stack claims, and is only computed if a name ends.
+    /// Adds the data sources in other stacks' state that look up a name which the edit removes.
+    ///
+    /// `ownerless` lists the data sources whose object no stack is known to manage. It is lazy, and
+    /// is only evaluated if the edit removes a name.
     pub(crate) fn add_recorded_readers<'r>(
         &self,
         ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
@@ -42,7 +45,7 @@ impl StackEdit<'_> {
                     && self.is_lost(&name.address)
                 {
                     let consumers = found.entry((&name.address).into()).or_default();
-                    // A predicted id often shows the same use.
+                    // The same consumer has often been found already through a predicted ID.
                     if consumers.iter().all(|it| it.party.stack != reader.stack) {
                         let uncertainty = self
                             .current
@@ -60,7 +63,9 @@ impl StackEdit<'_> {
         }
     }
 
-    /// Whether a recorded data source of another stack asks for the object with an older name.
+    /// Whether a data source in another stack's state looks up the object that `name` declared in
+    /// the base revision. Returns `false` if a stack besides the edited one may declare the same
+    /// name in that scope.
     fn is_asked_for(
         &self,
         name: &WrittenName,

@@ -1,4 +1,8 @@
 //! Finds the stacks that may depend on an edited object or output without any check noticing.
+//!
+//! For example, deleting a queue yields no finding if its consumer has no state and refers to the
+//! queue from a module that isn't installed. These queries name such stacks, so that the edit is
+//! reported as not checked.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,11 +20,14 @@ use crate::snapshot::Snapshot;
 
 type StacksByType = BTreeMap<&'static str, BTreeSet<StackId>>;
 
+/// Answers which stacks in the workspace are too poorly known to rule out that an edit affects
+/// them.
 pub(crate) struct OtherStacks<'a> {
     snapshot: &'a Snapshot,
-    /// The deployed stacks whose uses only their configuration shows.
+    /// The deployed stacks that have no real state, so that only their configuration shows what
+    /// they use.
     without_state: Vec<&'a LazyStack>,
-    /// The stacks with a data source that searches for each type by tags or filters.
+    /// For each resource type, the stacks with a data source that looks it up by tags or filters.
     searching: OnceLock<StacksByType>,
 }
 
@@ -46,7 +53,8 @@ impl<'a> OtherStacks<'a> {
         (!stacks.is_empty()).then_some(stacks)
     }
 
-    /// Explains why the consumers of an object that an edit may remove aren't all known.
+    /// Returns the reason why some consumers of an object in stack `owner` may be unknown, if there
+    /// is one.
     pub(super) fn find_unknown_consumers(&self, owner: &Stack) -> Option<EditObstacle> {
         let gap = GapReason::ModuleNotInstalled;
         if let Some(stacks) = self.list_without_state(|it| {
@@ -59,7 +67,8 @@ impl<'a> OtherStacks<'a> {
             .map(EditObstacle::UsesInState)
     }
 
-    /// Finds a stack with an uncompared resource that may already manage a new or imported object.
+    /// Finds a stack that may already manage a new or imported object, through a resource that
+    /// couldn't be compared.
     pub(super) fn find_possible_owner(
         &self,
         stack: &Stack,
@@ -77,7 +86,7 @@ impl<'a> OtherStacks<'a> {
             let mut blocks = other.uncompared_blocks(&self.snapshot.registry).iter();
             let found = blocks.find(|it| {
                 let block = other.resource(it.block).base();
-                // Environments share their blocks on purpose.
+                // Skip the edited block itself, since environments share modules on purpose.
                 block.block().label() == Some(resource_type)
                     && block.header_location() != own.base().header_location()
                     && it.may_have_name(name.as_deref())
@@ -86,7 +95,8 @@ impl<'a> OtherStacks<'a> {
         })
     }
 
-    /// Finds the stacks that may put a new object's name into the same cluster or server.
+    /// Finds the stacks whose cluster or server is unknown, so that their objects may collide with
+    /// a new object of `resource_type`.
     pub(super) fn find_unknown_endpoints(
         &self,
         owner: &Stack,
@@ -107,7 +117,8 @@ impl<'a> OtherStacks<'a> {
         Some(EditObstacle::GapElsewhere(reason, stacks?))
     }
 
-    /// Finds the stacks that look up an object's name in an unknown account or region.
+    /// Finds the stacks without state that look up an object's name in an unknown account or
+    /// region.
     pub(super) fn find_unmatched_readers(
         &self,
         owner: &Stack,
@@ -125,7 +136,8 @@ impl<'a> OtherStacks<'a> {
         readers.map(EditObstacle::UsesInState)
     }
 
-    /// Finds the stacks that search for objects of a type, if no state shows what they have found.
+    /// Checks whether other stacks look up objects of `resource_type` by tags or filters. If so,
+    /// returns the stacks on either side that lack the state to show what those lookups found.
     pub(super) fn find_unresolved_lookups(
         &self,
         owner: &Stack,
@@ -141,7 +153,8 @@ impl<'a> OtherStacks<'a> {
         (!stacks.is_empty()).then(|| EditObstacle::UsesInState(stacks.into_iter().collect()))
     }
 
-    /// Whether another stack may read an output through a state that isn't matched with its owner.
+    /// Whether another stack may read `output` through a state address that we couldn't match with
+    /// `owner`.
     pub(super) fn may_read_unnoticed(&self, owner: &LazyStack, output: &str) -> bool {
         let may_be_owner = |target: &ReadTarget| match target {
             ReadTarget::Known { state, .. } => {

@@ -1,4 +1,8 @@
-//! Decides whether the edit of a resource was checked.
+//! Decides whether an edit to a resource could be checked against other stacks, and if not, why.
+//!
+//! What we need to know depends on the action. Creating an object requires an identity to compare,
+//! removing one requires knowing all of its consumers, and most in-place updates don't matter to
+//! other stacks at all. Edits that fall short are listed in the report as not checked.
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
@@ -15,7 +19,8 @@ use crate::harm::uses::row_coverage;
 use crate::snapshot::Snapshot;
 
 impl EditAudit<'_> {
-    /// Returns `None` if the edit was checked, or can't concern another stack.
+    /// Returns the reason why an edit to a resource couldn't be checked, or `None` if it was
+    /// checked or can't affect another stack.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn audit_resource(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
         let resource_type = &edit.address.resource_type;
@@ -35,7 +40,8 @@ impl EditAudit<'_> {
                 .map(EditObstacle::Gap)
                 .or_else(|| self.audit_against_others(edit)),
             Action::Update => self.audit_update(edit, gap),
-            // `prevent_destroy` keeps an instance that is no longer declared.
+            // `Keep` ends up here when `prevent_destroy` retains an instance that is no longer
+            // declared.
             Action::Keep | Action::Unknown | Action::Replace | Action::Rename | Action::Destroy => {
                 let known = ResourceType::find(resource_type);
                 let is_needed = known.holds_data
@@ -51,7 +57,8 @@ impl EditAudit<'_> {
         }
     }
 
-    /// A new resource with a known identity can still concern what is unknown in other stacks.
+    /// Checks whether a new or imported resource could affect other stacks that we know too little
+    /// about, even though its own identity is known.
     fn audit_against_others(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
         let Self { stack, others, .. } = self;
         let resource_type = &edit.address.resource_type;
@@ -73,12 +80,14 @@ impl EditAudit<'_> {
         others.find_unresolved_lookups(stack, resource_type)
     }
 
-    /// An update in place only matters if it changes something by which stacks find or share objects.
+    /// Audits an in-place update, which only matters if it changes an argument that other stacks
+    /// use to identify, look up or read the object.
     fn audit_update(&self, edit: &ResourceEdit, gap: Option<GapReason>) -> Option<EditObstacle> {
         let resource_type = &edit.address.resource_type;
         let edits =
             |test: fn(&str, &str) -> bool| edit.arguments.iter().any(|it| test(resource_type, it));
-        // Without rules or a plan, nothing shows that the update happens in place.
+        // Without rules for the provider or a saved plan, we can't tell that the update doesn't
+        // force replacement.
         let may_replace = gap == Some(GapReason::UnsupportedProvider) && self.stack.plan.is_none();
         let gap = gap.or(self
             .stack
@@ -120,8 +129,8 @@ impl EditAudit<'_> {
         })?
     }
 
-    /// Why the object that a resource had in the base is unknown. An assumed state hides that
-    /// behind made-up IDs and accounts.
+    /// Returns the reason why we don't know which object the resource managed in the base revision.
+    /// The current plan can't tell us, because an assumed state fills in made-up IDs and accounts.
     fn find_older_gap(&self, edit: &ResourceEdit) -> Option<GapReason> {
         let (old, block) = self.old.zip(edit.old_block)?;
         if old.state.is_some() || old.is_never_applied() {
@@ -131,7 +140,7 @@ impl EditAudit<'_> {
     }
 }
 
-/// Whether an argument is part of a name, an ID or a key that another stack could use too.
+/// Whether an argument is part of a name, ID or key that another stack could use too.
 fn identifies(resource_type: &str, argument: &str) -> bool {
     let rules = OverlapType::find(resource_type)
         .into_iter()
@@ -146,7 +155,8 @@ fn identifies(resource_type: &str, argument: &str) -> bool {
         || further_ids.any(|id| id.changes_with.contains(&argument))
 }
 
-/// Whether a data source returns the value of an argument, as it does for a parameter.
+/// Whether a data source passes the argument's value on to other stacks, as with the `value` of an
+/// `aws_ssm_parameter`.
 fn is_passed_on(resource_type: &str, argument: &str) -> bool {
     ResourceType::find(resource_type)
         .passed_values
@@ -161,14 +171,16 @@ fn is_searchable(resource_type: &str, argument: &str) -> bool {
     })
 }
 
-/// The reason why an edited resource is not compared.
+/// Returns the reason why an edited resource couldn't be compared with other stacks, or `None` if
+/// it was compared or doesn't need to be.
 pub(crate) fn find_gap(
     snapshot: &Snapshot,
     stack: &Stack,
     edit: &ResourceEdit,
 ) -> Option<GapReason> {
     let gap = match (edit.row, edit.block) {
-        // A tentative identity reveals duplicates, but neither overlaps nor consumers.
+        // A tentative identity (one predicted for a stack that may never be deployed) can reveal
+        // duplicates, but no other conflicts or consumers.
         (Some(row), _) if stack.rows[row].extras.is_tentative => Some(GapReason::NoState),
         (Some(row), _) => match row_coverage(
             snapshot,
@@ -179,12 +191,14 @@ pub(crate) fn find_gap(
         )
         .gap()
         {
-            // An assumed row lacks its generated ID.
+            // A resource instance in an assumed state has no generated ID, so the real cause is the
+            // missing state.
             Some(GapReason::NoRule) if stack.assumed.is_some() => Some(GapReason::NoState),
             None if has_assumed_scope(stack, row) => Some(GapReason::UnknownScope),
             gap => gap,
         },
-        // Its instances may be unknown, so that no address fits its rows.
+        // The block's instances may be unknown, in which case no resource instance matches the
+        // edit's address.
         (None, Some(block)) => stack.find_block_gap(block, &snapshot.registry).or_else(|| {
             let may_be_enabled = stack.has_open_defaults() && !stack.is_ignored(Some(block));
             may_be_enabled.then_some(GapReason::UnconfirmedDefault)
