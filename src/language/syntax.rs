@@ -1,12 +1,15 @@
-//! Splits HCL text into top-level blocks, attributes and comments, with spans. The body of a block
-//! is parsed on demand.
+//! Error-tolerant parsers for HCL, and for the JSON and YAML files that accompany it.
 //!
-//! Splitting never fails: every byte is in exactly one [`Chunk`], and a syntax error affects only
-//! its own chunk. `config` interprets the blocks.
+//! We have our own HCL parser because files in an editor are often half-typed, and other parsers
+//! stop at the first error. It works in two stages:
 //!
-//! This is our own parser, because most text in an editor is half-typed, and other parsers stop at
-//! the first error. Where it differs from HashiCorp's parser, that one is right. Tests compare it
-//! with that parser and with hcl-rs.
+//! - [`HclFile`] splits the source into top-level blocks, attributes and comments. This never
+//!   fails: every byte belongs to exactly one [`Chunk`], and a syntax error only affects its own
+//!   chunk.
+//! - The body of a block is parsed on demand. Interpreting the blocks is left to `config`.
+//!
+//! HashiCorp's parser is the reference, so wherever ours disagrees with it, ours is wrong. Tests
+//! compare our results with both that parser and hcl-rs.
 
 mod alignment;
 mod chunk_index;
@@ -52,124 +55,127 @@ pub(crate) use yaml::parse_yaml_without_merging;
 pub use yaml::{IgnoredYaml, find_ignored_yaml, parse_yaml};
 pub use yaml_cursor::{KeyPath, LIST_ITEM, yaml_key_path};
 
-/// An HCL text and the spans of its chunks.
+/// The source of an HCL file, split into top-level chunks.
 #[derive(Clone, Debug)]
 pub struct HclFile {
     source: Source,
     index: ChunkIndex,
 }
 
-/// The index of a block among the items of its [`HclFile`]. Not valid for another file.
+/// Identifies a block by its index among the top-level items of an [`HclFile`]. Only valid for that
+/// file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct BlockId(u32);
 
 impl BlockId {
-    /// The block at `index` of a JSON file, which has no chunks.
+    /// Creates the ID of the block at `index` in a JSON file, which isn't split into chunks.
     pub fn from_json_index(index: usize) -> Self {
         Self(index as u32)
     }
 
-    /// The index among the file's items: blocks, attributes and unreadable text.
+    /// The block's index among the file's top-level items, which include attributes and unreadable
+    /// text.
     pub fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// A part of a file's top level.
+/// A contiguous piece of a file's top level: a block, an attribute, unreadable text or the space
+/// between them.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Chunk {
-    /// For a block: from its keyword to its closing brace.
+    /// The bytes that the chunk covers. A block extends from its keyword to its closing brace.
     pub span: Span,
-    /// The content.
     pub kind: ChunkKind,
 }
 
-/// The content of a [`Chunk`].
+/// What a [`Chunk`] contains.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ChunkKind {
-    /// White space and comments between items. Never two in a row.
+    /// Whitespace and comments between items. Two `Space` chunks are never adjacent.
     Space,
-    /// A block, complete or not.
+    /// A block, which may be incomplete.
     Block(Block),
-    /// `name = …`, as in a `.tfvars` file.
+    /// A top-level `name = …`, as in a `.tfvars` file.
     Attribute {
-        /// The name.
         name: Span,
     },
-    /// Neither a block nor an attribute.
+    /// Text that is neither a block nor an attribute.
     Unreadable(SyntaxError),
 }
 
-/// A block whose body is not parsed.
+/// The outline of a top-level block, whose body hasn't been parsed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Block {
-    /// The first word.
+    /// The block type, such as `resource`.
     pub keyword: Span,
-    /// The labels between the keyword and the brace.
+    /// The labels between the keyword and the opening brace.
     pub labels: Labels,
-    /// From the keyword to the end of the last label, including its closing quote.
+    /// The span from the keyword to the end of the last label, including its closing quote.
     pub header: Span,
-    /// Between the braces. If `}` is missing, it ends with the chunk; if `{` is missing, it is
-    /// `None`.
+    /// The span between the braces. It extends to the end of the chunk if `}` is missing, and is
+    /// `None` if `{` is missing.
     pub body: Option<Span>,
-    /// The first syntax error that splitting finds. The parser may find more.
+    /// The first syntax error found while splitting the file. Parsing the body may reveal more.
     pub error: Option<SyntaxError>,
 }
 
-/// One label of a block.
+/// The position of one block label.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LabelSpans {
-    /// With quotes.
+    /// The label, including its quotes.
     pub span: Span,
-    /// Without quotes. Escapes are not decoded.
+    /// The label without its quotes. Escape sequences aren't decoded.
     pub text: Span,
 }
 
-/// The labels of a block. Up to two need no allocation.
+/// The labels of a block. Up to two are stored without allocating.
 pub type Labels = SmallVec<[LabelSpans; 2]>;
 
 /// A syntax error and the span to underline.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SyntaxError {
-    /// From a quote to the end of its line.
+    /// A string isn't closed. The span runs from the opening quote to the end of the line.
     UnclosedQuote(Span),
-    /// The opening bracket, or the `${` of a template.
+    /// A bracket isn't closed. The span is the opening bracket, or the `${` of an interpolation.
     UnclosedBracket(Span),
-    /// A closing bracket without an opening one.
+    /// A closing bracket has no matching opening bracket.
     UnmatchedBracket(Span),
-    /// `<<` and the marker.
+    /// A heredoc has no end marker. The span covers `<<` and the opening marker.
     UnclosedHeredoc(Span),
-    /// The end marker of a heredoc, followed by other text on its line.
+    /// A heredoc's end marker is followed by other text on the same line.
     HeredocEndNotAlone(Span),
-    /// `/*`.
+    /// A block comment isn't closed. The span is its `/*`.
     UnclosedComment(Span),
-    /// A block header without `{`.
+    /// A block header isn't followed by `{`.
     MissingBrace(Span),
-    /// A block header or the name of an attribute that follows another item on the same line.
+    /// A block header or attribute name follows another item on the same line.
     NotOnOwnLine(Span),
-    /// Text that is not part of a block or attribute.
+    /// The text isn't part of a block or attribute.
     Unexpected(Span),
-    /// The place where a file stops being JSON.
+    /// The file isn't a valid JSON object. The span is where parsing failed.
     InvalidJson(Span),
-    /// The character at which a file stops being YAML.
+    /// The file isn't valid YAML. The span is the character at which parsing failed.
     InvalidYaml(Span),
-    /// The text that stands in place of something else, and the name of what is missing.
+    /// Something required is missing. Contains the span of what was found instead, and a
+    /// description of what was expected.
     Missing(Span, &'static str),
-    /// The name of an attribute that its body already has.
+    /// An attribute is set again in the same body. The span is the repeated name.
     RepeatedAttribute(Span),
-    /// A number with several points or exponents.
+    /// A number has more than one decimal point or exponent.
     InvalidNumber(Span),
-    /// The second of two indexes without brackets, as in `a.0.1`.
+    /// Two consecutive indexes are written without brackets, as in `a.0.1`. The span covers both.
     LegacyIndex(Span),
-    /// A backslash and the character after it.
+    /// An escape sequence is invalid. The span covers the backslash and the next character.
     InvalidEscape(Span),
-    /// A template directive without its counterpart.
+    /// A template directive such as `%{ if }` has no matching start or end.
     UnmatchedDirective(Span),
-    /// A byte that is not UTF-8.
+    /// A byte isn't valid UTF-8.
     InvalidUtf8(Span),
-    /// Text with too many levels of brackets or operators for this parser. It may be valid.
+    /// Brackets or operators are nested too deeply for this parser. The source may still be valid.
     TooDeep(Span),
-    /// The first value of a YAML text that exceeds the limit on values. The text may still be valid.
+    /// A YAML document contains too many values. The span is the first value over the limit, and
+    /// the source may still be valid.
     TooLarge(Span),
 }
 
@@ -179,7 +185,8 @@ impl SyntaxError {
         self.span_and_message().0
     }
 
-    /// The limit that the text exceeds, if that is the only problem.
+    /// Returns the limit that was exceeded, if the error comes from one of our limits rather than
+    /// from invalid syntax.
     pub fn limit(self) -> Option<Limit> {
         match self {
             Self::TooDeep(_) => Some(Limit::Nesting),
@@ -234,7 +241,7 @@ impl std::fmt::Display for SyntaxError {
 }
 
 impl HclFile {
-    /// Splits a text into chunks, in time proportional to its length.
+    /// Splits `source` into chunks, in linear time.
     pub fn from_source(source: Source) -> Self {
         let chunks = split::split(&source);
         let index = ChunkIndex::new(&chunks);
@@ -242,44 +249,44 @@ impl HclFile {
         Self { source, index }
     }
 
-    /// The text.
     pub fn source(&self) -> &Source {
         &self.source
     }
 
-    /// All chunks in order. Every byte of the text is in exactly one.
+    /// Returns all chunks in source order. Every byte belongs to exactly one of them.
     pub fn chunks(&self) -> Vec<Chunk> {
         self.index.chunks(&self.source)
     }
 
-    /// Whether splitting found no syntax error.
+    /// Whether splitting found no syntax errors. The unparsed bodies may still contain some.
     pub fn is_well_formed(&self) -> bool {
         self.index.is_well_formed()
     }
 
-    /// The number of items: blocks, attributes and unreadable text.
+    /// The number of top-level items: blocks, attributes and unreadable text.
     pub fn item_count(&self) -> usize {
         self.index.len()
     }
 
-    /// All blocks in order, including broken ones.
+    /// Iterates over all top-level blocks in source order, including those with syntax errors.
     pub fn blocks(&self) -> impl Iterator<Item = (BlockId, Block)> {
         self.block_ids().map(|id| (id, self.block(id)))
     }
 
-    /// The ids of all blocks in order.
+    /// Iterates over the IDs of all top-level blocks in source order.
     pub fn block_ids(&self) -> impl Iterator<Item = BlockId> {
         self.index.blocks()
     }
 
-    /// Whether the file has a block with this id.
+    /// Whether the file has a block with this ID.
     pub fn has_block(&self, id: BlockId) -> bool {
         self.index.block(id.index()).is_some()
     }
 
-    /// One block.
+    /// Returns the block with this ID.
     ///
     /// # Panics
+    ///
     /// May panic if `id` belongs to another file.
     pub fn block(&self, id: BlockId) -> Block {
         match self.index.chunk(&self.source, id.index()).kind {
@@ -288,7 +295,8 @@ impl HclFile {
         }
     }
 
-    /// The keyword, the labels and the whole header of a block. Faster than [`Self::block`].
+    /// Returns the spans of a block's keyword, its labels and its whole header. Faster than
+    /// [`Self::block`].
     #[inline]
     pub fn header(&self, id: BlockId) -> (Span, Labels, Span) {
         self.index.plain_header(id.index()).unwrap_or_else(|| {
@@ -297,7 +305,8 @@ impl HclFile {
         })
     }
 
-    /// The keyword and the two labels of a block. `None` if its header has another or an unusual form.
+    /// Returns the keyword and both labels of a header such as `resource "aws_vpc" "main"`. Returns
+    /// `None` unless there are exactly two labels, in the layout that `terraform fmt` produces.
     #[inline]
     pub fn plain_words(&self, id: BlockId) -> Option<[&str; 3]> {
         let [keyword, first, second] = self.index.plain_words(id.index())?;
@@ -309,12 +318,13 @@ impl HclFile {
         ])
     }
 
-    /// The span from the keyword of a block to its closing brace.
+    /// The span from a block's keyword to its closing brace.
     pub fn block_span(&self, id: BlockId) -> Span {
         self.index.span(id.index())
     }
 
-    /// The block that a cursor at byte `offset` touches. Between two blocks, it is the second.
+    /// Returns the block that a cursor at byte `offset` touches. If it touches two adjacent blocks,
+    /// the second one wins.
     pub fn block_at(&self, offset: u32) -> Option<BlockId> {
         let count = self.index.count_started(offset);
         (count.saturating_sub(2)..count).rev().find_map(|index| {
@@ -323,7 +333,8 @@ impl HclFile {
         })
     }
 
-    /// If byte `offset` is in the space before a block: that block.
+    /// Returns the next block, if byte `offset` is in the whitespace or comments directly before
+    /// it.
     pub fn block_after_space(&self, offset: u32) -> Option<BlockId> {
         let next = self.index.count_started(offset);
         self.index.block(next)?;

@@ -1,18 +1,26 @@
-//! A text that stands for an unknown one, so that the caller can see where that value arrives.
+//! Opaque strings: traceable placeholders for strings whose content isn't known.
 //!
-//! It is known to be neither null nor empty. An operation that needs its content gives an unknown value.
+//! An ordinary unknown value doesn't say what it stands for. An opaque string embeds a name between
+//! two marker characters, so it survives interpolation, and the caller can tell which arguments it
+//! ends up in. The planner uses this to follow `aws_vpc.main.id` through locals and modules, for
+//! example.
+//!
+//! An opaque string is known to be neither null nor empty. Operations that depend on its content
+//! return an unknown value.
 
 use std::collections::BTreeSet;
 
 use super::Value;
 
-/// Encloses the name. Unicode reserves this character for the inner use of programs.
+/// Delimits the name inside an opaque string. This is a Unicode noncharacter, reserved for internal
+/// use by programs.
 const MARK: char = '\u{FDD0}';
 
-/// Separates the name from those of its [peers](Value::opaque_peers).
+/// Separates an opaque string's own name from the names of its [peers](Value::opaque_peers).
 const PEER: char = '\u{FDD1}';
 
-/// The functions whose whole result is unknown if one element of their list is.
+/// Functions for which Terraform returns a completely unknown result if any list element is
+/// unknown.
 const WHOLE_LIST_FUNCTIONS: [&str; 9] = [
     "compact",
     "distinct",
@@ -25,7 +33,7 @@ const WHOLE_LIST_FUNCTIONS: [&str; 9] = [
     "try",
 ];
 
-/// The functions that pass a text on without reading it.
+/// Functions that pass a string through without depending on its content.
 const PASSING_FUNCTIONS: [&str; 6] = [
     "coalesce",
     "format",
@@ -40,24 +48,26 @@ impl Value {
         Self::opaque_after("", name)
     }
 
-    /// A text with a known start.
+    /// Creates an opaque string that begins with the known prefix `start`.
     pub fn opaque_after(start: &str, name: &str) -> Self {
         Self::text(&format!("{start}{MARK}{name}{MARK}"))
     }
 
-    /// Whether it is a text with an opaque part.
+    /// Whether this is a string that contains an opaque part.
     pub fn is_opaque(&self) -> bool {
         self.as_text()
             .is_some_and(|text| !text.is_ascii() && text.contains(MARK))
     }
 
-    /// The text before its only opaque part, the name of that part, and the text after it.
+    /// Splits a string into the text before its opaque part, that part's name, and the text after
+    /// it. Returns `None` unless there is exactly one opaque part.
     pub fn split_opaque(&self) -> Option<[&str; 3]> {
         let [before, names, after] = self.split_at_marks()?;
         Some([before, names.split(PEER).next()?, after])
     }
 
-    /// The names of the opaque texts that must all be known before this one is.
+    /// Returns the names of the opaque strings that must all be known before Terraform knows this
+    /// one, because they went through a function such as `sort` together.
     pub fn opaque_peers(&self) -> impl Iterator<Item = &str> {
         self.opaque_names().skip(1)
     }
@@ -75,7 +85,8 @@ impl Value {
     }
 }
 
-/// Makes the opaque elements in the result of a function peers, if it needs all of them.
+/// If `function` is one of the [`WHOLE_LIST_FUNCTIONS`], records the opaque elements of its result
+/// as each other's peers.
 pub(super) fn join_peers(function: &str, result: Value) -> Value {
     if !result.elements().iter().any(Value::is_opaque) || !WHOLE_LIST_FUNCTIONS.contains(&function)
     {
@@ -100,6 +111,8 @@ pub(super) fn needs_opaque_content(function: &str, arguments: &[Value]) -> bool 
     arguments.iter().any(Value::is_opaque) && !PASSING_FUNCTIONS.contains(&function)
 }
 
+/// Whether `==` can be decided for two values. An opaque string can't be compared with another
+/// non-empty string, because its content is unknown.
 pub(super) fn can_compare(left: &Value, right: &Value) -> bool {
     let is_blank = |side: &Value| side.as_text().is_none_or(str::is_empty);
     is_blank(left) || is_blank(right) || !left.is_opaque() && !right.is_opaque()

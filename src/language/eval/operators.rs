@@ -1,4 +1,8 @@
-//! Operators.
+//! Evaluates HCL's unary and binary operators, such as `!a`, `a + b` and `a == b`.
+//!
+//! An unknown operand usually produces an unknown result of the operator's type, although
+//! `false && x` and `true || x` are known even if `x` isn't. The result inherits the marks of the
+//! operands, such as sensitivity.
 
 use super::convert::{EvalError, EvalResult, to_bool, to_number};
 use super::evaluate::{Evaluator, Frame};
@@ -26,7 +30,8 @@ impl Evaluator<'_> {
         Ok(value.with_marks(operand.marks))
     }
 
-    /// Evaluates a chain of operators in a loop, because the left sides can be nested deeply.
+    /// Evaluates a chain of binary operators such as `a + b + c`. The left operands can be deeply
+    /// nested, so this uses a loop instead of recursion.
     pub(super) fn eval_binary(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
         let mut chain = Vec::new();
         let mut first = expression;
@@ -51,8 +56,11 @@ impl Evaluator<'_> {
         left
     }
 
-    /// Applies `&&` or `||`. Terraform 1.11 fails if a side fails. Later versions do not, if the
-    /// other side decides.
+    /// Applies `&&` or `||` to operands that may have failed to evaluate.
+    ///
+    /// Terraform 1.11 reports an error in either operand, whereas later versions ignore it if the
+    /// other operand determines the result. In that case, this returns the result and notes a
+    /// possible error.
     fn apply_logical(
         &self,
         operator: BinaryOperator,
@@ -95,7 +103,7 @@ impl Evaluator<'_> {
             }
             And | Or => {
                 let sides = [to_bool(left)?, to_bool(right)?];
-                // one side can decide the result when the other is unknown
+                // One operand can determine the result even if the other is unknown.
                 let decisive = operator == Or;
                 bool_or_unknown(if sides.contains(&Some(decisive)) {
                     Some(decisive)

@@ -1,16 +1,20 @@
-//! Writes a value on one line, for a user to read. It hides the marked parts.
+//! Formats an evaluated value as a single line of HCL, so that it can be shown to the user.
+//!
+//! Sensitive parts are redacted and unknown parts are labeled, as in `{ name = "app-${…}", password
+//! = sensitive, size = unknown }`.
 
 use crate::syntax::string_literal;
 
 use super::composition::TextPiece;
 use super::value::{Value, ValueData};
 
-/// Stands for the unknown part of a text, and for the keys that an object may have.
+/// Shown for the unknown part of a string, and for any further keys that an object may have.
 const GAP: &str = "…";
 const HIDDEN: &str = "sensitive";
 
 impl Value {
-    /// The value in HCL. `unknown` and `sensitive` replace such parts, and `${…}` does so within a text.
+    /// Formats the value as one line of HCL. Unknown and sensitive values appear as `unknown` and
+    /// `sensitive`, and an unknown part of a string appears as `${…}`.
     pub fn preview(&self) -> String {
         match &self.data {
             _ if self.is_sensitive() => HIDDEN.to_owned(),
@@ -36,7 +40,8 @@ impl Value {
         }
     }
 
-    /// Like [`Self::preview`], without the entries that all `versions` of the value have in common.
+    /// Like [`Self::preview`], but omits the entries that look the same in all `versions` of the
+    /// value. If no entry differs, the whole value is shown.
     pub fn preview_differences(&self, versions: &[&Self]) -> String {
         self.without_common_entries(versions).preview()
     }
@@ -72,7 +77,8 @@ impl Value {
         }
     }
 
-    /// The known parts of an unknown text. `None` if there are none.
+    /// Formats a partly known string, such as `"app-${…}"`. Returns `None` unless the string has
+    /// both known and unknown pieces.
     fn preview_pieces(&self) -> Option<String> {
         let pieces = self.pieces()?;
         let texts = pieces.iter().map(TextPiece::known_text);

@@ -1,4 +1,7 @@
-//! `for` expressions and splats.
+//! Evaluates `for` expressions (`[for s in var.subnets : s.id]`) and splats (`var.subnets[*].id`).
+//!
+//! A `for` expression that builds an object keeps the entries that are known even if others aren't,
+//! so that a map of tags with one unknown key is still useful.
 //!
 //! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go#L1385>.
 
@@ -12,7 +15,8 @@ use super::value::{Location, Marks, Value, ValueData, ValueEntry};
 use crate::syntax::{Expression, ForExpression, Splat};
 
 impl Evaluator<'_> {
-    /// The keys and values of a collection, `None` if they are not all known.
+    /// Returns the key-value pairs that a `for` loop over `collection` visits. Returns `Ok(None)`
+    /// if it isn't known which elements exist, and an error if the value can't be iterated.
     pub(super) fn iterate(
         &self,
         collection: &Value,
@@ -43,7 +47,7 @@ impl Evaluator<'_> {
         let mut all_known = true;
         let elements = match self.iterate(&collection)? {
             Some(elements) => elements,
-            // keys have to be distinct, so unknown entries cannot replace the known ones
+            // Result keys must be distinct, so the unknown entries can't overwrite the known ones.
             None if node.result_key.is_some() && !node.is_grouped => {
                 all_known = false;
                 key_values(&collection)
@@ -101,8 +105,8 @@ impl Evaluator<'_> {
         Ok(value.with_marks(marks))
     }
 
-    /// Evaluates the condition for an unknown element, as HCL does first. This finds errors in it
-    /// even if the collection is empty.
+    /// Evaluates the `if` condition once with unknown loop variables, as HCL does before iterating.
+    /// This detects errors in the condition even if the collection is empty.
     fn check_condition(&self, node: &ForExpression, frame: Frame<'_>) -> Result<(), EvalError> {
         let element = (Value::unknown(), Value::unknown());
         let variables = ForVariables::new((&node.key, &node.value), element, frame);
@@ -113,7 +117,8 @@ impl Evaluator<'_> {
         result.map(|_| ())
     }
 
-    /// Whether the condition is true, `None` if it is not known.
+    /// Evaluates the `if` condition for the current element, and adds its marks to `marks`. Returns
+    /// `Ok(None)` if the condition is unknown.
     fn is_included(
         &self,
         node: &ForExpression,
@@ -132,7 +137,8 @@ impl Evaluator<'_> {
         Ok(is_included)
     }
 
-    /// The key of an entry and where it was written, `None` if it is not known.
+    /// Evaluates the key of a result entry, and returns it along with the location where it was
+    /// written. Returns `Ok(None)` if the key is unknown.
     fn eval_key(
         &self,
         expression: &Expression,
@@ -176,7 +182,8 @@ impl Evaluator<'_> {
             ValueData::Null(Type::Unknown) | ValueData::Unknown(_) => return unknown(),
             _ if source.is_uncertain_set() => return unknown(),
             ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => source.elements(),
-            // any other value counts as a sequence of one element, and null as an empty one
+            // A splat treats null as an empty sequence, and any other value as a sequence of one
+            // element.
             ValueData::Null(_) => &[],
             _ => std::slice::from_ref(&source),
         };
@@ -215,7 +222,7 @@ fn key_values(collection: &Value) -> Vec<(Value, Value)> {
         .collect()
 }
 
-/// An object with a tuple of all values of each key.
+/// Builds an object that maps each key to a tuple of all its values, as in `{ for … : k => v... }`.
 fn group_by_key(entries: Vec<ValueEntry>) -> Value {
     let mut groups: BTreeMap<Arc<str>, (Option<Location>, Vec<Value>)> = BTreeMap::new();
     for entry in entries {

@@ -1,8 +1,12 @@
-//! Marks the secrets that Terraform does not mark, in an evaluation whose values a user will read.
+//! Marks likely secrets as sensitive, even if Terraform doesn't, so that they aren't shown to the
+//! user. The evaluator only does this during an inspection: an evaluation whose values will be
+//! displayed, as in a hover.
 //!
-//! A secret is recognised by its name or by its content. It loses its name when it is taken from its
-//! object, so each new object is marked at once. It loses its content only in a function, so texts
-//! are marked as arguments. From there, the mark passes to all results, as that of Terraform does.
+//! A secret is recognized by its name (`{ password = "…" }`) or by its content (a private key, for
+//! example). The name is lost once the value is taken out of its object, so objects are marked as
+//! soon as they are created. The content only becomes unrecognizable in a function such as
+//! `base64encode`, so strings are marked when they are passed as arguments. From there, the mark
+//! propagates to derived values just like Terraform's own.
 
 use compact_str::CompactString;
 use gantrycd_base::text::secrets::{
@@ -15,8 +19,8 @@ use super::types::Type;
 use super::value::{Marks, Value, ValueData};
 
 impl Evaluator<'_> {
-    /// Marks the entries whose keys suggest a secret, but only in an inspection. Call it for each
-    /// expression that can create keys.
+    /// During an inspection, marks the entries whose keys suggest a secret. Must be called for
+    /// every expression that can create keys.
     pub(super) fn mark_secret_entries(&self, result: EvalResult) -> EvalResult {
         if !self.scope.is_inspection() {
             return result;
@@ -30,9 +34,10 @@ impl Evaluator<'_> {
         }
         let known = self.scope.secret_texts();
         match (function.trim_start_matches("core::"), arguments) {
-            // Its result must be that of Terraform.
+            // An extra mark would make the result differ from Terraform's.
             ("issensitive", _) => {}
-            // The result has the keys and texts of the document, so its other entries stay visible.
+            // Decoding preserves keys and strings, so secrets can still be recognized afterward.
+            // Leave the other entries visible, unless the whole document is a known secret.
             ("jsondecode" | "yamldecode", [document]) => {
                 if known.iter().any(|it| document.as_text() == Some(it)) {
                     document.marks |= Marks::SENSITIVE;
@@ -52,7 +57,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// The mark for a result that is computed from the content of a file.
+    /// Returns the marks for a value computed from a file's content. During an inspection, the
+    /// value is sensitive if the file contains a secret.
     pub(super) fn file_mark(&self, bytes: &[u8]) -> Marks {
         if !self.scope.is_inspection() {
             return Marks::default();
@@ -63,11 +69,16 @@ impl Evaluator<'_> {
 }
 
 impl Value {
-    /// Marks its texts as sensitive if `name` says that they are secrets. Many modules forget that mark.
+    /// Marks the strings and unknown values in this value as sensitive if `name`, or the key they
+    /// are stored under, suggests a secret. Many modules forget to declare their secrets as
+    /// `sensitive`.
+    ///
+    /// Name-value pairs such as `{ name = "PASSWORD", value = "…" }` are recognized too. On/off
+    /// values such as `"true"` stay visible.
     pub fn hidden_by_name(self, name: &str) -> Self {
         let is_secret = holds_secret(name);
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
-        // In `["--password", "…"]`, the option is the name of the next element.
+        // In `["--password", "…"]`, the option serves as the name of the next element.
         let options = self
             .elements()
             .iter()
@@ -107,7 +118,7 @@ impl Value {
         ) || self.as_text().is_some_and(is_switch)
     }
 
-    /// Marks the values of some keys as sensitive.
+    /// Marks an entry's value as sensitive if `is_hidden` returns true for its key.
     pub fn with_hidden_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         self.with_data(self.map_children(&mut |child| match keys.next() {
@@ -116,7 +127,8 @@ impl Value {
         }))
     }
 
-    /// Marks the texts that have the form of a secret, or that contain one of the `known` secrets.
+    /// Marks strings as sensitive if they look like a secret or contain one of the `known` secrets.
+    /// An object is marked as a whole if one of its keys does.
     pub fn hidden_by_content(&self, known: &[String]) -> Self {
         let is_secret =
             |text: &str| contains_secret(text) || known.iter().any(|secret| text.contains(secret));
@@ -134,7 +146,7 @@ impl Value {
         })
     }
 
-    /// A partly known text, with `*` for each unknown piece.
+    /// Joins the pieces of a partly known string, with `*` for each unknown piece.
     fn join_pieces(&self) -> Option<String> {
         let pieces = self.pieces()?.iter();
         Some(
@@ -144,7 +156,8 @@ impl Value {
         )
     }
 
-    /// Marks the parts to which some keys lead. `None` stands for any key or index.
+    /// Marks the nested values at `path` as sensitive. A `None` step matches any key, and list
+    /// elements match any step.
     pub fn hidden_at(self, path: &[Option<CompactString>]) -> Self {
         let Some((wanted, rest)) = path.split_first() else {
             return self.with_marks(Marks::SENSITIVE);
@@ -156,7 +169,8 @@ impl Value {
         }))
     }
 
-    /// Marks the parts that are sensitive in `marked`, another evaluation of the same expression.
+    /// Copies the sensitive marks from `marked`, which is another evaluation of the same
+    /// expression.
     pub fn hidden_like(self, marked: &Self) -> Self {
         if self.entries().is_empty() || marked.entries().is_empty() {
             return self.with_marks(marked.all_marks().only_sensitive());

@@ -1,4 +1,8 @@
-//! Equality of values, and the order of the elements of a set.
+//! Implements Terraform's rules for comparing values and building sets.
+//!
+//! Terraform removes duplicates from a set and iterates over it in a fixed order, which shows in
+//! expressions such as `tolist(toset(var.names))[0]`. This module reproduces that order, and
+//! returns an unknown result when it can't.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +12,7 @@ use super::number::Number;
 use super::types::Type;
 use super::value::{Value, ValueData};
 
-/// Whether two values are equal, `None` if it is not known. Sensitive marks do not matter.
+/// Whether two values are equal, or `None` if that can't be determined. Marks are ignored.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/value_ops.go#L121>.
 pub(super) fn equal(a: &Value, b: &Value) -> Option<bool> {
@@ -43,7 +47,7 @@ fn equal_children(a: &Value, b: &Value) -> Option<bool> {
     result
 }
 
-/// Whether the type of the value or of anything in it is not known.
+/// Whether the type of the value, or of any value nested in it, is undetermined.
 fn has_open_type(value: &Value) -> bool {
     match &value.data {
         ValueData::Unknown(ty) => ty.is_dynamic(),
@@ -56,13 +60,14 @@ fn has_open_type(value: &Value) -> bool {
 /// A set of wholly known values, for membership tests.
 #[derive(Default)]
 pub(super) struct ValueSet {
-    /// Equal values are in the same group. Different ones rarely are.
+    /// The values, bucketed by sort key. Equal values share a bucket, and different values rarely
+    /// do.
     groups: BTreeMap<Option<SortKey>, Vec<Value>>,
 }
 
 impl ValueSet {
-    /// Whether the set has an element that certainly equals `value`. Returns `None` if the
-    /// comparisons take too many steps.
+    /// Whether the set contains an element that is known to equal `value`. Returns `None` if the
+    /// comparisons exceed the evaluation budget.
     pub(super) fn contains(&self, evaluator: &Evaluator<'_>, value: &Value) -> Option<bool> {
         for known in self.groups.get(&sort_key(value)).into_iter().flatten() {
             evaluator.spend_steps_for(known)?;
@@ -79,8 +84,10 @@ impl ValueSet {
     }
 }
 
-/// A set of these elements, or an unknown value if their number or their order is not known. The
-/// caller marks the set as sensitive if an element is.
+/// Sorts and deduplicates `elements` into a set. Returns an unknown set if their order or number
+/// can't be determined.
+///
+/// The elements lose their marks, so the caller must mark the set as sensitive if any element is.
 pub(super) fn build_set(ty: Type, elements: Vec<Value>) -> ValueData {
     let is_open = |element: &Value| !element.is_wholly_known() && has_open_type(element);
     let mut keyed = Vec::with_capacity(elements.len());
@@ -98,7 +105,7 @@ pub(super) fn build_set(ty: Type, elements: Vec<Value>) -> ValueData {
     ValueData::Set(ty, elements.into())
 }
 
-/// The order of the elements of a set.
+/// Orders the elements of a set the way Terraform does.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/set_internals.go#L70>.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -122,8 +129,9 @@ fn sort_key(value: &Value) -> Option<SortKey> {
     })
 }
 
-/// The text by which Terraform sorts objects and sequences. `None` if it contains a number that
-/// Terraform would round.
+/// Builds the string by which Terraform sorts objects and collections within a set. Returns `None`
+/// if the value contains a number that Terraform might round: anything but an integer of up to ten
+/// digits.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/set_internals.go#L119>.
 fn compound_sort_key(value: &Value) -> Option<String> {

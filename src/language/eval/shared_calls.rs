@@ -1,6 +1,9 @@
-//! Calls a function on a large collection once for all instances of a block.
+//! Caches function calls on large collections, so that all instances of a block can share one
+//! result.
 //!
-//! Otherwise `keys(var.rules)[count.index]` would take steps for the square of the entries.
+//! An expression such as `keys(var.rules)[count.index]` is evaluated once per instance. Recomputing
+//! `keys` each time would take quadratic time, and use up the step budget that limits an
+//! evaluation.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -13,14 +16,16 @@ use super::functions::{self, Function};
 use super::value::{Location, Value};
 use crate::syntax::Call;
 
-/// These take only collections, and their result depends on nothing else.
+/// The functions whose results can be cached. They only take collections, and their results depend
+/// on nothing but their arguments.
 const FUNCTIONS: &str = "compact concat distinct flatten keys merge sort tolist tomap toset values";
 
-/// A smaller result is built each time, so that it does not displace a large one.
+/// The minimum number of elements or entries in a cached result. Smaller results are recomputed
+/// each time, so that they don't evict large ones.
 const MIN_CHILDREN: usize = 16;
 const CAPACITY: usize = 64;
 
-/// The latest one comes first.
+/// The cached calls, most recently added first.
 pub(super) type SharedCalls = RefCell<VecDeque<SharedCall>>;
 
 pub(super) struct SharedCall {
@@ -33,7 +38,7 @@ pub(super) struct SharedCall {
 impl Evaluator<'_> {
     pub(super) fn find_shared_function(&self, call: &Call) -> Option<&'static Function> {
         let name = FUNCTIONS.split(' ').find(|name| *name == call.name.text)?;
-        // An inspection searches each argument for secrets.
+        // An inspection (an evaluation for display) has to scan every argument for secrets.
         if call.expands_last
             || self.in_template
             || self.scope.is_inspection()
@@ -44,8 +49,10 @@ impl Evaluator<'_> {
         functions::find(name)
     }
 
-    /// Evaluates a call, or reuses its large result for the same arguments. A repeated call takes
-    /// no steps for its result, so it serves only [`Self::eval_source`].
+    /// Evaluates a call, or reuses a cached result from the same call site with the same arguments.
+    ///
+    /// A cache hit doesn't charge the budget for the size of the result, so this must only be
+    /// called from [`Self::eval_source`].
     pub(super) fn eval_shared_call(
         &self,
         function: &Function,

@@ -1,4 +1,10 @@
-//! Texts with interpolations and directives, and template files.
+//! Evaluates string templates, including `${…}` interpolations, `%{ if }` and `%{ for }`
+//! directives, and the files rendered by `templatefile`.
+//!
+//! If one part is unknown, so is the whole string, but its known parts are kept in the value's
+//! origin. They are normally stored as a pattern: text with gaps, like `app-*`. If the string may
+//! become Terragrunt-generated code or be shown to a user, they are stored as pieces, each with its
+//! own source location.
 //!
 //! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression_template.go>.
 
@@ -19,14 +25,14 @@ use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueOrigin};
 use crate::syntax::{Template, TemplatePart, parse_template};
 
-/// The text that a template has produced so far.
+/// The output that a template has produced so far.
 #[derive(Default)]
 struct TemplateText {
-    /// If it is unknown, this is its pattern.
+    /// The string so far, or its pattern with gaps once `is_unknown` is set.
     text: CompactString,
     marks: Marks,
     is_unknown: bool,
-    /// `None` unless the text may become code.
+    /// The pieces with their source locations, or `None` if they aren't being tracked.
     pieces: Option<Vec<TextPiece>>,
 }
 
@@ -37,7 +43,7 @@ impl Evaluator<'_> {
         span: Span,
         frame: Frame<'_>,
     ) -> EvalResult {
-        // `"${value}"` keeps the type of the value
+        // A lone interpolation such as `"${value}"` keeps the value's type.
         if let [TemplatePart::Interpolation(inner)] = &template.parts[..] {
             return self.eval(inner, frame);
         }
@@ -52,8 +58,10 @@ impl Evaluator<'_> {
         Ok(self.fill_origins(value, span))
     }
 
-    /// Evaluates the parts of a template, and joins them into a text. The origin of the result has
-    /// a [`Composition`] if `keeps_pieces`, or if a part has branches.
+    /// Evaluates the parts of a template and joins them into a string.
+    ///
+    /// The result's origin lists the pieces in a [`Composition`] if `keeps_pieces` is set, or if an
+    /// interpolated value carries the alternative branches of an unknown condition.
     fn eval_parts(
         &self,
         parts: &[TemplatePart],
@@ -156,7 +164,8 @@ impl Evaluator<'_> {
         Ok(())
     }
 
-    /// Appends the value of the expression at `span`.
+    /// Converts `value` to a string and appends it. `span` is the expression that produced the
+    /// value.
     fn append_value(
         &self,
         value: &Value,
@@ -200,7 +209,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Records the results of the directive that was just left out.
+    /// Attaches both possible results to the directive that `skip_directive` has just skipped.
     fn add_branches(then: &EvalResult, otherwise: &EvalResult, text: &mut TemplateText) {
         let directive = text.pieces.as_mut().and_then(|pieces| pieces.last_mut());
         if let (Some(directive), Ok(then), Ok(otherwise)) = (directive, then, otherwise) {
@@ -208,7 +217,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Leaves out an `if` or a `for` whose result is unknown.
+    /// Appends a gap for an `if` or `for` directive whose result is unknown.
     fn skip_directive(&self, span: Span, text: &mut TemplateText) {
         self.append_to_pattern(TextPattern::unknown().as_str(), text);
         self.add_piece(|| PieceText::UnknownDirective, span, text);
@@ -227,7 +236,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Makes the text unknown.
+    /// Marks the string as unknown, and appends `part` to its pattern as far as the length limit
+    /// allows.
     fn append_to_pattern(&self, part: &str, text: &mut TemplateText) {
         self.note_possible_error();
         text.is_unknown = true;
@@ -240,7 +250,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// The result of `file`. Code keeps its location in that file.
+    /// Builds the result of the `file` function. If the content may become generated code, its
+    /// origin points into the file that was read.
     pub(super) fn file_content(&self, path: &str, content: &str) -> Value {
         let mut value = Value::text(content);
         if self.scope.generates_code() {
@@ -252,7 +263,8 @@ impl Evaluator<'_> {
         value
     }
 
-    /// Renders the content of the template file at `path`, for `templatefile`.
+    /// Renders `text` as a template with the given `variables`. `path` is the file passed to
+    /// `templatefile`, or empty if the template doesn't come from a file.
     pub(super) fn render(&self, text: &str, path: &str, variables: &Value) -> EvalResult {
         match &variables.data {
             ValueData::Object(_) | ValueData::Map(..) => {}
@@ -286,11 +298,13 @@ impl Evaluator<'_> {
     }
 }
 
-/// The variables of a template file, and the files that its functions can read.
+/// The scope inside a template file. References resolve to the template's variables, while file
+/// access and functions are delegated to the caller's scope.
 struct TemplateScope<'a> {
     variables: &'a Value,
     files: &'a dyn Scope,
-    /// Whether the template is a data file of `files`.
+    /// Whether the template was registered with `files` through `add_data_file`, so that values can
+    /// have locations inside it.
     keeps_locations: bool,
 }
 
@@ -349,8 +363,8 @@ impl Scope for TemplateScope<'_> {
     }
 }
 
-/// Removes locations in the template file. They are useless to the user, who sees its path only in
-/// the call.
+/// Removes the locations that point into the template file from a value's origin. They are of no
+/// use to the user, who only sees the file's path in the function call.
 fn strip_template_origin(value: Value, template: &Arc<Path>) -> Value {
     let is_inside = |location: &Location| Arc::ptr_eq(&location.path, template);
     let origin = value.origin.filter(|origin| !is_inside(&origin.location));

@@ -1,15 +1,20 @@
-//! A text of which only some parts are known.
+//! Represents a string that is only partly known.
+//!
+//! Terraform treats `"logs-${var.env}"` as completely unknown if `var.env` is. A [`TextPattern`]
+//! keeps the known parts, here `logs-` followed by a gap, which is enough to tell that the string
+//! can't be `assets-prod`.
 
 use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 
-/// Stands for an unknown part. Unicode reserves this character for the inner use of programs.
+/// Marks an unknown part. This is a Unicode noncharacter, reserved for internal use by programs.
 pub(super) const GAP: char = '\u{FDD2}';
 
-/// Patterns that contain each other could grow exponentially.
+/// The maximum length of a pattern in bytes. Without a limit, patterns built from other patterns
+/// could grow exponentially.
 pub(super) const MAX_LENGTH: usize = 32 * 1024;
 
-/// Known parts of a text, with gaps between them that can have any content.
+/// The known parts of a string, separated by gaps that can match anything.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct TextPattern(CompactString);
 
@@ -20,7 +25,7 @@ impl From<&str> for TextPattern {
 }
 
 impl TextPattern {
-    /// Matches every text.
+    /// A pattern that matches every string.
     pub fn unknown() -> Self {
         Self(CompactString::from_iter([GAP]))
     }
@@ -48,23 +53,24 @@ impl TextPattern {
         }
     }
 
-    /// The text, if it has no gaps.
+    /// Returns the string if the pattern has no gaps.
     pub fn as_whole_text(&self) -> Option<&str> {
         (!self.contains(GAP)).then_some(&self.0)
     }
 
-    /// The reverse of [`Self::to_glob`].
+    /// Parses a pattern in which `*` stands for a gap. The inverse of [`Self::to_glob`].
     pub fn from_glob(glob: &str) -> Self {
         let characters = glob.chars().map(|it| if it == '*' { GAP } else { it });
         Self(characters.collect())
     }
 
-    /// The text with `*` for each gap.
+    /// Formats the pattern with `*` for each gap.
     pub fn to_glob(&self) -> String {
         self.0.replace(GAP, "*")
     }
 
-    /// Like [`Self::to_glob`], but JSON stays valid, because a whole value becomes `null`.
+    /// Like [`Self::to_glob`], but keeps a JSON object or array valid by writing `null` for gaps
+    /// outside of quotes.
     pub fn fill_gaps(&self) -> String {
         if !self.0.trim_start().starts_with(['{', '[']) {
             return self.to_glob();
@@ -88,28 +94,31 @@ impl TextPattern {
         &self.0
     }
 
-    /// Lists the texts between the gaps, without empty ones.
+    /// Iterates over the non-empty strings between the gaps.
     pub fn known_parts(&self) -> impl Iterator<Item = &str> {
         self.0.split(GAP).filter(|part| !part.is_empty())
     }
 
-    /// Whether a known part has this character.
+    /// Whether the pattern contains `character`.
     pub fn contains(&self, character: char) -> bool {
         self.0.contains(character)
     }
 
-    /// Whether the text is certainly neither empty nor null.
+    /// Whether at least one character is known, which means that the string is neither empty nor
+    /// null.
     pub fn has_text(&self) -> bool {
         self.0.contains(|character| character != GAP)
     }
 
-    /// Whether some content of the gaps may give this text.
+    /// Whether the gaps might be filled in to produce `text`. Conservatively returns true if either
+    /// side contains non-ASCII characters.
     pub fn may_match(&self, text: &str) -> bool {
-        // Unicode normalization can merge characters of two parts.
+        // Unicode normalization can merge characters across the boundary of two parts.
         !self.is_ascii() || !text.is_ascii() || self.find_parts(text).is_some()
     }
 
-    /// Whether the gaps of both may have contents that make them equal.
+    /// Whether the two patterns might describe the same string. If both have gaps, only their known
+    /// prefixes and suffixes are compared.
     pub fn may_equal(&self, other: &Self) -> bool {
         match (self.as_whole_text(), other.as_whole_text()) {
             (Some(text), _) => other.may_match(text),

@@ -1,4 +1,11 @@
-//! References, attributes and indexes.
+//! Evaluates references, attribute access and indexing, as in `var.subnets["a"].id`.
+//!
+//! The scope resolves the start of a reference, and this module applies the rest. The result's
+//! origin records the references that the value passed through, so that it can be traced back to
+//! where it was written.
+//!
+//! Evaluation has a budget of steps. Selecting one element of a large collection is only charged
+//! for that element, so that each instance of a block can index into the same large map.
 //!
 //! See <https://github.com/hashicorp/hcl/blob/v2.23.0/ops.go>.
 
@@ -14,21 +21,23 @@ use super::types::Type;
 use super::value::{KeyLookup, ReferenceStep, Value, ValueData};
 use crate::syntax::{Expression, ExpressionKind};
 
-/// The cost of resolving a reference.
+/// The number of budget steps charged for resolving a reference.
 const STEPS_PER_REFERENCE: usize = 4;
 
 impl Evaluator<'_> {
-    /// Evaluates `a.b[c]`. It takes a step for each value in the result, which the caller may then read.
+    /// Evaluates a traversal such as `a.b[c]`. Charges one step for each value nested in the
+    /// result, because the caller may read all of them.
     pub(super) fn eval_traversal(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
         let value = self.eval_source(expression, frame)?;
-        // The variable of a loop counts too: each use of it can double a value.
+        // Loop variables are charged too, because each use of one can double the size of a value.
         match self.budget.measure(&value) {
             Some(_) => Ok(value),
             None => Ok(self.unsupported()),
         }
     }
 
-    /// Evaluates a collection of which the caller reads only one child, or the size.
+    /// Evaluates a collection for a caller that only needs one of its elements, or its size.
+    /// References and cached calls aren't charged for the size of the whole collection.
     pub(super) fn eval_source(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
         match &expression.kind {
             ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
@@ -57,8 +66,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Evaluates the first two arguments of `lookup`. The map keeps only the entry with the key,
-    /// because it can be large.
+    /// Evaluates the first two arguments of `lookup`. The map may be large, so it is reduced to the
+    /// requested entry.
     pub(super) fn eval_map_and_key(
         &self,
         source: &Expression,
@@ -113,7 +122,8 @@ impl Evaluator<'_> {
                 .fill_hole(expression.span)
                 .unwrap_or_else(|| self.unsupported()),
         };
-        // A text from a partly known object must not explain why a later result is unknown.
+        // A known string taken from a partly known object must not inherit the object's unknown
+        // references, or they would be blamed when a later result is unknown.
         if value.as_text().is_some() && value.marks.has_references() && self.scope.is_inspection() {
             value.marks = value.marks.only_sensitive();
         }
@@ -132,8 +142,9 @@ impl Evaluator<'_> {
         Ok(value)
     }
 
-    /// Notes a possible error for an unknown element or attribute, because it may not exist. One
-    /// with known parts does exist.
+    /// Notes a possible error if the selected `part` is unknown, because it may turn out not to
+    /// exist. A partly known object does exist, as does any entry of `source` when the scope asks
+    /// for apply-time failures.
     fn note_missing_part(&self, source: &Value, key: Option<&str>, part: &Value) {
         let has_entry = || {
             key.is_some_and(|key| {
@@ -161,7 +172,7 @@ impl Evaluator<'_> {
     }
 }
 
-/// `value.name`
+/// Evaluates `value.name`.
 fn attribute(value: &Value, name: &str) -> EvalResult {
     if let Some(entry) = value.pick_entry(name) {
         return Ok(entry.value.with_marks(value.marks));
@@ -179,7 +190,7 @@ fn attribute(value: &Value, name: &str) -> EvalResult {
     Ok(found.with_marks(value.marks))
 }
 
-/// `value[key]`
+/// Evaluates `value[key]`.
 fn index(value: &Value, key: &Value) -> EvalResult {
     if value.is_null() || key.is_null() {
         return Err(EvalError);
@@ -201,7 +212,7 @@ fn index(value: &Value, key: &Value) -> EvalResult {
             let Some(name) = key.as_text() else {
                 return Ok(Value::unknown().with_marks(value.marks));
             };
-            // a sensitive key makes elements of a map sensitive, but not attributes of an object
+            // A sensitive key makes a map element sensitive, but not an object attribute.
             let is_object = matches!(
                 value.data,
                 ValueData::Object(_) | ValueData::Unknown(Type::Object(_))

@@ -1,4 +1,8 @@
-//! The types of Terraform's type system, and which of them can be converted to which.
+//! Models Terraform's type system and the conversions it allows.
+//!
+//! The evaluator needs types to convert values as Terraform does, and to recognize invalid
+//! operations even on unknown values. There is one extra type, [`Type::Unknown`], for values whose
+//! type we can't determine.
 //!
 //! See <https://github.com/zclconf/go-cty/blob/main/docs/convert.md>.
 
@@ -9,10 +13,10 @@ use super::unify::unify;
 /// The type of a value, or the type that a function expects.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Type {
-    /// The type of a literal `null` and of the elements of an empty list. As the type of a
-    /// parameter, it accepts every value.
+    /// Terraform's `any`: the type of a literal `null`, and the element type of an empty list. As a
+    /// parameter type, it accepts every value.
     Any,
-    /// A type that is not known.
+    /// A type that we couldn't determine.
     Unknown,
     /// `bool`
     Bool,
@@ -28,7 +32,7 @@ pub enum Type {
     Map(Arc<Type>),
     /// `tuple([…])`
     Tuple(Arc<[Type]>),
-    /// `object({…})`, sorted by name.
+    /// `object({…})`, with the attributes sorted by name.
     Object(Arc<[(Arc<str>, Type)]>),
 }
 
@@ -48,7 +52,7 @@ impl Type {
         Type::Map(Arc::new(element))
     }
 
-    /// The type of an object's attribute.
+    /// Returns the type of the attribute `name`, if this is an object type that has one.
     pub(crate) fn attribute(&self, name: &str) -> Option<&Type> {
         let Type::Object(attributes) = self else {
             return None;
@@ -57,7 +61,7 @@ impl Type {
         index.ok().map(|index| &attributes[index].1)
     }
 
-    /// The types of elements and attributes.
+    /// Iterates over the element or attribute types directly inside this type.
     pub(crate) fn children(&self) -> impl Iterator<Item = &Type> {
         let (element, elements, attributes) = match self {
             Type::List(element) | Type::Set(element) | Type::Map(element) => {
@@ -71,12 +75,12 @@ impl Type {
         element.into_iter().chain(elements).chain(attributes)
     }
 
-    /// Whether it is `bool`, `number` or `string`.
+    /// Whether this is `bool`, `number` or `string`.
     pub(crate) fn is_primitive(&self) -> bool {
         matches!(self, Type::Bool | Type::Number | Type::Text)
     }
 
-    /// Whether values of it can have elements, as far as the type is known.
+    /// Whether a value of this type might be a list, set or tuple.
     pub fn may_be_sequence(&self) -> bool {
         matches!(
             self,
@@ -84,7 +88,7 @@ impl Type {
         )
     }
 
-    /// Whether values of it can have keys, as far as the type is known.
+    /// Whether a value of this type might be a map or object.
     pub fn may_be_object(&self) -> bool {
         matches!(
             self,
@@ -92,18 +96,18 @@ impl Type {
         )
     }
 
-    /// Whether it, or a type in it, is not known.
+    /// Whether this type is or contains [`Type::Unknown`].
     pub(crate) fn contains_unknown(&self) -> bool {
         *self == Type::Unknown || self.children().any(Type::contains_unknown)
     }
 
-    /// Whether it, or a type in it, is [`Type::Any`] or not known.
+    /// Whether this type is or contains [`Type::Any`] or [`Type::Unknown`].
     pub(crate) fn is_dynamic(&self) -> bool {
         matches!(self, Type::Unknown | Type::Any) || self.children().any(Type::is_dynamic)
     }
 }
 
-/// Whether some values of type `from` can be converted to type `to`.
+/// Whether at least some values of type `from` can be converted to type `to`.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/convert/conversion.go>.
 pub(crate) fn is_convertible(from: &Type, to: &Type) -> bool {
@@ -131,7 +135,8 @@ pub(crate) fn is_convertible(from: &Type, to: &Type) -> bool {
             match element {
                 _ if children.is_empty() => true,
                 None => false,
-                // Terraform refuses `tolist([{}, null])`, but not `tomap({ a = {}, b = null })`
+                // Terraform rejects `tolist([{}, null])`, but accepts
+                // `tomap({ a = {}, b = null })`.
                 Some(Type::Any) if **to == Type::Any && matches!(from, Type::Tuple(_)) => {
                     children.iter().all(|child| *child == Type::Any)
                 }

@@ -1,17 +1,23 @@
-//! Values that are unknown only because their type is.
+//! Remembers values that are only unknown because their type is.
 //!
-//! `false ? data.a.b.size : 0` is `0` or `"0"`, and `false ? data.a.b.ids : []` is an empty tuple,
-//! list or set. Such a value is unknown for `==` and `jsonencode`. It is known again after its
-//! conversion to a known type, and where only its elements matter.
+//! Terraform converts both branches of a conditional to a common type. If one branch has an unknown
+//! type, then `false ? data.a.b.size : 0` could be `0` or `"0"`, and `false ? data.a.b.ids : []`
+//! could be an empty tuple, list or set.
+//!
+//! The result has to be unknown for `==` and `jsonencode`, so the original value is kept in its
+//! origin. It is recovered when the result is converted to a known type, or when only its elements
+//! matter.
 
 use super::value::{Value, ValueData};
 
-/// A value before its conversion to an unknown type. It fits into the padding of an origin.
+/// A value as it was before being converted to an unknown type. Kept small enough to fit in the
+/// padding of `ValueOrigin`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Unconverted {
     Bool(bool),
     Number(u16),
-    /// A conversion can reorder and merge the elements of other sequences.
+    /// An empty tuple, list or set. Non-empty ones aren't remembered, because a conversion could
+    /// reorder or merge their elements.
     EmptySequence,
 }
 
@@ -30,7 +36,8 @@ impl Unconverted {
 }
 
 impl Value {
-    /// The value that this unknown value was before its conversion to an unknown type.
+    /// Recovers the original value, if this value is only unknown because it was converted to an
+    /// unknown type.
     pub(super) fn to_unconverted(&self) -> Option<Value> {
         let ValueData::Unknown(_) = self.data else {
             return None;
@@ -44,7 +51,7 @@ impl Value {
         Some(value)
     }
 
-    /// Whether it is an empty tuple, list or set, but its type is unknown.
+    /// Whether this is known to be an empty tuple, list or set, but not which of the three.
     pub fn is_untyped_empty_sequence(&self) -> bool {
         let unconverted = self.origin.as_ref().and_then(|it| it.unconverted);
         unconverted == Some(Unconverted::EmptySequence) && !self.is_known()

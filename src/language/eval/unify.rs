@@ -1,11 +1,15 @@
-//! Finds the type that values of several types can be converted to, for conditionals, lists and
-//! functions.
+//! Type unification: finds a common type that several types can all be converted to.
+//!
+//! Terraform does this for the branches of a conditional, the elements of a list and the arguments
+//! of some functions. For example, `true ? 1 : "a"` is the string `"1"`, because `number` and
+//! `string` unify to `string`.
 //!
 //! See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/convert/unify.go>.
 
 use super::types::{Type, is_convertible};
 
-/// The type that values of all `types` can be converted to.
+/// Returns a type that all `types` can be converted to, or `None` if there is none. The result is
+/// `Type::Unknown` if it can't be determined, or if there are more than 64 distinct types.
 pub(crate) fn unify(types: &[Type]) -> Option<Type> {
     let mut distinct: Vec<&Type> = Vec::new();
     for ty in types {
@@ -24,7 +28,7 @@ fn unify_distinct(types: &[&Type]) -> Option<Type> {
     if contains(|ty| *ty == Type::Unknown) {
         let known = types.iter().copied().filter(|ty| **ty != Type::Unknown);
         let known: Vec<&Type> = known.collect();
-        // only for text, the result does not depend on the unknown type
+        // `string` is the only result that doesn't depend on what the unknown type turns out to be.
         return match unify_distinct(&known) {
             Some(Type::Text) => Some(Type::Text),
             _ => Some(Type::Unknown),
@@ -43,7 +47,7 @@ fn unify_distinct(types: &[&Type]) -> Option<Type> {
     }
     let kinds = [maps, lists, sets, objects, tuples];
     match kinds.iter().filter(|is_there| **is_there).count() {
-        // Terraform leaves the type open if there is an untyped null
+        // Terraform leaves the type undecided if there is an untyped null.
         1 if contains(|ty| *ty == Type::Any) => Some(Type::Any),
         1 if maps => unify_children(types).map(Type::map),
         1 if lists => unify_children(types).map(Type::list),
@@ -57,8 +61,8 @@ fn unify_distinct(types: &[&Type]) -> Option<Type> {
     }
 }
 
-/// The first of the types that all others can be converted to. Texts come first, and lists and
-/// maps before sets, tuples and objects.
+/// Picks one of `types` that all the others can be converted to. Prefers strings, then lists and
+/// maps, then the remaining types, and `any` last.
 fn most_general(types: &[&Type]) -> Option<Type> {
     let candidates = types.iter().filter(|to| accepts_all(to, types));
     let best = candidates.min_by_key(|ty| match ty {
@@ -79,7 +83,8 @@ fn unify_children(types: &[&Type]) -> Option<Type> {
     unify(&children.collect::<Vec<_>>())
 }
 
-/// Objects and maps as one map, tuples and lists as one list.
+/// Unifies a mix of objects and maps into a map type, or a mix of tuples and lists into a list
+/// type.
 fn unify_with_collections(types: &[&Type]) -> Option<Type> {
     let is_structure = |ty: &&&Type| matches!(ty, Type::Object(_) | Type::Tuple(_));
     let structures: Vec<&Type> = types.iter().filter(is_structure).copied().collect();
@@ -88,7 +93,7 @@ fn unify_with_collections(types: &[&Type]) -> Option<Type> {
     let mut collections: Vec<Type> = others.map(|ty| (*ty).clone()).collect();
     collections.push(converted.clone());
     let found = unify(&collections)?;
-    // Terraform converts nested types twice, with results that are not reproduced here
+    // Terraform converts nested types twice here, and we don't reproduce the results.
     let is_nested = converted
         .children()
         .any(|ty| !ty.is_primitive() && *ty != Type::Any);
@@ -98,8 +103,8 @@ fn unify_with_collections(types: &[&Type]) -> Option<Type> {
     Some(found)
 }
 
-/// Objects with the same names as one object, tuples of the same length as one tuple. Others
-/// become a map or a list.
+/// Unifies objects with the same attribute names into an object type, or tuples of the same length
+/// into a tuple type. If the shapes differ, falls back to a map or list.
 fn unify_structures(types: &[&Type]) -> Option<Type> {
     let names = |ty: &Type| match ty {
         Type::Object(attributes) => attributes.iter().map(|(name, _)| name.clone()).collect(),
@@ -127,7 +132,7 @@ fn unify_structures(types: &[&Type]) -> Option<Type> {
     unify_as_collection(types)
 }
 
-/// Objects as one map, tuples as one list.
+/// Unifies objects into a map type, or tuples into a list type.
 fn unify_as_collection(types: &[&Type]) -> Option<Type> {
     let element = unify_children(types)?;
     let found = match types[0] {

@@ -1,4 +1,8 @@
-//! Explains the unknown result of a function to a user who reads it.
+//! Attaches extra information to the unknown result of a function call.
+//!
+//! If an argument is unknown, parts of the result may still be known: `format("app-%s", var.env)`
+//! starts with `app-`. If all arguments are known, the call itself is the reason. That reason is
+//! recorded during an inspection, which is an evaluation whose values are shown to the user.
 
 use std::sync::Arc;
 
@@ -10,7 +14,8 @@ use super::known_parts::find_call_pattern;
 use super::value::{Value, ValueOrigin};
 
 impl Evaluator<'_> {
-    /// Adds the function as the cause, or the known parts of its text.
+    /// Annotates an unknown `result` with the known parts of its string or, during an inspection,
+    /// with a mark that names this call as the cause. Known results are returned unchanged.
     pub(super) fn explain_call(
         &self,
         name: &str,
@@ -22,7 +27,7 @@ impl Evaluator<'_> {
             return result;
         }
         if arguments.iter().all(Value::is_wholly_known) {
-            // Only a limit or the function itself makes such a result unknown.
+            // All arguments are known, so the cause must be a limit or the function itself.
             if self.scope.is_inspection() {
                 return result.with_marks(self.scope.mark_unknown_call(name, span));
             }

@@ -1,6 +1,11 @@
-//! Values and where each of them was written.
+//! The values that HCL expressions evaluate to.
 //!
-//! Values are cheap to clone: everything that can be large is shared.
+//! As in Terraform, a [`Value`] can be unknown or sensitive. It also records its origin: where it
+//! was written, and which references it passed through. This lets a finding about a tag point at
+//! the string in a `locals` block, for example. Objects can be partly known, so that one unknown
+//! key doesn't hide the other entries.
+//!
+//! Values are cheap to clone, because anything that can be large is reference-counted.
 
 use std::cell::RefCell;
 use std::hash::{Hash, Hasher};
@@ -23,45 +28,46 @@ use super::number::Number;
 use super::types::Type;
 use super::unconverted::Unconverted;
 
-/// The result of an expression.
+/// The result of evaluating an expression.
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub struct Value {
-    /// The value without its marks.
+    /// The content of the value, without its marks or origin.
     pub data: ValueData,
-    /// The marks of the value itself. Its elements can have more.
+    /// The marks on the value itself. Nested values may have additional marks.
     pub marks: Marks,
-    /// Where it was written.
+    /// Where the value was written or computed.
     pub origin: Option<ValueOrigin>,
 }
 
-/// Marks of a value, which pass to every value computed from it.
+/// A set of flags that propagate from a value to the values computed from it. They record whether
+/// the value is sensitive, and which unknown inputs and references it depends on.
 #[derive(Clone, Copy, PartialEq, Hash, Default, Debug)]
 pub struct Marks(u64);
 
 impl Marks {
-    /// Terraform hides the value.
+    /// The value is sensitive and must not be displayed.
     pub const SENSITIVE: Self = Self(1);
 
-    /// The value depends on a root variable whose value is unknown.
+    /// The value depends on a root module variable whose value is unknown.
     pub const UNKNOWN_INPUT: Self = Self(2);
 
-    /// Returns the mark of a value that depends on the unknown reference with this number. Only the
-    /// first 62 have a mark.
+    /// Returns the mark for values that depend on the unknown reference with this number. There is
+    /// only room for 62 references, so later ones produce an empty mark.
     pub fn unknown_reference(number: usize) -> Self {
         Self(4_u64.checked_shl(number as u32).unwrap_or(0))
     }
 
-    /// Whether Terraform hides the value.
+    /// Whether the sensitive mark is set.
     pub fn is_sensitive(self) -> bool {
         self.only_sensitive() != Self::default()
     }
 
-    /// Drops the marks of unknown references and inputs.
+    /// Keeps only the sensitive mark.
     pub(super) fn only_sensitive(self) -> Self {
         Self(self.0 & Self::SENSITIVE.0)
     }
 
-    /// Keeps only the marks of unknown references and inputs.
+    /// Removes the sensitive mark, keeping the marks for unknown references and inputs.
     pub(super) fn only_references(self) -> Self {
         Self(self.0 & !Self::SENSITIVE.0)
     }
@@ -70,12 +76,12 @@ impl Marks {
         self.0 & Self::UNKNOWN_INPUT.0 != 0
     }
 
-    /// Whether the value depends on an unknown reference that has a mark.
+    /// Whether the mark for any unknown reference is set.
     pub fn has_references(self) -> bool {
         self.0 & !(Self::SENSITIVE.0 | Self::UNKNOWN_INPUT.0) != 0
     }
 
-    /// The numbers of the unknown references that the value depends on.
+    /// Iterates over the numbers of the unknown references whose marks are set.
     pub fn reference_numbers(self) -> impl Iterator<Item = usize> {
         (0..62).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
     }
@@ -101,53 +107,54 @@ impl FromIterator<Marks> for Marks {
     }
 }
 
-/// A value without its marks.
+/// The content of a [`Value`], without its marks or origin.
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub enum ValueData {
-    /// `null` of some type.
+    /// A `null` of the given type.
     Null(Type),
     /// `true` or `false`
     Bool(bool),
-    /// A number.
     Number(Number),
-    /// A text in Unicode normalization form C.
+    /// A string in Unicode normalization form C.
     Text(Arc<str>),
     /// `[a, b]`
     Tuple(Children<Value>),
-    /// Elements of one type.
+    /// A list, with its element type.
     List(Type, Children<Value>),
-    /// Distinct elements of one type, in Terraform's order.
+    /// A set, with its element type. The elements are deduplicated and in Terraform's order.
     Set(Type, Children<Value>),
-    /// Entries of one type, sorted by key.
+    /// A map, with its element type. The entries are sorted by key.
     Map(Type, Children<ValueEntry>),
-    /// `{ a = b }`, sorted by key.
+    /// An object such as `{ a = b }`. The entries are sorted by key.
     Object(Children<ValueEntry>),
-    /// An object or a map of which only a part is known.
+    /// An object or map that is only partly known.
     Partial(Arc<PartialObject>),
-    /// A value that is not known. Its type can be known.
+    /// An unknown value, whose type may still be known.
     Unknown(Type),
 }
 
-/// The known part of a value that is an object or a map.
+/// What is known about a partly known object or map.
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub struct PartialObject {
-    /// Entries that certainly exist, sorted by key. Their values can be unknown.
+    /// The entries that definitely exist, sorted by key. Their values may be unknown.
     pub(crate) entries: Children<ValueEntry>,
-    /// Other keys that may exist, sorted.
+    /// Additional keys that may or may not exist, in sorted order.
     pub(crate) possible_keys: Arc<[Arc<str>]>,
-    /// Whether there may be keys that are in neither list.
+    /// Whether there may be keys beyond those in `entries` and `possible_keys`.
     pub(crate) may_have_more: bool,
-    /// All entries, if only the hashes of their keys are known. Both lists are then empty.
+    /// All entries, if only the hashes of their keys are known. In that case, `entries` and
+    /// `possible_keys` are empty.
     pub(super) hashed_entries: Option<HashedEntries>,
 }
 
 impl PartialObject {
-    /// Whether the entries are complete.
+    /// Whether `entries` lists every key of the object.
     pub fn all_keys_known(&self) -> bool {
         !self.may_have_more && self.possible_keys.is_empty()
     }
 
-    /// A value with other entries and the same uncertainty.
+    /// Returns a partial object with different `entries`, but the same information about additional
+    /// keys.
     pub(super) fn with_entries(&self, entries: Children<ValueEntry>) -> ValueData {
         ValueData::Partial(Arc::new(Self {
             entries,
@@ -161,27 +168,23 @@ impl PartialObject {
 /// One entry of an object or a map.
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub struct ValueEntry {
-    /// The key.
     pub key: Arc<str>,
     /// Where the key was written.
     pub key_location: Option<Location>,
-    /// The value.
     pub value: Value,
 }
 
-/// A range of text in a file.
+/// A byte range in a specific file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Location {
-    /// The file.
     #[serde(deserialize_with = "read_shared_path")]
     pub path: Arc<Path>,
-    /// The range in bytes.
     pub span: Span,
 }
 
-/// Deserializes a path, and shares it with the previous one if they are equal. Consecutive
-/// locations in the cache mostly have one file. A copy of its path for each would take a twelfth of
-/// the memory.
+/// Deserializes a path, reusing the previous path's allocation if they are equal. Consecutive
+/// locations in the cache are usually in the same file, and a separate copy of the path for each
+/// would account for about a twelfth of memory use.
 fn read_shared_path<'de, D: Deserializer<'de>>(input: D) -> Result<Arc<Path>, D::Error> {
     thread_local!(static LAST: RefCell<Arc<Path>> = RefCell::new(Path::new("").into()));
     let path = Box::<Path>::deserialize(input)?;
@@ -194,7 +197,6 @@ fn read_shared_path<'de, D: Deserializer<'de>>(input: D) -> Result<Arc<Path>, D:
 }
 
 impl Location {
-    /// A span of a file.
     pub fn new(path: &Arc<Path>, span: Span) -> Self {
         Self {
             path: path.clone(),
@@ -203,22 +205,25 @@ impl Location {
     }
 }
 
-/// Where a value was written, and the references that led to it.
+/// Where a value was written, and the references it passed through on its way to the current
+/// expression.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ValueOrigin {
-    /// The literal, without quotes unless it is empty, or the expression that computed the value.
+    /// The literal, or the expression that computed the value. A string literal's location excludes
+    /// the quotes, unless the string is empty.
     pub location: Location,
-    /// The last reference that the value passed through.
+    /// The most recent reference that the value passed through.
     pub last_reference: Option<Arc<ReferenceStep>>,
-    /// Whether an expression computed the value, so that it is written nowhere.
+    /// Whether the value was computed by an expression instead of being written as a literal.
     pub is_computed: bool,
-    /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
+    /// What a computed string is made of: its individual pieces if the [`Scope`](super::Scope) asks
+    /// for them, or the known parts of an unknown string.
     pub composition: Option<Arc<Composition>>,
-    /// The written value, if only its conversion to an unknown type has made it unknown.
+    /// The original value, if it only became unknown by being converted to an unknown type.
     pub unconverted: Option<Unconverted>,
 }
 
-/// Leaves out earlier references and pieces, which can be too many for a recursion.
+/// Skips earlier references and the composition, which can be too long to hash recursively.
 impl Hash for ValueOrigin {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let reference = self.last_reference.as_ref().map(|step| &step.location);
@@ -232,19 +237,19 @@ impl Hash for ValueOrigin {
     }
 }
 
-/// A reference that a value passed through.
+/// One link in the chain of references that a value passed through.
 #[derive(PartialEq, Debug)]
 pub struct ReferenceStep {
-    /// The reference as written: `local.tags`, `var.realm`.
+    /// The reference as written, such as `local.tags` or `var.realm`.
     pub reference: CompactString,
-    /// Where it was written.
+    /// Where the reference was written.
     pub location: Location,
-    /// The reference that the value passed through before.
+    /// The reference that the value passed through before this one.
     pub previous: Option<Arc<ReferenceStep>>,
 }
 
 impl Drop for ReferenceStep {
-    /// Uses a loop, because a chain of references can be too long for recursion.
+    /// Drops the chain iteratively, because a long one could overflow the stack.
     fn drop(&mut self) {
         let mut previous = self.previous.take();
         while let Some(mut step) = previous.and_then(Arc::into_inner) {
@@ -253,19 +258,19 @@ impl Drop for ReferenceStep {
     }
 }
 
-/// The result of looking up a key.
+/// The result of looking up a key in a value.
 #[derive(Clone, Copy, Debug)]
 pub enum KeyLookup<'a> {
     /// The key exists.
     Entry(&'a ValueEntry),
     /// The key does not exist.
     Absent,
-    /// The key may exist.
+    /// The key may or may not exist.
     Unknown,
 }
 
 impl ValueOrigin {
-    /// The origin of a literal.
+    /// Creates the origin of a literal written at `location`.
     pub fn literal(location: Location) -> Self {
         Self {
             location,
@@ -276,7 +281,7 @@ impl ValueOrigin {
         }
     }
 
-    /// The origin of a value that the text at `location` only leads to.
+    /// Creates the origin of a value computed by the expression at `location`.
     pub fn computed(location: Location) -> Self {
         Self {
             is_computed: true,
@@ -284,7 +289,7 @@ impl ValueOrigin {
         }
     }
 
-    /// The references that the value passed through, the last one first.
+    /// Iterates over the references that the value passed through, most recent first.
     pub fn references(&self) -> impl Iterator<Item = &ReferenceStep> {
         std::iter::successors(self.last_reference.as_deref(), |it| it.previous.as_deref())
     }
@@ -307,27 +312,28 @@ impl From<Number> for Value {
 }
 
 impl Value {
-    /// A value of unknown type.
+    /// Creates an unknown value whose type is unknown too.
     pub fn unknown() -> Self {
         Self::unknown_of(Type::Unknown)
     }
 
-    /// An unknown value of this type.
+    /// Creates an unknown value of type `ty`.
     pub fn unknown_of(ty: Type) -> Self {
         ValueData::Unknown(ty).into()
     }
 
-    /// `null`
+    /// Creates a `null` of type `ty`.
     pub fn null(ty: Type) -> Self {
         ValueData::Null(ty).into()
     }
 
-    /// A text, normalized as Terraform does.
+    /// Creates a string, applying the same Unicode normalization as Terraform.
     pub fn text(text: &str) -> Self {
         ValueData::Text(normalize_text(text)).into()
     }
 
-    /// A path as Terraform and Terragrunt write it, with `/` on every system. Unknown if it is not UTF-8.
+    /// Creates a string from a path, with `/` as the separator on every platform, as Terraform and
+    /// Terragrunt do. The value is unknown if the path isn't valid UTF-8.
     pub fn path(path: &Path) -> Self {
         match path.to_str() {
             Some(_) => Self::text(&path_text(path)),
@@ -335,32 +341,30 @@ impl Value {
         }
     }
 
-    /// `true` or `false`
     pub fn bool(value: bool) -> Self {
         ValueData::Bool(value).into()
     }
 
-    /// A whole number.
     pub fn integer(value: i64) -> Self {
         Number::integer(value).into()
     }
 
-    /// `[a, b]`
     pub fn tuple(elements: impl Into<Vec<Value>>) -> Self {
         ValueData::Tuple(Children::from(elements.into())).into()
     }
 
-    /// A list of texts.
+    /// Creates a `list(string)`.
     pub fn texts<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
         ValueData::List(Type::Text, texts.into_iter().map(Value::text).collect()).into()
     }
 
-    /// An object with entries in any order. The last of several entries with one key counts.
+    /// Creates an object from entries in any order. If a key is repeated, the last entry wins.
     pub fn object(entries: Vec<ValueEntry>) -> Self {
         ValueData::Object(sort_entries(entries)).into()
     }
 
-    /// An object or a map with these entries and perhaps more.
+    /// Creates a partly known object or map. `may_have_more` says whether it might have keys beyond
+    /// `entries`.
     pub fn partial(entries: Vec<ValueEntry>, may_have_more: bool) -> Self {
         ValueData::Partial(Arc::new(PartialObject {
             entries: sort_entries(entries),
@@ -371,7 +375,8 @@ impl Value {
         .into()
     }
 
-    /// Adds the entries of `defaults` that an object lacks. Any other value stays as it is.
+    /// Adds the entries of `defaults` that are missing from this object. Values other than objects
+    /// are returned unchanged.
     pub fn with_default_entries(self, defaults: &Self) -> Self {
         let ValueData::Object(own) = &self.data else {
             return self;
@@ -384,7 +389,7 @@ impl Value {
         }
     }
 
-    /// The same value with another origin.
+    /// Replaces the value's origin.
     pub fn with_origin(self, origin: ValueOrigin) -> Self {
         Self {
             origin: Some(origin),
@@ -392,7 +397,7 @@ impl Value {
         }
     }
 
-    /// Other data with the same marks.
+    /// Returns a value with different data, but the same marks and origin.
     pub(super) fn with_data(&self, data: ValueData) -> Self {
         Self {
             data,
@@ -401,7 +406,7 @@ impl Value {
         }
     }
 
-    /// The same value, but nothing in it is sensitive.
+    /// Returns a copy with the sensitive mark removed at every level.
     pub fn to_nonsensitive(&self) -> Self {
         self.map_all(&mut |value| Value {
             marks: value.marks.only_references(),
@@ -409,7 +414,7 @@ impl Value {
         })
     }
 
-    /// The same value with more marks.
+    /// Adds `marks` to the value's existing marks.
     pub fn with_marks(self, marks: Marks) -> Self {
         Self {
             marks: self.marks | marks,
@@ -417,17 +422,17 @@ impl Value {
         }
     }
 
-    /// Whether Terraform hides it.
+    /// Whether the value itself is marked as sensitive. Nested values aren't checked.
     pub fn is_sensitive(&self) -> bool {
         self.marks.is_sensitive()
     }
 
-    /// Whether it is `null`.
     pub fn is_null(&self) -> bool {
         matches!(self.data, ValueData::Null(_))
     }
 
-    /// Whether it is certainly a text, a number or a bool. It can be unknown.
+    /// Whether the value is a string, number or bool, including an unknown value of one of those
+    /// types.
     pub fn is_primitive(&self) -> bool {
         match &self.data {
             ValueData::Bool(_) | ValueData::Number(_) | ValueData::Text(_) => true,
@@ -436,7 +441,8 @@ impl Value {
         }
     }
 
-    /// Whether it certainly has elements or keys, perhaps none. It can be unknown.
+    /// Whether the value is a (possibly empty) list, set, tuple, map or object, including an
+    /// unknown value of one of those types.
     pub fn is_collection(&self) -> bool {
         let may_be_null = matches!(
             self.data,
@@ -445,28 +451,31 @@ impl Value {
         !may_be_null && !self.is_primitive()
     }
 
-    /// Whether it is known. Its elements can still be unknown.
+    /// Whether the value is known at the top level. Its elements may still be unknown.
     pub fn is_known(&self) -> bool {
         !matches!(self.data, ValueData::Unknown(_) | ValueData::Partial(_))
     }
 
-    /// Whether it and everything in it is known.
+    /// Whether the value and everything nested in it is known.
     pub fn is_wholly_known(&self) -> bool {
         !self.contents().has_unknown
     }
 
-    /// Whether it is a set whose elements may turn out to be equal, so that it has fewer.
+    /// Whether this is a set of uncertain size, because its unknown elements may turn out to be
+    /// duplicates.
     pub(super) fn is_uncertain_set(&self) -> bool {
         matches!(self.data, ValueData::Set(..)) && self.child_count() > 1 && !self.is_wholly_known()
     }
 
-    /// The marks of it and of everything in it.
+    /// The combined marks of the value and everything nested in it.
     pub fn all_marks(&self) -> Marks {
         self.contents().marks
     }
 
-    /// The marks of its unknown parts, and of the values around them. A known part can have the marks of an
-    /// unknown value too, for example of the object that it was selected from.
+    /// The combined marks of the value's unknown parts, and of the collections that contain them.
+    ///
+    /// Known parts are skipped because they can carry the marks of an unknown value too, such as
+    /// the object they were selected from.
     pub fn marks_of_unknown_parts(&self) -> Marks {
         if self.is_wholly_known() {
             return Marks::default();
@@ -475,8 +484,8 @@ impl Value {
         inner.collect::<Marks>() | self.marks
     }
 
-    /// Replaces its unknown parts with those of `other`, another source for the same value. Secrets stay
-    /// hidden.
+    /// Fills in the unknown parts of this value from `other`, which is another source for the same
+    /// value. The replaced parts keep their marks, so secrets stay hidden.
     pub fn completed_by(&self, other: &Self) -> Self {
         if matches!(self.data, ValueData::Unknown(_)) && other.is_known() {
             return other.clone().with_marks(self.marks);
@@ -492,35 +501,35 @@ impl Value {
         }))
     }
 
-    /// Its known texts, at any depth.
+    /// Collects all known strings in the value, at any depth.
     pub fn list_texts(&self) -> Vec<&str> {
         let inner = self.children().flat_map(Value::list_texts);
         self.as_text().into_iter().chain(inner).collect()
     }
 
-    /// The elements, or the values of the entries.
+    /// Iterates over the elements of a sequence, or the values of an object or map.
     pub fn children(&self) -> impl Iterator<Item = &Value> {
         let values = self.entries().iter().map(|entry| &entry.value);
         self.elements().iter().chain(values)
     }
 
-    /// The location of its text, or else that of its first element.
+    /// Returns the value's own location, falling back to the first nested value that has one.
     pub fn first_location(&self) -> Option<&Location> {
         let own = self.origin.as_ref().map(|origin| &origin.location);
         own.or_else(|| self.children().find_map(Self::first_location))
     }
 
-    /// The elements of a tuple, a list or a set.
+    /// The elements of a tuple, list or set. Empty for other values.
     pub fn elements(&self) -> &[Value] {
         self.element_list().map_or(&[], |elements| elements)
     }
 
-    /// The known entries of an object or a map.
+    /// The known entries of an object or map. Empty for other values.
     pub fn entries(&self) -> &[ValueEntry] {
         self.entry_list().map_or(&[], |entries| entries)
     }
 
-    /// Looks up a key. Values other than objects and maps have no keys.
+    /// Looks up a key in an object or map. For other known values, every key is absent.
     pub fn get(&self, key: &str) -> KeyLookup<'_> {
         if let Some(position) = self.entry_list().and_then(|it| it.position_of(key)) {
             return KeyLookup::Entry(&self.entries()[position]);
@@ -544,7 +553,7 @@ impl Value {
         }
     }
 
-    /// The value of a key that certainly exists.
+    /// Returns the value for `key`, if the key is known to exist.
     pub fn entry_value(&self, key: &str) -> Option<&Value> {
         match self.get(key) {
             KeyLookup::Entry(entry) => Some(&entry.value),
@@ -552,7 +561,7 @@ impl Value {
         }
     }
 
-    /// The text, if it is one.
+    /// Returns the content if this is a known string.
     pub fn as_text(&self) -> Option<&str> {
         match &self.data {
             ValueData::Text(text) => Some(text),
@@ -560,7 +569,8 @@ impl Value {
         }
     }
 
-    /// The value as a text, converted if necessary. `None` if it is sensitive.
+    /// Converts the value to a string. Returns `None` if it is sensitive, unknown, null or not
+    /// convertible.
     pub fn to_visible_text(&self) -> Option<Arc<str>> {
         if let ValueData::Text(text) = &self.data {
             return (!self.is_sensitive()).then(|| text.clone());
@@ -571,12 +581,12 @@ impl Value {
         }
     }
 
-    /// The value as a `bool`, converted from text if necessary.
+    /// Returns the value as a `bool`, converting from a string if necessary.
     pub fn as_bool(&self) -> Option<bool> {
         to_bool(self).ok()?
     }
 
-    /// The value as a whole number, converted from text if necessary.
+    /// Returns the value as an integer, converting from a string if necessary.
     pub fn as_integer(&self) -> Option<i64> {
         match &self.data {
             ValueData::Number(number) => number.as_integer(),
@@ -585,7 +595,7 @@ impl Value {
         }
     }
 
-    /// Its type.
+    /// The value's type. The type of a partly known object is `Type::Unknown`.
     pub fn ty(&self) -> Type {
         match &self.data {
             ValueData::Null(ty) | ValueData::Unknown(ty) => ty.clone(),
@@ -608,13 +618,14 @@ impl Value {
         }
     }
 
-    /// Applies `change` to everything in the value, then to the value itself.
+    /// Applies `change` bottom-up to every nested value, and finally to the value itself.
     pub fn map_all(&self, change: &mut dyn FnMut(Value) -> Value) -> Value {
         let data = self.map_children(&mut |child| child.map_all(change));
         change(self.with_data(data))
     }
 
-    /// The same data with `change` applied to each element and each entry's value.
+    /// Returns the value's data with `change` applied to each element or entry value. Doesn't
+    /// recurse.
     pub(super) fn map_children(&self, change: &mut dyn FnMut(&Value) -> Value) -> ValueData {
         let entries = self.entries().iter();
         match &self.data {
@@ -641,7 +652,8 @@ impl Value {
         }
     }
 
-    /// Like [`Hash`], but a value that is only written elsewhere gives the same hash.
+    /// Like [`Hash`], but ignores source locations, so that moving a value within the configuration
+    /// doesn't change its hash.
     pub fn hash_without_locations(&self, hasher: &mut impl Hasher) {
         let unconverted = self.origin.as_ref().and_then(|origin| origin.unconverted);
         (
@@ -667,7 +679,8 @@ impl Value {
         }
     }
 
-    /// Removes the marks at all levels. Returns the plain value and the removed marks.
+    /// Strips the marks at every level, and returns the unmarked value along with the marks that
+    /// were removed.
     pub(crate) fn split_marks(&self) -> (Value, Marks) {
         let marks = self.all_marks();
         if marks == Marks::default() {
@@ -682,7 +695,7 @@ impl Value {
 }
 
 impl ValueEntry {
-    /// An entry whose key is written nowhere.
+    /// Creates an entry whose key has no source location.
     pub fn new(key: &str, value: Value) -> Self {
         Self {
             key: normalize_text(key),
@@ -691,7 +704,7 @@ impl ValueEntry {
         }
     }
 
-    /// The same key with another value.
+    /// Returns an entry with the same key and a different value.
     pub fn with_value(&self, value: Value) -> Self {
         Self {
             key: self.key.clone(),
@@ -700,7 +713,7 @@ impl ValueEntry {
         }
     }
 
-    /// The key as a value.
+    /// Returns the key as a string value, whose origin is the key's location.
     pub(super) fn key_value(&self) -> Value {
         Value {
             data: ValueData::Text(self.key.clone()),
@@ -710,7 +723,7 @@ impl ValueEntry {
     }
 }
 
-/// Sorts entries by key and keeps the last one of each key.
+/// Sorts entries by key. If a key is repeated, the last entry wins.
 fn sort_entries(mut entries: Vec<ValueEntry>) -> Children<ValueEntry> {
     if !entries.is_sorted_by(|a, b| a.key < b.key) {
         entries.reverse();
@@ -720,7 +733,7 @@ fn sort_entries(mut entries: Vec<ValueEntry>) -> Children<ValueEntry> {
     entries.into()
 }
 
-/// Normalizes a text to NFC, as Terraform does. See
+/// Normalizes a string to NFC, as Terraform does. See
 /// <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/value_init.go#L99>.
 fn normalize_text(text: &str) -> Arc<str> {
     if text.is_ascii() || is_nfc_quick(text.chars()) == IsNormalized::Yes {

@@ -1,7 +1,9 @@
-//! Keeps the columns of `terraform fmt` after an edit.
+//! Restores `terraform fmt` alignment after an automated edit such as a quick fix, so that the edit
+//! doesn't leave a formatted file unformatted.
 //!
-//! On successive lines, the formatter puts each `=` into one column, and each trailing comment into
-//! another: <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>.
+//! On consecutive lines, the formatter aligns the `=` signs in one column and trailing comments in
+//! another. Adding or removing an argument can therefore change the spacing of its neighbors. See
+//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>.
 
 use std::collections::HashSet;
 
@@ -11,14 +13,15 @@ use unicode_segmentation::UnicodeSegmentation;
 use super::lexer::Lexer;
 use super::string_text::heredoc_start;
 
-/// The spaces before a `=` or a comment, and the number that the formatter writes there.
+/// The spaces before a `=` or a trailing comment, along with the number of spaces that the
+/// formatter would put there.
 pub struct Gap {
     pub span: Span,
     pub spaces: usize,
 }
 
-/// The gaps of the HCL text `new` that an edit of `old` has misaligned, in order. Lines that were
-/// misaligned before keep the layout of their author.
+/// Finds the gaps in `new` that became misaligned when `old` was edited, in source order. Columns
+/// that were already misaligned in `old` keep their author's layout.
 pub fn find_misaligned_gaps(old: &str, new: &str) -> Vec<Gap> {
     let old_columns = find_misaligned_columns(old);
     let kept: HashSet<_> = old_columns.iter().flatten().map(|cell| cell.line).collect();
@@ -34,7 +37,7 @@ pub fn find_misaligned_gaps(old: &str, new: &str) -> Vec<Gap> {
     gaps
 }
 
-/// `new` without the gaps of [`find_misaligned_gaps`].
+/// Returns `new` with the gaps found by [`find_misaligned_gaps`] corrected.
 pub fn realign(old: &str, new: &str) -> String {
     let mut text = new.to_owned();
     for gap in find_misaligned_gaps(old, new).iter().rev() {
@@ -43,18 +46,19 @@ pub fn realign(old: &str, new: &str) -> String {
     text
 }
 
-/// A line of code. A heredoc belongs to the line on which it starts.
+/// A logical line of code. A heredoc is part of the line on which it starts.
 #[derive(Default)]
 struct Line {
     start: usize,
     end: usize,
-    /// The first `=`, unless brackets after it go on in the next line.
+    /// The offset of the first `=`, or `None` if the brackets after it aren't balanced on this
+    /// line.
     equals: Option<usize>,
-    /// A line comment after code.
+    /// The offset of a line comment that follows code.
     comment: Option<usize>,
 }
 
-/// The part of a column on one line.
+/// One line's part of an aligned column.
 struct Cell<'a> {
     line: &'a str,
     gap: Gap,
@@ -62,7 +66,7 @@ struct Cell<'a> {
 
 fn find_misaligned_columns(text: &str) -> Vec<Vec<Cell<'_>>> {
     let lines = split_lines(text);
-    // The alignment of a `=` moves the comment on its line.
+    // Aligning a `=` shifts the comment on the same line.
     let mut shifts = vec![0; lines.len()];
     let mut columns = list_columns(text, &lines, |line| line.equals, &mut shifts);
     columns.extend(list_columns(text, &lines, |line| line.comment, &mut shifts));
@@ -70,8 +74,10 @@ fn find_misaligned_columns(text: &str) -> Vec<Vec<Cell<'_>>> {
     columns
 }
 
-/// Groups the marks of consecutive lines into columns, with the gaps that align them. `shifts` has
-/// the number of spaces that earlier columns add to each line.
+/// Groups consecutive lines into columns, and computes the gaps that align each column.
+///
+/// `mark` returns the offset of the `=` or comment to align. `shifts` tracks how many spaces
+/// earlier columns have added to each line.
 fn list_columns<'a>(
     text: &'a str,
     lines: &[Line],
@@ -154,7 +160,7 @@ fn read_line(text: &str, start: usize) -> Line {
     }
 }
 
-/// The end of the string or the heredoc that starts at an offset.
+/// Returns the end of the string or heredoc that begins at `start`.
 fn skip_text(bytes: &[u8], start: usize) -> usize {
     let mut lexer = Lexer::new(bytes, start, ());
     lexer.run();

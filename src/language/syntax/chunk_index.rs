@@ -1,5 +1,10 @@
-//! Stores the items of a text in 16 bytes each. Unusual headers and white space are read from the
-//! text again when they are needed.
+//! Compact storage for the top-level items of an HCL file: its blocks, attributes and unreadable
+//! text.
+//!
+//! To save memory in large repositories, each item takes only 16 bytes, and the full `Chunk` is
+//! rebuilt on demand. A block header in the layout of `terraform fmt` is stored as the lengths of
+//! its words. Other headers are read from the source again, and whitespace is inferred from the
+//! gaps between items.
 
 use std::num::NonZeroU8;
 
@@ -9,35 +14,36 @@ use super::header;
 use super::lexer::Lexer;
 use super::{Block, BlockId, Chunk, ChunkKind, LabelSpans, Labels, SyntaxError};
 
-/// The items of one text in order. What lies between them is [`ChunkKind::Space`].
+/// The top-level items of one file, in source order. Everything between them is
+/// [`ChunkKind::Space`].
 #[derive(Clone, Debug)]
 pub(super) struct ChunkIndex {
     items: Box<[IndexedItem]>,
-    /// The index and the error of each broken item, in order.
+    /// The index and error of each item with a syntax error, sorted by index.
     errors: Box<[(u32, SyntaxError)]>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct IndexedItem {
     span: Span,
-    /// For a block with a `{`: the byte after it.
+    /// The offset just after a block's `{`, or 0 if there is none.
     body_start: u32,
     kind: IndexedKind,
     header: Option<PlainHeader>,
 }
 
-/// The lengths in a header as `terraform fmt` writes it: a keyword and up to two labels in quotes,
-/// each after one space.
+/// The word lengths of a block header in the layout of `terraform fmt`: a keyword and up to two
+/// quoted labels, each preceded by a single space.
 #[derive(Clone, Copy, Debug)]
 struct PlainHeader {
     keyword: NonZeroU8,
-    /// With quotes.
+    /// The length of each label, including its quotes.
     labels: [Option<NonZeroU8>; 2],
 }
 
 impl PlainHeader {
-    /// Measures a header with at most two quoted labels, each after one space. Returns `None` if
-    /// the header has another form.
+    /// Measures a block's header. Returns `None` if it has a different layout, or if a word is
+    /// longer than 255 bytes.
     fn new(block: &Block) -> Option<Self> {
         let length = |span: Span| NonZeroU8::new(span.len().try_into().ok()?);
         let mut labels = [None; 2];
@@ -53,7 +59,8 @@ impl PlainHeader {
         Some(Self { keyword, labels })
     }
 
-    /// The keyword, the labels and the whole header of a block at byte `start`.
+    /// Returns the spans of the keyword, the labels and the whole header, for a block that begins
+    /// at byte `start`.
     #[inline]
     fn spans(self, start: usize) -> (Span, Labels, Span) {
         let mut end = start + usize::from(self.keyword.get());
@@ -120,12 +127,13 @@ impl ChunkIndex {
         self.items.len()
     }
 
-    /// Whether splitting found no syntax error.
+    /// Whether splitting the file found no syntax errors.
     pub(super) fn is_well_formed(&self) -> bool {
         self.errors.is_empty()
     }
 
-    /// If the item at `index` is a block: its span, the span between its braces, and its error.
+    /// Returns the span, the body span and the syntax error of the item at `index`, or `None` if it
+    /// isn't a block.
     pub(super) fn block(&self, index: usize) -> Option<(Span, Option<Span>, Option<SyntaxError>)> {
         let item = self.items.get(index)?;
         let end = match item.kind {
@@ -142,14 +150,16 @@ impl ChunkIndex {
         ))
     }
 
-    /// The keyword, the labels and the whole header of a block. `None` if its form is unusual.
+    /// Returns the spans of a block's keyword, labels and whole header, or `None` if the item has
+    /// no [`PlainHeader`].
     #[inline]
     pub(super) fn plain_header(&self, index: usize) -> Option<(Span, Labels, Span)> {
         let item = self.items.get(index)?;
         Some(item.header?.spans(item.span.start as usize))
     }
 
-    /// The keyword and the texts of the two labels, if the header has this plain form.
+    /// Returns the spans of the keyword and both labels without their quotes, if the item has a
+    /// [`PlainHeader`] with two labels.
     #[inline]
     pub(super) fn plain_words(&self, index: usize) -> Option<[Span; 3]> {
         let item = self.items.get(index)?;
@@ -181,7 +191,7 @@ impl ChunkIndex {
         position.ok().map(|position| errors[position].1)
     }
 
-    /// The item at `index`.
+    /// Rebuilds the chunk for the item at `index`.
     #[inline]
     pub(super) fn chunk(&self, source: &Source, index: usize) -> Chunk {
         let span = self.span(index);
@@ -209,14 +219,15 @@ impl ChunkIndex {
         Chunk { span, kind }
     }
 
-    /// The space before the item at `index`, or after the last item.
+    /// The span of the whitespace and comments before the item at `index`. If `index` is the item
+    /// count, this is the space after the last item.
     pub(super) fn space_before(&self, source: &Source, index: usize) -> Span {
         let previous = index.checked_sub(1).map(|previous| self.span(previous));
         let next = self.items.get(index).map(|item| item.span.start);
         (previous.map_or(0, |span| span.end)..next.unwrap_or(source.text().len() as u32)).into()
     }
 
-    /// All chunks in order. Every byte of the text is in exactly one.
+    /// Rebuilds all chunks in source order. Every byte belongs to exactly one of them.
     pub(super) fn chunks(&self, source: &Source) -> Vec<Chunk> {
         let mut chunks = Vec::with_capacity(2 * self.items.len() + 1);
         for index in 0..=self.items.len() {
@@ -252,7 +263,7 @@ impl ChunkIndex {
     }
 }
 
-/// Like [`PlainHeader::spans`], for a header of any form.
+/// Like [`PlainHeader::spans`], but reads the header from the source, so it works for any layout.
 fn read_header(text: &[u8], start: usize) -> Option<(Span, Labels, Span)> {
     let header = header::read(text, start, |comment| {
         let mut lexer = Lexer::new(text, start, ());

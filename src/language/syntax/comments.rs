@@ -1,4 +1,8 @@
-//! Finds all comments of a file and their positions relative to its blocks.
+//! Finds the comments in an HCL file, and determines which top-level block each one belongs to.
+//!
+//! The syntax tree doesn't include comments, but some of them have a meaning, such as the ignore
+//! comment on a resource. Whether such a comment applies depends on its [`CommentPosition`]:
+//! directly above a block, on its header line, in its body or somewhere else.
 
 use std::ops::Range;
 
@@ -7,39 +11,40 @@ use gantrycd_base::text::Span;
 use super::lexer::{Lexer, LexerObserver, StopReason};
 use super::{BlockId, HclFile, header};
 
-/// One comment.
+/// A line or block comment in an HCL file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Comment {
-    /// With its marks, but without the end of its line.
+    /// The comment, including its delimiters but not the line ending.
     pub span: Span,
-    /// The block that it belongs to, and where it is in that block.
+    /// The block that the comment belongs to, and where it is relative to that block.
     pub position: CommentPosition,
 }
 
-/// The position of a comment relative to the blocks of its file.
+/// Where a comment is relative to the top-level blocks of its file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CommentPosition {
-    /// On a line of its own above the block. Only other comments may come between, no blank line.
+    /// The comment is on its own line above the block, with no blank line in between. Other
+    /// comments may separate the two.
     Above(BlockId),
-    /// After the `{` of the block, at the end of that line.
+    /// The comment follows the block's `{`, at the end of the same line.
     HeaderLine(BlockId),
-    /// Directly in the body of the block: on a line of its own, or beside an attribute.
+    /// The comment is directly in the block's body, either on its own line or next to an attribute.
     Body(BlockId),
-    /// Elsewhere in the block: in a nested block, in a value, in the header, or after the closing
-    /// brace.
+    /// The comment is in another part of the block: in a nested block, in a value, in the header or
+    /// after the closing brace.
     Nested(BlockId),
-    /// Anywhere else.
+    /// The comment doesn't belong to any block.
     Elsewhere,
 }
 
 impl HclFile {
-    /// Finds all comments of the file, in order. This reads the whole text again.
+    /// Returns all comments in source order. This rescans the whole file.
     pub fn comments(&self) -> Vec<Comment> {
         self.comments_of_items(0..self.index.len())
     }
 
-    /// The comments in and around the item at byte `offset`. If no item is there, the last item
-    /// before it counts.
+    /// Returns the comments inside, before and after the top-level item at byte `offset`. If
+    /// `offset` is between items, the preceding item is used.
     pub fn comments_near(&self, offset: u32) -> Vec<Comment> {
         let count = self.index.count_started(offset);
         self.comments_of_items(count.saturating_sub(1)..count)
@@ -70,7 +75,7 @@ impl HclFile {
         comments
     }
 
-    /// Runs the lexer over `span` of the text, and returns the observer.
+    /// Runs the lexer over `span`, and returns the observer with whatever it has collected.
     fn observe<N: LexerObserver>(&self, span: Span, observer: N) -> N {
         let text = &self.source.text().as_bytes()[..span.range().end];
         let mut lexer = Lexer::new(text, span.range().start, observer);
@@ -91,7 +96,8 @@ impl HclFile {
         }));
     }
 
-    /// Adds the comments between the item at `index` and the one before it.
+    /// Adds the comments between the item at `index` and the previous item, attributing them to
+    /// either one where appropriate.
     fn add_space_comments(&self, index: usize, comments: &mut Vec<Comment>) {
         let space = self.index.space_before(&self.source, index);
         let first = comments.len();
@@ -147,14 +153,15 @@ impl LexerObserver for CommentSpans {
     }
 }
 
-/// Collects the comments between the keyword and the closing brace of a block.
+/// Collects and classifies the comments between a block's keyword and its closing brace.
 struct BlockComments<'a> {
     text: &'a [u8],
     id: BlockId,
     body_start: usize,
-    /// The end of the `{` and of the comments that directly follow it on its line.
+    /// The end of the `{`, or of the last comment that directly follows it on the same line. `None`
+    /// once no further comment can be on the header line.
     header_line_end: Option<usize>,
-    /// The start of the current attribute or nested block, or of the white space before it.
+    /// The start of the current attribute or nested block, including any leading whitespace.
     statement_start: usize,
     comments: Vec<Comment>,
 }
@@ -196,8 +203,8 @@ impl BlockComments<'_> {
         follows_brace && matches!(behind.next(), Some(b'\n' | b'#' | b'/'))
     }
 
-    /// Whether a comment outside of inner brackets is on a line of its own or beside an attribute,
-    /// and not beside a nested block.
+    /// Whether a comment at the top level of the body is on its own line or next to an attribute,
+    /// as opposed to next to a nested block.
     fn is_in_body(&mut self, span: Span) -> bool {
         let before = &self.text[self.statement_start..span.range().start];
         let blanks = before.len() - before.trim_ascii_start().len();

@@ -1,5 +1,8 @@
-//! Finds the open brackets and the words around a cursor, for completion. Only reads the text
-//! before the cursor, because text that is being typed has unclosed brackets and no syntax tree.
+//! Determines where the cursor is in an HCL file, for code completion.
+//!
+//! Half-typed code has unclosed brackets and no usable syntax tree, so this scans the text up to
+//! the cursor instead. For `provider "aws" { region = "eu|`, it finds one open `{` preceded by
+//! `provider` and `aws`, then the words `region` and `=`, and the string `eu` at the cursor.
 
 use gantrycd_base::text::Span;
 
@@ -7,53 +10,54 @@ use super::lexer::{Lexer, StopReason};
 use super::string_text::heredoc_start;
 use super::{HclFile, header};
 
-/// The open brackets and the words around a cursor.
+/// The unclosed brackets and the words leading up to a cursor.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CursorContext {
-    /// The open brackets, outermost first.
+    /// The brackets that are open at the cursor, outermost first.
     pub open_brackets: Vec<OpenBracket>,
-    /// The words before the cursor in the current item.
+    /// The words before the cursor in the current attribute, block header or list element.
     pub words_before: Vec<CursorWord>,
-    /// The word that the cursor touches, or an empty word.
+    /// The word that the cursor touches. Its span is empty if there is none.
     pub word: CursorWord,
 }
 
-/// An open bracket.
+/// A bracket that hasn't been closed by the time the cursor is reached.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OpenBracket {
     /// `(`, `[` or `{`.
     pub bracket: u8,
-    /// The words before it in its item.
+    /// The words that lead up to the bracket, such as a block header or `tags =`.
     pub words_before: Vec<CursorWord>,
 }
 
-/// A part of an item.
+/// A token at or before the cursor.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CursorWord {
-    /// What kind of word it is.
     pub kind: WordKind,
-    /// For a string: without quotes.
+    /// The word's position, excluding the quotes of a string.
     pub span: Span,
 }
 
-/// The kinds of [`CursorWord`]s.
+/// The kind of token in a [`CursorWord`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum WordKind {
-    /// A name without quotes.
+    /// An unquoted identifier.
     Name,
-    /// A quoted string, and whether it has a closing quote.
+    /// A quoted string. The flag says whether it has a closing quote.
     Text(bool),
-    /// `=`, or the `:` that some objects have instead.
+    /// `=`, or the `:` that objects can use instead.
     Equals,
     /// Anything else.
     Other,
 }
 
 impl HclFile {
-    /// The context of a cursor at byte `offset`. `None` within comments and heredocs.
+    /// Returns the context of a cursor at byte `offset`, or `None` if the cursor is in a comment or
+    /// heredoc.
     pub fn cursor_context(&self, offset: u32) -> Option<CursorContext> {
         let cursor = (offset as usize).min(self.source.text().len());
-        // start with the last item: unclosed brackets of earlier ones do not count
+        // Start at the last top-level item before the cursor, so that unclosed brackets in earlier
+        // items are ignored.
         let count = self.index.count_started((cursor as u32).saturating_sub(1));
         let item = if cursor > 0 {
             count.checked_sub(1)
@@ -74,7 +78,7 @@ impl HclFile {
 struct CursorScanner<'a> {
     text: &'a [u8],
     cursor: usize,
-    /// The next byte to read.
+    /// The offset of the next byte to read.
     pos: usize,
     open_brackets: Vec<OpenBracket>,
     words_before: Vec<CursorWord>,
@@ -93,7 +97,8 @@ impl CursorScanner<'_> {
                 self.push(WordKind::Name, name);
                 continue;
             }
-            // anything else that starts at the cursor comes after it
+            // Unlike an identifier, any other token that starts at the cursor is considered to be
+            // after it.
             if start == self.cursor {
                 break;
             }
@@ -189,7 +194,8 @@ mod tests {
 
     use super::*;
 
-    /// The open brackets and words before a cursor at `|`, and the word that it touches.
+    /// Returns the open brackets and words before the cursor, which is written as `|`, and the word
+    /// that it touches.
     fn context_at(text: &str) -> Option<(String, String)> {
         let offset = text.find('|').expect("a cursor");
         let source = Source::new(&text.replacen('|', "", 1));

@@ -1,7 +1,8 @@
-//! The syntax tree: bodies and expressions with their spans. `eval` computes values from it.
+//! The syntax tree for block bodies and expressions, with source spans. The HCL, JSON and YAML
+//! parsers all produce these types, and `eval` computes values from them.
 //!
-//! A part with a syntax error is [`ExpressionKind::Unreadable`], or is missing from the tree. In
-//! both cases the error is in [`Body::errors`].
+//! A tree is built even if the source has syntax errors. A broken part is either left out or
+//! represented as [`ExpressionKind::Unreadable`], and the error is listed in [`Body::errors`].
 
 use std::sync::Arc;
 
@@ -10,35 +11,33 @@ use gantrycd_base::text::Span;
 
 use super::SyntaxError;
 
-/// The content of a block or a file. Values and nested blocks are shared, so that one of them can
-/// be kept without the others.
+/// The contents of a block or file. Attribute values and nested blocks are reference-counted, so
+/// that one of them can be kept without the rest.
 #[derive(Clone, Debug, Default)]
 pub struct Body {
-    /// All attributes in order.
+    /// The attributes, in source order.
     pub attributes: Vec<Attribute>,
-    /// All nested blocks in order.
+    /// The nested blocks, in source order.
     pub blocks: Vec<Arc<NestedBlock>>,
-    /// Syntax errors, except for those in nested blocks.
+    /// The syntax errors in this body, excluding those in nested blocks.
     pub errors: Vec<SyntaxError>,
 }
 
 /// `name = value`
 #[derive(Clone, Debug)]
 pub struct Attribute {
-    /// The name.
     pub name: Name,
-    /// The value.
     pub value: Arc<Expression>,
 }
 
-/// A parsed block.
+/// A block whose body has been parsed.
 #[derive(Clone, Debug)]
 pub struct NestedBlock {
-    /// The keyword.
+    /// The block type, such as `lifecycle`.
     pub keyword: Name,
     /// The labels, without their quotes.
     pub labels: Vec<Name>,
-    /// From the keyword to the end of the last label, quotes included.
+    /// The span from the keyword to the end of the last label, including quotes.
     pub header: Span,
     /// The content between the braces.
     pub body: Body,
@@ -49,7 +48,8 @@ impl NestedBlock {
         *self.keyword.text == *"dynamic" && self.labels.len() == 1
     }
 
-    /// Its keyword, or that of the blocks that it creates if it is a `dynamic` block.
+    /// Returns the block's keyword or, for a `dynamic` block, the keyword of the blocks it
+    /// generates.
     pub fn effective_keyword(&self) -> &str {
         match &self.labels[..] {
             [label] if self.is_dynamic() => &label.text,
@@ -58,40 +58,40 @@ impl NestedBlock {
     }
 }
 
-/// A name and its span. Nearly all names are short enough to need no allocation.
+/// An identifier or label with its span. Nearly all names are short enough to be stored without
+/// allocating.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Name {
-    /// The name.
     pub text: CompactString,
-    /// Without quotes.
+    /// The name's position, excluding any quotes.
     pub span: Span,
 }
 
 /// An expression and its span.
 #[derive(Clone, Debug)]
 pub struct Expression {
-    /// With parentheses or quotes.
+    /// The expression's position, including any parentheses or quotes.
     pub span: Span,
-    /// What kind of expression it is, with its parts.
     pub kind: ExpressionKind,
 }
 
-/// The kinds of expressions.
+/// The syntactic form of an [`Expression`], with its subexpressions.
 #[derive(Clone, Debug)]
 pub enum ExpressionKind {
     /// `null`
     Null,
     /// `true` or `false`
     Bool(bool),
-    /// A number as written.
+    /// A number literal, as written in the source.
     Number(CompactString),
-    /// A quoted string or a heredoc. Without templates in it, it has at most one part.
+    /// A quoted string or heredoc. Without interpolations or directives, it has at most one part.
     Template(Template),
     /// `[a, b]`
     Tuple(Vec<Expression>),
-    /// `{ a = b }`. If a key occurs twice, both entries are here, and the last one counts.
+    /// `{ a = b }`. If a key is repeated, all its entries are listed, and the last one wins during
+    /// evaluation.
     Object(Vec<EntryExpression>),
-    /// The first name of a reference: `var`, `local`, `aws_s3_bucket`, or a variable of a `for`.
+    /// The first name in a reference, such as `var`, `local`, `aws_s3_bucket` or a `for` variable.
     Variable(CompactString),
     /// `source.name`
     Attribute(Box<Expression>, Name),
@@ -99,7 +99,7 @@ pub enum ExpressionKind {
     Index(Box<Expression>, Box<Expression>),
     /// `source[*]…` and `source.*…`
     Splat(Box<Splat>),
-    /// The current element. Only within [`Splat::each`].
+    /// The current element of a splat. Only occurs within [`Splat::each`].
     Element,
     /// `name(arguments…)`
     Call(Box<Call>),
@@ -117,63 +117,60 @@ pub enum ExpressionKind {
     Unreadable,
 }
 
-/// One entry of an object.
+/// A `key = value` entry in an object expression.
 #[derive(Clone, Debug)]
 pub struct EntryExpression {
-    /// The key.
     pub key: KeyExpression,
-    /// The value.
     pub value: Expression,
 }
 
-/// An entry together with its object.
+/// An object entry, together with the object expression that contains it.
 #[derive(Clone, Debug)]
 pub struct EntryRef {
-    /// The object.
     pub object: Expression,
-    /// The index of the entry.
+    /// The entry's index in `object`.
     pub index: usize,
 }
 
 impl EntryRef {
-    /// All entries of the object.
+    /// All entries of the containing object.
     pub fn entries(&self) -> &[EntryExpression] {
         self.object.entries()
     }
 
-    /// The entry.
     pub fn entry(&self) -> &EntryExpression {
         &self.entries()[self.index]
     }
 }
 
-/// The key of an object's entry.
+/// The key of an entry in an object expression.
 #[derive(Clone, Debug)]
 pub enum KeyExpression {
-    /// A name without quotes. It is a literal key, not a reference.
+    /// An unquoted name, which HCL treats as a literal key rather than a reference.
     Name(Name),
-    /// Anything else: a string, a number or an expression in parentheses.
+    /// Any other key, such as a string, a number or a parenthesized expression.
     Expression(Expression),
 }
 
-/// A string made of parts. Escapes are decoded, and white space is removed as strip markers (`~`)
-/// and `<<-` demand.
+/// A string made up of literal text, interpolations and directives. Escape sequences are already
+/// decoded, and whitespace is trimmed as required by strip markers (`~`) and `<<-`.
 #[derive(Clone, Debug)]
 pub struct Template {
-    /// All parts in order. A single interpolation keeps the type of its expression. If a strip
-    /// marker removed all text beside it, an empty literal remains, and the value is a string.
-    /// There are no other empty literals.
+    /// The parts, in source order.
+    ///
+    /// A template that consists of a single interpolation keeps the type of its expression. If a
+    /// strip marker removes all the text around an interpolation, an empty literal is left behind
+    /// so that the result is still a string. No other literal is empty.
     pub parts: Vec<TemplatePart>,
-    /// The text between the quotes, or the lines between the markers of a heredoc.
+    /// The span between the quotes, or of the lines between a heredoc's markers.
     pub inner: Span,
-    /// Whether it is a heredoc.
     pub is_heredoc: bool,
 }
 
-/// One part of a template.
+/// A piece of literal text, an interpolation or a directive in a [`Template`].
 #[derive(Clone, Debug)]
 pub enum TemplatePart {
-    /// Decoded text and its span.
+    /// Literal text with its escape sequences decoded, and its span in the source.
     Literal(CompactString, Span),
     /// `${expression}`
     Interpolation(Expression),
@@ -183,12 +180,12 @@ pub enum TemplatePart {
     For(Box<TemplateFor>),
 }
 
-/// A `for` directive of a template.
+/// A `%{ for }` directive in a template.
 #[derive(Clone, Debug)]
 pub struct TemplateFor {
-    /// The variable of the key, if there are two variables.
+    /// The key variable, if the loop declares two variables.
     pub key: Option<Name>,
-    /// The variable of the value.
+    /// The value variable.
     pub value: Name,
     /// The collection to iterate over.
     pub collection: Expression,
@@ -196,22 +193,24 @@ pub struct TemplateFor {
     pub body: Vec<TemplatePart>,
 }
 
-/// A splat.
+/// A splat expression such as `var.subnets[*].id`.
 #[derive(Clone, Debug)]
 pub struct Splat {
-    /// The list before the splat.
+    /// The expression before the splat operator.
     pub source: Expression,
-    /// The expression to evaluate for each [`ExpressionKind::Element`]. `.*` applies only to the
-    /// attributes that follow (`a.*.b[0]` is `(a.*.b)[0]`), `[*]` also to indexes.
+    /// The expression to evaluate for each element, in which [`ExpressionKind::Element`] stands for
+    /// that element.
+    ///
+    /// The legacy `.*` operator only covers the attributes that follow it, so `a.*.b[0]` means
+    /// `(a.*.b)[0]`. `[*]` covers indexes as well.
     pub each: Expression,
 }
 
 /// A function call.
 #[derive(Clone, Debug)]
 pub struct Call {
-    /// The name, with the namespace of a provider's function: `provider::aws::arn_parse`.
+    /// The function name, including any namespace, as in `provider::aws::arn_parse`.
     pub name: Name,
-    /// The arguments.
     pub arguments: Vec<Expression>,
     /// Whether `...` follows the last argument.
     pub expands_last: bool,
@@ -220,33 +219,33 @@ pub struct Call {
 /// A `for` expression.
 #[derive(Clone, Debug)]
 pub struct ForExpression {
-    /// The variable of the key, if there are two variables.
+    /// The key variable, if the loop declares two variables.
     pub key: Option<Name>,
-    /// The variable of the value.
+    /// The value variable.
     pub value: Name,
     /// The collection to iterate over.
     pub collection: Expression,
-    /// The key of each entry, if the result is an object.
+    /// The key expression before `=>`, if the result is an object.
     pub result_key: Option<Expression>,
-    /// The value of each entry or element.
+    /// The expression that computes each element or entry value.
     pub result: Expression,
-    /// The condition after `if`. Elements that do not fulfil it are skipped.
+    /// The condition after `if`. Elements for which it is false are skipped.
     pub condition: Option<Expression>,
-    /// Whether values with equal keys are grouped (`...`).
+    /// Whether values with the same key are grouped, using `...`.
     pub is_grouped: bool,
 }
 
-/// `!` and `-`.
+/// A prefix operator: `!` or `-`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[allow(missing_docs)] // operators of the language
+#[allow(missing_docs)] // These are HCL's standard operators.
 pub enum UnaryOperator {
     Not,
     Minus,
 }
 
-/// The operators between two operands.
+/// An infix operator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[allow(missing_docs)] // operators of the language
+#[allow(missing_docs)] // These are HCL's standard operators.
 pub enum BinaryOperator {
     Or,
     And,
@@ -264,7 +263,7 @@ pub enum BinaryOperator {
 }
 
 impl Body {
-    /// The value of an attribute.
+    /// Returns the expression assigned to the first attribute called `name`.
     pub fn attribute(&self, name: &str) -> Option<&Arc<Expression>> {
         let attribute = self
             .attributes
@@ -273,14 +272,15 @@ impl Body {
         Some(&attribute.value)
     }
 
-    /// The nested blocks with this keyword.
+    /// Iterates over the directly nested blocks with this keyword.
     pub fn blocks<'a>(&'a self, keyword: &'a str) -> impl Iterator<Item = &'a Arc<NestedBlock>> {
         self.blocks
             .iter()
             .filter(move |block| *block.keyword.text == *keyword)
     }
 
-    /// The object entry whose key or value has exactly this span, also in nested blocks.
+    /// Finds the object entry whose key or value has exactly this span, searching nested blocks
+    /// too.
     pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
         let found = self
             .attributes
@@ -301,10 +301,10 @@ impl Body {
         }
     }
 
-    /// Adds an error for each attribute whose name occurred before.
+    /// Adds an error for each attribute that repeats an earlier attribute's name.
     pub(super) fn add_repeated_errors(&mut self) {
         let names = self.attributes.iter().map(|attribute| &attribute.name);
-        // In a short body, a comparison of all pairs is faster than sorting.
+        // For a short body, comparing all pairs is faster than sorting.
         let is_first =
             |(at, name): (usize, &Name)| names.clone().take(at).all(|it| it.text != name.text);
         if names.len() <= 16 && names.clone().enumerate().all(is_first) {
@@ -319,7 +319,7 @@ impl Body {
 }
 
 impl KeyExpression {
-    /// The constant name, and its span without quotes.
+    /// Returns the key and its span without quotes, if it is an unquoted name or a string literal.
     pub fn literal(&self) -> Option<(&str, Span)> {
         match self {
             KeyExpression::Name(name) => Some((&name.text, name.span)),
@@ -327,7 +327,7 @@ impl KeyExpression {
         }
     }
 
-    /// The span of the key, with its quotes or parentheses.
+    /// The key's span, including any quotes or parentheses.
     pub fn span(&self) -> Span {
         match self {
             KeyExpression::Name(name) => name.span,
@@ -337,7 +337,7 @@ impl KeyExpression {
 }
 
 impl Template {
-    /// A string without templates.
+    /// Creates a plain string, with no interpolations or directives.
     pub(super) fn literal(text: &str, inner: Span, is_heredoc: bool) -> Self {
         let part = (!text.is_empty()).then(|| TemplatePart::Literal(text.into(), inner));
         Self {
@@ -348,7 +348,7 @@ impl Template {
     }
 }
 
-/// An expression with a syntax error.
+/// Creates the placeholder for an expression with a syntax error.
 pub(super) fn unreadable(span: Span) -> Expression {
     Expression {
         span,
@@ -371,7 +371,7 @@ impl Expression {
         self.children().into_iter().find_map(|it| it.entry_at(span))
     }
 
-    /// The entries of an object. Other expressions have none.
+    /// The entries of an object expression. Empty for other expressions.
     pub fn entries(&self) -> &[EntryExpression] {
         match &self.kind {
             ExpressionKind::Object(entries) => entries,
@@ -379,19 +379,19 @@ impl Expression {
         }
     }
 
-    /// The first entry of an object with this constant key.
+    /// Returns the first entry of an object expression that has this literal key.
     pub fn entry(&self, key: &str) -> Option<&EntryExpression> {
         self.entries()
             .iter()
             .find(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))
     }
 
-    /// The value of [`Self::entry`].
+    /// Returns the value of the entry that [`Self::entry`] finds.
     pub fn get(&self, key: &str) -> Option<&Expression> {
         Some(&self.entry(key)?.value)
     }
 
-    /// The elements of a tuple. Other expressions have none.
+    /// The elements of a tuple expression. Empty for other expressions.
     pub fn elements(&self) -> &[Expression] {
         match &self.kind {
             ExpressionKind::Tuple(elements) => elements,
@@ -399,7 +399,7 @@ impl Expression {
         }
     }
 
-    /// The call, if it is one of the function with this name.
+    /// Returns the call if this expression is a call to the function `name`.
     pub fn call_of(&self, name: &str) -> Option<&Call> {
         match &self.kind {
             ExpressionKind::Call(call) if *call.name.text == *name => Some(call),
@@ -407,19 +407,20 @@ impl Expression {
         }
     }
 
-    /// Whether it may test for an attribute, so that the read of a missing one is skipped.
+    /// Whether the expression calls `can`, `try`, `lookup` or `keys` anywhere. A condition like
+    /// that may be testing whether an attribute exists, to avoid reading a missing one.
     pub fn may_test_presence(&self) -> bool {
         let is_test = |call: &Call| matches!(&*call.name.text, "can" | "try" | "lookup" | "keys");
         matches!(&self.kind, ExpressionKind::Call(call) if is_test(call))
             || self.children().into_iter().any(Self::may_test_presence)
     }
 
-    /// The span, for a [literal](Self::literal) without its quotes.
+    /// The expression's span, excluding the quotes if it is a [literal](Self::literal).
     pub fn text_span(&self) -> Span {
         self.literal().map_or(self.span, |(_, inner)| inner)
     }
 
-    /// The direct parts of the expression.
+    /// Returns the immediate subexpressions.
     pub fn children(&self) -> Vec<&Expression> {
         match &self.kind {
             ExpressionKind::Null
@@ -460,8 +461,8 @@ impl Expression {
         }
     }
 
-    /// The value of a string without templates, and the span between its quotes. The span of an
-    /// empty string includes the quotes.
+    /// Returns the value of a plain string literal and the span between its quotes, or `None` for
+    /// any other expression. For an empty string, the span includes the quotes.
     pub fn literal(&self) -> Option<(&str, Span)> {
         let ExpressionKind::Template(template) = &self.kind else {
             return None;

@@ -1,35 +1,40 @@
-//! Says under which conditions an error in a part of an expression fails the whole.
+//! Describes the conditions under which an error in a subexpression makes the whole expression
+//! fail. This is needed to tell whether reading something that doesn't exist, such as a removed
+//! output, will break an apply.
 //!
-//! In `var.on ? try(a.x, b.y) : null`, an error in `b.y` counts only if `var.on` is true and `a.x`
-//! fails too. Terraform and Terragrunt have the same rules, and each caller supplies the values.
+//! In `var.on ? try(a.x, b.y) : null`, an error in `b.y` only matters if `var.on` is true and `a.x`
+//! fails too. Each of these conditions is a [`Guard`]. Terraform and Terragrunt follow the same
+//! rules, so this module only looks at syntax, and leaves evaluating the guards to the caller.
 
 use super::expression::{BinaryOperator, Call, Expression, ExpressionKind, Name, TemplatePart};
 
-/// A condition under which the errors of some parts count.
+/// A condition that must hold for an error in the guarded parts to fail the enclosing expression.
 #[derive(Clone, Copy)]
 pub enum Guard<'a> {
-    /// The expression has this value.
+    /// The expression evaluates to the given Boolean.
     Equals(&'a Expression, bool),
-    /// The collection has an element. It is not listed as a part of its own, because its value
-    /// decides what the variables are.
+    /// The loop's collection has at least one element. The collection isn't listed as a separate
+    /// [`Part`], because its value determines the loop variables.
     Loop {
         collection: &'a Expression,
         key: Option<&'a Name>,
         value: &'a Name,
     },
-    /// These earlier arguments of `try` all fail.
+    /// All of these earlier arguments to `try` fail.
     AllFail(&'a [Expression]),
-    /// The whole has a result without the part.
+    /// The enclosing expression can produce a result without the guarded part, as `can(…)` does.
     Fallback,
 }
 
+/// A subexpression whose errors propagate unconditionally, or a group of parts behind a [`Guard`].
 pub enum Part<'a> {
     Plain(&'a Expression),
     Guarded(Guard<'a>, Vec<Part<'a>>),
 }
 
 impl Expression {
-    /// Its [children](Self::children), with their guards.
+    /// Returns the expression's [children](Self::children), each behind the guards that apply to
+    /// it.
     pub fn parts(&self) -> Vec<Part<'_>> {
         match &self.kind {
             ExpressionKind::Conditional(parts) => {
@@ -45,7 +50,8 @@ impl Expression {
                 left,
                 right,
             ) => {
-                // An operand that decides the result hides the errors of the other, on both sides.
+                // An operand that determines the result hides errors in the other one, whichever
+                // side it is on.
                 let neutral = *operator == BinaryOperator::And;
                 vec![
                     Part::behind(Guard::Equals(right, neutral), left),
@@ -67,7 +73,7 @@ impl Expression {
                 };
                 vec![Part::Guarded(guard, body)]
             }
-            // The source may have no element.
+            // The source may be empty, in which case `each` isn't evaluated.
             ExpressionKind::Splat(splat) => vec![
                 Part::Plain(&splat.source),
                 Part::behind(Guard::Fallback, &splat.each),
@@ -79,7 +85,7 @@ impl Expression {
 }
 
 impl Call {
-    /// One part for each argument.
+    /// Returns one part per argument. The arguments of `try` and `can` are guarded.
     pub fn parts(&self) -> impl Iterator<Item = Part<'_>> {
         let function = self.name.text.trim_start_matches("core::");
         let arguments = self.arguments.iter().enumerate();

@@ -1,14 +1,17 @@
-//! Recognizes how an item starts: the keyword and labels of a block, or the name of an attribute.
+//! Recognizes the start of an HCL item: a block header such as `resource "aws_vpc" "main" {`, or an
+//! attribute name followed by `=`.
 //!
-//! The keywords below have no meaning here. They only show where the next block of a broken text
-//! starts. Valid text is never split by them.
+//! This is used to split a file into top-level items, and to recover from syntax errors. If a block
+//! is never closed, a line that starts with one of the keywords below is a good guess for where the
+//! next block begins. The keywords serve no other purpose here, and don't affect how a valid file
+//! is split.
 
 use gantrycd_base::text::Span;
 
 use super::string_text::find_string_stop;
 use super::{LabelSpans, Labels, SyntaxError};
 
-/// Keywords of top-level blocks with labels.
+/// The keywords of top-level blocks that take labels.
 const LABELLED_KEYWORDS: &[&[u8]] = &[
     b"resource",
     b"data",
@@ -23,7 +26,7 @@ const LABELLED_KEYWORDS: &[&[u8]] = &[
     b"stack",
 ];
 
-/// Keywords of top-level blocks without labels.
+/// The keywords of top-level blocks that take no labels.
 const UNLABELLED_KEYWORDS: &[&[u8]] = &[
     b"locals",
     b"terraform",
@@ -34,27 +37,29 @@ const UNLABELLED_KEYWORDS: &[&[u8]] = &[
     b"states",
 ];
 
-/// The start of a top-level item.
+/// The start of a top-level item: a block's keyword and labels, or an attribute's name.
 pub(super) struct ItemHeader {
-    /// The first word.
+    /// The block keyword or attribute name.
     pub word: Span,
     pub labels: Labels,
-    /// From the word to the end of the last label.
+    /// The span from `word` to the end of the last label.
     pub span: Span,
     pub end: HeaderEnd,
 }
 
-/// What follows the word and the labels.
+/// What follows an item's first word and labels.
 pub(super) enum HeaderEnd {
-    /// `{`, at this byte.
+    /// The `{` of a block, at this byte offset.
     Brace(usize),
-    /// `=`.
+    /// The `=` of an attribute.
     Equals,
     Error(SyntaxError),
 }
 
-/// Reads the start of the item at byte `start`. `None` if there is no word. `comment_end` returns
-/// the end of the `/* */` comment at a byte, if it is closed.
+/// Reads the header of the item at byte `start`. Returns `None` if no word begins there.
+///
+/// Given the offset of a `/*`, `comment_end` returns the end of that comment, or `None` if it isn't
+/// closed.
 pub(super) fn read(
     text: &[u8],
     start: usize,
@@ -107,7 +112,8 @@ pub(super) fn read(
     })
 }
 
-/// The number of blanks before byte `at`, if nothing else comes before it on its line.
+/// Returns the number of spaces and tabs before byte `at`, or `None` if anything else precedes it
+/// on its line.
 pub(super) fn indent(text: &[u8], at: usize) -> Option<usize> {
     let before = text[..at].iter().rev();
     let blanks = before.take_while(|byte| is_blank(byte)).count();
@@ -115,7 +121,8 @@ pub(super) fn indent(text: &[u8], at: usize) -> Option<usize> {
     starts_line.then_some(blanks)
 }
 
-/// The word at byte `at`. Every character that is not ASCII counts as a letter.
+/// Returns the identifier that starts at byte `at`. All non-ASCII characters are treated as
+/// letters.
 pub(super) fn word_at(text: &[u8], at: usize) -> Option<Span> {
     text.get(at).filter(|byte| starts_word(**byte))?;
     let rest = &text[at..];
@@ -135,7 +142,8 @@ pub(super) fn is_blank(byte: &u8) -> bool {
     matches!(byte, b' ' | b'\t')
 }
 
-/// The end of the label that starts at byte `at`: a word, or a quoted string on one line.
+/// Returns the end of the label that starts at byte `at`. A label is an identifier or a single-line
+/// quoted string.
 fn label_end(text: &[u8], at: usize) -> Option<usize> {
     if text.get(at) != Some(&b'"') {
         return Some(word_at(text, at)?.range().end);
@@ -145,15 +153,15 @@ fn label_end(text: &[u8], at: usize) -> Option<usize> {
         pos = find_string_stop(text, pos);
         match text.get(pos)? {
             b'"' => return Some(pos + 1),
-            // the parser reports templates in labels
+            // Labels can't contain interpolations or directives, but the parser reports that later.
             b'$' | b'%' => pos += 2,
             _ => return None,
         }
     }
 }
 
-/// The first letter of the line that starts at byte `line`, if at most `indent` blanks come before
-/// it.
+/// Returns the offset of the word that begins the line at byte `line`. Returns `None` if the line
+/// doesn't begin with a word, or is indented by more than `indent`.
 #[inline]
 pub(super) fn word_start(text: &[u8], line: usize, indent: usize) -> Option<usize> {
     let blanks = text[line..]
@@ -165,7 +173,8 @@ pub(super) fn word_start(text: &[u8], line: usize, indent: usize) -> Option<usiz
     text.get(at).filter(|byte| starts_word(**byte)).map(|_| at)
 }
 
-/// Whether `line` starts with a top-level keyword and its label or brace.
+/// Whether `line` starts with a known top-level keyword, followed by a label or `{` as that keyword
+/// requires.
 pub(super) fn is_header(line: &[u8]) -> bool {
     let Some(word) = word_at(line, 0) else {
         return false;
@@ -183,7 +192,7 @@ pub(super) fn is_header(line: &[u8]) -> bool {
         }
 }
 
-/// Whether `line` starts like a block or an attribute.
+/// Whether `line` starts like a block or attribute, regardless of its keyword or name.
 pub(super) fn is_item(line: &[u8]) -> bool {
     let Some(word) = word_at(line, 0) else {
         return false;
@@ -195,7 +204,7 @@ pub(super) fn is_item(line: &[u8]) -> bool {
     }
 }
 
-/// Whether only labels come before a `{` on the same line.
+/// Whether `rest` consists of zero or more labels followed by a `{` on the same line.
 fn brace_follows(mut rest: &[u8]) -> bool {
     while rest.first() != Some(&b'{') {
         match label_end(rest, 0) {

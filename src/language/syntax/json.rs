@@ -1,7 +1,11 @@
-//! Reads JSON configuration into the same blocks, bodies and expressions as HCL.
+//! Parses JSON configuration, such as `.tf.json` and `.tfvars.json` files, into the same syntax
+//! tree as HCL, so that later stages can treat both alike.
 //!
-//! See <https://developer.hashicorp.com/terraform/language/syntax/json>. Only the schema of a
-//! resource decides whether a property is an argument or a nested block, so bodies have it as both.
+//! In JSON, a nested block looks just like an argument with an object value, and only the
+//! resource's schema can tell them apart. Such a property is therefore added to the body as both an
+//! attribute and a block.
+//!
+//! See <https://developer.hashicorp.com/terraform/language/syntax/json>.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::{Source, Span};
@@ -19,39 +23,40 @@ use super::{JsonSize, SyntaxError, parse_expression, parse_template};
 /// A top-level block of a JSON file.
 #[derive(Debug)]
 pub struct JsonBlock {
-    /// The block. Its header is the name of its last label, with quotes.
+    /// The parsed block. Its `header` is the quoted property name that holds its last label, or its
+    /// keyword if it has no labels.
     pub block: NestedBlock,
-    /// From the header to the end of the object.
+    /// The span from the header to the end of the block's object.
     pub span: Span,
 }
 
-/// The number of labels of a top-level block.
+/// The number of labels that a top-level block with this keyword takes.
 fn label_count(keyword: &str) -> usize {
     match keyword {
         "resource" | "data" | "ephemeral" | "action" => 2,
         "provider" | "module" | "variable" | "output" | "check" => 1,
-        // in test files
+        // These occur in test files.
         "run" | "mock_provider" => 1,
         _ => 0,
     }
 }
 
-/// Nested blocks that have a label.
+/// The keywords of nested blocks that take a label.
 const LABELED_BLOCKS: &[&str] = &["backend", "dynamic", "provisioner", "provider_meta"];
 
-/// Properties below this depth are read only as arguments, not as blocks. Reading a level as a
-/// block copies all levels below it.
+/// The nesting depth at which properties stop being read as blocks, and are only read as arguments.
+/// Each level that is read both ways duplicates everything below it.
 const BLOCK_LEVELS: usize = 8;
 
-/// How to read the strings in the value of an argument.
+/// How to interpret the JSON strings in an argument's value.
 #[derive(Clone, Copy)]
 enum StringSyntax {
-    /// As HCL templates.
+    /// Strings are HCL templates, and may contain `${…}`.
     Template,
-    /// Literally. Terraform evaluates such arguments without a scope, which disables templates:
-    /// <https://github.com/hashicorp/hcl/blob/v2.23.0/json/structure.go#L370>.
+    /// Strings are taken literally. Terraform evaluates these arguments without a scope, which
+    /// disables templates: <https://github.com/hashicorp/hcl/blob/v2.23.0/json/structure.go#L370>.
     Literal,
-    /// As HCL expressions: types and addresses.
+    /// Strings contain HCL expressions, such as type constraints and resource addresses.
     Expression,
 }
 
@@ -67,10 +72,11 @@ impl StringSyntax {
     }
 }
 
-/// Reads the blocks of a `.tf.json` file.
+/// Parses the top-level blocks of a `.tf.json` file.
 ///
 /// # Errors
-/// If the text is not a JSON object.
+///
+/// Fails if the source is nested too deeply, or isn't a JSON object or an array of objects.
 pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
@@ -81,10 +87,11 @@ pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError>
     Ok(blocks.collect())
 }
 
-/// Reads the arguments of a `.tfvars.json` file.
+/// Parses the variable assignments in a `.tfvars.json` file.
 ///
 /// # Errors
-/// If the text is not a JSON object.
+///
+/// Fails if the source is nested too deeply, or isn't a JSON object or an array of objects.
 pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
@@ -93,11 +100,14 @@ pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxEr
     Ok(attributes.collect())
 }
 
-/// Reads the JSON form of another HCL language. `label_count` tells for the name of a property how
-/// many labels its blocks have; `None` is an argument. Nested blocks have one label.
+/// Parses the JSON form of another HCL-based language, such as Terragrunt's.
+///
+/// Given the name of a top-level property, `label_count` returns how many labels its blocks take,
+/// or `None` if it is an argument. All nested blocks are assumed to take one label.
 ///
 /// # Errors
-/// If the text is not a JSON object.
+///
+/// Fails if the source is nested too deeply, or isn't a JSON object or an array of objects.
 pub fn parse_json_body(
     source: &Source,
     label_count: fn(&str) -> Option<usize>,
@@ -125,9 +135,9 @@ pub fn parse_json_body(
 
 struct JsonConfigReader<'a> {
     source: &'a Source,
-    /// The number of blocks around the values that it reads.
+    /// The nesting depth of the blocks being read, which is 0 at the top level.
     level: usize,
-    /// Whether nested blocks with this keyword have a label.
+    /// Tells whether nested blocks with a given keyword take a label.
     is_labeled: fn(&str) -> bool,
 }
 
@@ -172,7 +182,7 @@ impl<'a> JsonConfigReader<'a> {
         let not_an_object = SyntaxError::InvalidJson(Span::new(0, text.len()));
         match parsed.value {
             Some(Value::Object(root)) => Ok(root),
-            // The objects of an array count as one.
+            // An array of objects is treated as one object with all their properties.
             Some(Value::Array(array)) => {
                 let mut properties = Vec::new();
                 for element in array.elements {
@@ -195,7 +205,7 @@ impl<'a> JsonConfigReader<'a> {
         }
     }
 
-    /// Reads the blocks in the value of `property`. Its name is their keyword.
+    /// Reads the blocks in a property's value, using the property's name as their keyword.
     fn read_blocks(&self, property: &ObjectProp, label_count: usize) -> Vec<JsonBlock> {
         let mut blocks = Vec::new();
         let keyword = read_name(&property.name);
@@ -203,8 +213,9 @@ impl<'a> JsonConfigReader<'a> {
         blocks
     }
 
-    /// Reads labels until there are `label_count`, then each object as a block. `header` is the
-    /// property with the last label.
+    /// Descends through nested objects, using property names as labels until there are
+    /// `label_count` of them, and then reads each object as a block. `header` is the property that
+    /// supplied the latest label or the keyword.
     fn add_blocks(
         &self,
         keyword: &Name,
@@ -267,7 +278,7 @@ impl<'a> JsonConfigReader<'a> {
             }
             Value::Object(object) => {
                 let entry = |property: &ObjectProp| EntryExpression {
-                    // a key may also be a template
+                    // Object keys can be templates too.
                     key: KeyExpression::Expression(match &property.name {
                         ObjectPropName::String(text) => self.read_string(text, syntax),
                         ObjectPropName::Word(word) => literal(word.value, word.range),
@@ -283,7 +294,8 @@ impl<'a> JsonConfigReader<'a> {
         }
     }
 
-    /// Reads a string after JSON's own escapes are decoded.
+    /// Converts a JSON string to an expression according to `syntax`. If the string contains JSON
+    /// escapes, the decoded text is parsed, and the spans are mapped back to the file.
     fn read_string(&self, text: &StringLit, syntax: StringSyntax) -> Expression {
         let has_template = || text.value.contains("${") || text.value.contains("%{");
         let parse = match syntax {
@@ -301,8 +313,8 @@ impl<'a> JsonConfigReader<'a> {
             let decoded = Source::new(&text.value);
             let all = Span::new(0, text.value.len());
             let offsets = byte_offsets(raw, inner.start);
-            // a byte order mark is not part of a `Source`, and an unpaired surrogate is not valid
-            // text
+            // The spans can't be mapped back if `Source` stripped a byte order mark, or if the
+            // string contains an unpaired surrogate.
             if decoded.text() != text.value || offsets.len() != all.len() + 1 {
                 return unreadable(to_span(text.range));
             }
@@ -324,8 +336,8 @@ fn read_name(name: &ObjectPropName) -> Name {
     }
 }
 
-/// The position in the file of each byte of a decoded string, and of its end. `raw` is the string
-/// as written, without quotes. It starts at byte `start`.
+/// Maps each byte of a decoded JSON string, plus its end, to an offset in the file. `raw` is the
+/// string as written, without quotes, and begins at byte `start`.
 fn byte_offsets(raw: &str, start: u32) -> Vec<u32> {
     let mut offsets = Vec::with_capacity(raw.len() + 1);
     let mut rest = raw;
@@ -334,7 +346,7 @@ fn byte_offsets(raw: &str, start: u32) -> Vec<u32> {
         let hex = |from: usize| u16::from_str_radix(rest.get(from..from + 4)?, 16).ok();
         let (written, decoded) = match (first, rest.as_bytes().get(1)) {
             ('\\', Some(b'u')) => match (hex(2), hex(8)) {
-                // a surrogate pair: two escapes for one character
+                // A surrogate pair uses two escapes for one character.
                 (Some(0xD800..0xDC00), Some(0xDC00..0xE000)) => (12, 4),
                 (Some(unit), _) => {
                     let decoded = char::from_u32(unit.into()).map_or(3, char::len_utf8);
@@ -352,7 +364,7 @@ fn byte_offsets(raw: &str, start: u32) -> Vec<u32> {
     offsets
 }
 
-/// All properties except for comments, which have the name `//`.
+/// Iterates over an object's properties, skipping those named `//`, which are comments.
 fn arguments<'a>(object: &'a Object<'a>) -> impl Iterator<Item = &'a ObjectProp<'a>> {
     object
         .properties
@@ -360,7 +372,8 @@ fn arguments<'a>(object: &'a Object<'a>) -> impl Iterator<Item = &'a ObjectProp<
         .filter(|property| property.name.as_str() != "//")
 }
 
-/// The objects in a value. An array holds several blocks with the same labels.
+/// Returns the object in `value`, or all objects in an array. An array declares several blocks with
+/// the same labels.
 fn objects<'a>(value: &'a Value<'a>) -> SmallVec<[&'a Object<'a>; 1]> {
     match value {
         Value::Object(object) => SmallVec::from_buf([object]),

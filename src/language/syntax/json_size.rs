@@ -1,11 +1,14 @@
-//! Measures a JSON text before it is parsed, because the tree needs many times the memory of the text.
+//! Measures the size and nesting depth of a JSON document without parsing it.
+//!
+//! A parsed tree takes many times the memory of its source, so `.tf.json` files and `jsondecode`
+//! arguments are checked against the limits with this cheap scan first.
 
-/// The size of a JSON text. For invalid JSON, it is an estimate.
+/// The size of a JSON document. For invalid JSON, this is only an estimate.
 #[derive(Default, PartialEq, Debug)]
 pub(crate) struct JsonSize {
-    /// The number of values. An empty list or object counts twice.
+    /// The number of values, including nested ones. An empty array or object is counted twice.
     pub values: usize,
-    /// The offset of the first bracket that is nested too deeply.
+    /// The offset of the first bracket that exceeds the maximum depth.
     pub too_deep_at: Option<usize>,
 }
 

@@ -1,9 +1,12 @@
-//! Finds the bracket that closes an item. Recognizes only the syntax that can hide a bracket:
-//! strings, templates, heredocs and comments. Also records where to continue if an item is never
-//! closed.
+//! A minimal HCL lexer that finds the bracket that closes an item (a block or attribute), without
+//! parsing its contents.
 //!
-//! The lexer has its own stack instead of recursion, so it supports any depth of nesting. It reads
-//! every byte once, except for text that it first took for a part of an unclosed heredoc.
+//! It only recognizes the syntax that can hide a bracket: strings, templates, heredocs and
+//! comments. Because a half-typed item may never be closed, it also records resume points: lines
+//! that look like the start of the next item.
+//!
+//! The lexer uses an explicit stack instead of recursion, so it supports any nesting depth. It
+//! reads each byte once, except for text that it initially took to be part of an unclosed heredoc.
 
 use gantrycd_base::text::Span;
 use memchr::{memchr, memchr_iter, memmem, memrchr};
@@ -13,13 +16,13 @@ use super::string_text::{
 };
 use super::{SyntaxError, header};
 
-/// Receives the comments and lines that the lexer reads.
+/// Callbacks for the comments and lines that the lexer passes.
 pub(super) trait LexerObserver {
-    /// A comment with its marks but without the end of its line. `depth` is the number of open
-    /// brackets.
+    /// Called for each comment. `span` includes the delimiters but not the line ending, and `depth`
+    /// is the number of open delimiters.
     fn on_comment(&mut self, _span: Span, _depth: usize) {}
 
-    /// The start of a line within brackets, but not within a string or heredoc.
+    /// Called at the start of each line inside brackets, except in the text of a string or heredoc.
     fn on_line(&mut self, _start: usize, _depth: usize) {}
 }
 
@@ -28,14 +31,14 @@ impl LexerObserver for () {}
 /// Why the lexer stopped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum StopReason {
-    /// After the end of the outermost bracket, string or heredoc.
+    /// The outermost bracket, string or heredoc was closed, and the lexer is just past its end.
     Closed,
-    /// Before a `\n` with no bracket open.
+    /// The next byte is a `\n`, and no bracket is open.
     LineEnd,
-    /// Before a closing bracket with none open.
+    /// The next byte is a closing bracket, but no bracket is open.
     UnmatchedBracket,
-    /// At the end of the text, or earlier if reading further is useless. Brackets may still be
-    /// open.
+    /// The lexer reached the end of the text, or gave up because reading further is pointless.
+    /// Brackets may still be open.
     End,
 }
 
@@ -57,56 +60,58 @@ struct OpenDelimiter {
 }
 
 struct OpenHeredoc {
-    /// Its index on the stack of open delimiters.
+    /// The heredoc's index in the stack of open delimiters.
     stack_index: usize,
     marker: Span,
-    /// Its first lines that look like the start of an item.
+    /// The first lines inside the heredoc that look like the start of an item.
     resume_points: ResumePoints,
-    /// The end of the marker on the first line that starts with it and continues with other text.
+    /// The offset after a malformed end marker: the first line that starts with the marker but has
+    /// other text after it.
     inexact_end: Option<usize>,
 }
 
-/// A line from which to continue if the open brackets never close.
+/// A line at which to resume if the open brackets turn out never to be closed.
 #[derive(Clone, Copy)]
 pub(super) struct ResumePoint {
-    /// The start of the line.
+    /// The offset at which the line starts.
     pub line: usize,
-    /// The innermost delimiter that is open there.
+    /// The offset of the innermost delimiter that is open at this line.
     innermost: Option<u32>,
 }
 
-/// The first lines that look like the start of a top-level item.
+/// The first lines seen that look like the start of a top-level item.
 #[derive(Clone, Copy, Default)]
 struct ResumePoints {
-    /// Recognized by its keyword.
+    /// The first line that starts with a known top-level keyword, such as `resource`.
     header: Option<ResumePoint>,
-    /// Has the form of a block or an attribute.
+    /// The first line that merely looks like a block or attribute, if it comes before `header`.
     item: Option<ResumePoint>,
 }
 
-/// The bytes that open, close or hide a bracket, or end a line.
+/// The bytes that can open, close or hide a bracket, or end a line.
 const SPECIAL_IN_CODE: [bool; 256] = byte_set(b"\n\"()[]{}#/<");
 
 pub(super) struct Lexer<'a, N> {
     text: &'a [u8],
-    /// The next byte to read.
+    /// The offset of the next byte to read.
     pub pos: usize,
     pub observer: N,
     /// The first syntax error since the last [`Lexer::reset`].
     pub error: Option<SyntaxError>,
-    /// The number of bytes that may still be read twice. Without this limit, a text of many broken
-    /// blocks would be read once for each of them.
+    /// How many more bytes may be reread during error recovery. Without this limit, a file with
+    /// many broken blocks would be scanned once per block, which takes quadratic time.
     pub budget: usize,
-    /// Whether to stop at the first line that looks like a header.
+    /// Whether to stop at the first line that looks like a top-level block header.
     stops_at_header: bool,
-    /// A line that is indented deeper than this is never treated as a header.
+    /// The indentation of the current item. Lines that are indented further aren't considered as
+    /// resume points.
     pub indent: usize,
     resume_points: ResumePoints,
     stack: Vec<OpenDelimiter>,
     heredocs: Vec<OpenHeredoc>,
-    /// The last comments outside of brackets, if only white space separates them.
+    /// The most recent run of comments outside brackets that are separated only by whitespace.
     last_comments: Span,
-    /// The result of the last search for `*/`: where it started, and what it found.
+    /// Caches the last search for `*/`: the offset where it started, and the match, if any.
     comment_end: (usize, Option<usize>),
 }
 
@@ -128,7 +133,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         }
     }
 
-    /// Prepares for an item that is indented by `indent` bytes. Forgets open delimiters and errors.
+    /// Prepares to read a new item that is indented by `indent` bytes, discarding any open
+    /// delimiters and errors.
     pub(crate) fn reset(&mut self, indent: usize, stops_at_header: bool) {
         self.error = None;
         self.stops_at_header = stops_at_header;
@@ -138,18 +144,20 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         self.heredocs.clear();
     }
 
-    /// The first line within brackets that looks like a header.
+    /// The first line inside brackets that looks like a top-level block header.
     pub(crate) fn first_header(&self) -> Option<ResumePoint> {
         self.resume_points.header
     }
 
-    /// The line from which to continue if the open brackets never close. `is_indented`: the item's
-    /// own lines are indented deeper than its start, so a line that has the form of an item and is
-    /// not indented starts the next item.
+    /// Picks the best line at which to resume if the open brackets are never closed.
+    ///
+    /// `is_indented` says that the item's contents are indented further than its first line. In
+    /// that case, any line that looks like an item and isn't indented is trusted to start the next
+    /// one, even without a known keyword.
     pub(crate) fn resume_point(&self, is_indented: bool) -> Option<ResumePoint> {
         let ResumePoints { header, item } = self.resume_points;
         let mut heredocs = self.heredocs.iter().map(|heredoc| heredoc.resume_points);
-        // items are noted only up to the first header
+        // `item` is only recorded before the first header, so it is the earlier of the two.
         let certain = if is_indented { item.or(header) } else { header };
         certain
             .or_else(|| heredocs.clone().find_map(|points| points.header))
@@ -157,8 +165,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
             .or_else(|| heredocs.find_map(|points| points.item))
     }
 
-    /// The error for an item that ends before `resume` or with the text: its innermost open
-    /// bracket.
+    /// Returns the error for an item that is cut off at `resume`, or at the end of the text. The
+    /// error points at the innermost open bracket.
     pub(crate) fn unclosed_error(&self, resume: Option<ResumePoint>) -> Option<SyntaxError> {
         let innermost = match resume {
             Some(point) => point.innermost,
@@ -176,6 +184,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         self.error.get_or_insert(error);
     }
 
+    /// Scans forward from `pos` until there is a [`StopReason`].
     pub(crate) fn run(&mut self) -> StopReason {
         loop {
             let stop = match self.stack.last().map(|delimiter| delimiter.kind) {
@@ -189,7 +198,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         }
     }
 
-    /// Reads code up to the next special byte, and consumes that byte.
+    /// Skips ahead to the next special byte in code, and handles the token that starts there.
     fn scan_code(&mut self) -> Option<StopReason> {
         let mut rest = self.text[self.pos..].iter();
         let Some(length) = rest.position(|byte| SPECIAL_IN_CODE[*byte as usize]) else {
@@ -243,10 +252,10 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         self.pos += length;
     }
 
-    /// Consumes a closing bracket.
+    /// Handles a closing bracket.
     ///
-    /// A brace is stronger than the others: it also closes brackets that are still open within it.
-    /// `)` and `]` close only their own kind. So a typing error affects only its own line.
+    /// A `}` also closes any `(` or `[` that is still open inside its braces, whereas `)` and `]`
+    /// only close their own kind. This keeps the effect of a typo local.
     fn close(&mut self, closer: u8) -> Option<StopReason> {
         while let Some(&OpenDelimiter { pos, kind }) = self.stack.last() {
             let expected = match kind {
@@ -271,13 +280,13 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         Some(StopReason::UnmatchedBracket)
     }
 
-    /// Ends the innermost delimiter.
+    /// Closes the innermost delimiter, and stops if it was the last one.
     fn pop(&mut self) -> Option<StopReason> {
         self.stack.pop();
         self.stack.is_empty().then_some(StopReason::Closed)
     }
 
-    /// Reads a quoted string up to its end or to a template in it.
+    /// Scans a quoted string up to its end, or up to the next `${` or `%{`.
     fn scan_string(&mut self) -> Option<StopReason> {
         self.pos = find_string_stop(self.text, self.pos);
         match self.text.get(self.pos) {
@@ -291,8 +300,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         None
     }
 
-    /// Ends the innermost string with its line. If it is in a template of another string on the
-    /// same line, ends that string, too.
+    /// Recovers from a missing quote by ending the innermost string at the end of its line. Any
+    /// enclosing string that was opened on the same line ends there too.
     fn end_unclosed_string(&mut self) {
         let Some(OpenDelimiter { pos, .. }) = self.stack.pop() else {
             return;
@@ -311,7 +320,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         self.pos = self.line_end(self.pos);
     }
 
-    /// Reads a heredoc up to the next line, its end or a template in it.
+    /// Scans a heredoc up to the next line, its end marker, or the next `${` or `%{`.
     fn scan_heredoc(&mut self) -> Option<StopReason> {
         if self.text[..self.pos].ends_with(b"\n") {
             let marker = self.heredocs[self.heredocs.len() - 1].marker;
@@ -333,10 +342,12 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         None
     }
 
-    /// Whether the line that starts here shows that the end marker of the heredoc is missing.
+    /// Inspects the heredoc line that starts at `pos`, and returns whether to give up on finding
+    /// the end marker.
     ///
-    /// A heredoc may hold code with headers. But if another heredoc with the same marker starts
-    /// after such a header, then this one cannot reach that far.
+    /// A block header alone isn't enough, since a heredoc may contain HCL. But if a header is
+    /// followed by another heredoc with the same marker, the next end marker must belong to that
+    /// one. The search also stops once the budget is exhausted and there is a line to resume at.
     fn is_heredoc_end_lost(&mut self) -> bool {
         let text = self.text;
         let start = self.pos;
@@ -366,8 +377,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
             && (heredoc.inexact_end.is_some() || points.item.or(points.header).is_some())
     }
 
-    /// Ends a heredoc at a line that is its end marker, although a template in it is still open.
-    /// Returns whether there is such a line here.
+    /// If the line at `pos` is a heredoc's end marker, closes the heredoc even though a `${` or
+    /// `%{` inside it is still open. Returns whether it did.
     fn end_heredoc_in_template(&mut self) -> bool {
         let Some(heredoc) = self.heredocs.last() else {
             return false;
@@ -387,8 +398,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         true
     }
 
-    /// Handles open delimiters that will never close. If a line of the outermost heredoc starts
-    /// with its end marker, ends the heredoc there and continues. Otherwise stops.
+    /// Handles delimiters that will never be closed. If the outermost heredoc has a malformed end
+    /// marker, rewinds to that marker and continues from there. Otherwise, stops.
     fn end_unclosed(&mut self) -> Option<StopReason> {
         let Some(heredoc) = self.heredocs.first() else {
             return Some(StopReason::End);
@@ -413,8 +424,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         None
     }
 
-    /// At the start of a line within brackets: notes it if it looks like an item, and returns
-    /// whether to stop here.
+    /// Called at the start of a line inside brackets. Records the line as a resume point if it
+    /// looks like an item, and returns whether to stop scanning.
     fn should_stop_at_line(&mut self) -> bool {
         let innermost = self.innermost();
         let points = &mut self.resume_points;
@@ -424,7 +435,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
             || first.is_some_and(|point| self.pos - point.line >= self.budget)
     }
 
-    /// Consumes a comment that starts here.
+    /// Consumes the comment from `pos` to `end`.
     fn add_comment(&mut self, end: usize) {
         let span = Span::new(self.pos, end);
         self.pos = end;
@@ -438,8 +449,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         }
     }
 
-    /// The end of the code between `floor` and the next byte to read, without white space and
-    /// comments after it.
+    /// Returns the end of the code between `floor` and `pos`, excluding trailing whitespace and
+    /// comments.
     pub(crate) fn code_end(&self, floor: usize) -> usize {
         let comments = self.last_comments.range();
         let behind = self.text.get(comments.end..self.pos);
@@ -450,13 +461,13 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         floor + self.text[floor..end].trim_ascii_end().len()
     }
 
-    /// Whether a bracket, a string or a heredoc is open.
+    /// Whether a bracket, string or heredoc is still open.
     pub(crate) fn is_open(&self) -> bool {
         !self.stack.is_empty()
     }
 
-    /// The end of the comment whose `/*` is at byte `at`. `None` if it is not closed, or if `/*`
-    /// seems to be part of a string whose quote is missing.
+    /// Returns the end of the block comment whose `/*` is at byte `at`. Returns `None` if the
+    /// comment isn't closed, or if the `/*` appears to be part of a string with a missing quote.
     pub(crate) fn block_comment_end(&mut self, at: usize) -> Option<usize> {
         let (searched_from, found) = self.comment_end;
         let start = at + 2;
@@ -468,8 +479,9 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         (!self.swallows_header(at, end)).then_some(end)
     }
 
-    /// Whether the comment from `at` to `end` starts within a word, as in `sandbox/**`, and
-    /// contains a header. Any other comment ends at its first `*/`, whatever it contains.
+    /// Whether the supposed comment from `at` to `end` starts in the middle of a word, as in
+    /// `sandbox/**`, and contains a top-level block header. Any other comment ends at its first
+    /// `*/`, regardless of its content.
     fn swallows_header(&self, at: usize, end: usize) -> bool {
         let joins = |byte: &u8| !byte.is_ascii_whitespace() && !b"{}[](),".contains(byte);
         self.text[..at].last().is_some_and(joins)
@@ -479,7 +491,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
             })
     }
 
-    /// The end of the line of byte `at`, before its `\n` or `\r\n`.
+    /// Returns the end of the line that contains byte `at`, excluding its `\n` or `\r\n`.
     pub(crate) fn line_end(&self, at: usize) -> usize {
         let newline = memchr(b'\n', &self.text[at..]);
         let end = newline.map_or(self.text.len(), |length| at + length);
@@ -489,7 +501,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
 }
 
 impl ResumePoints {
-    /// Notes the line that starts at byte `line` if it looks like the start of an item.
+    /// Records the line that starts at byte `line` if it is the first to look like a header or an
+    /// item.
     #[inline]
     fn add_line(&mut self, text: &[u8], line: usize, indent: usize, innermost: Option<u32>) {
         if self.header.is_none()

@@ -1,9 +1,11 @@
-//! Parses bodies and expressions as Terraform does, and continues after syntax errors.
+//! An error-tolerant, recursive descent parser for HCL bodies and expressions. This is the second
+//! parsing stage, which runs on demand after a file has been split into top-level blocks. This file
+//! contains the entry points and shared helpers, and the grammar is in the submodules.
 //!
-//! A function that fails returns its error. The caller that holds the nearest bracket continues
-//! after that bracket. So a broken entry, element or attribute becomes
-//! [`ExpressionKind::Unreadable`], and its neighbours are not affected. A budget limits how much
-//! text is read twice, so the time is always proportional to the length of the text.
+//! A syntax error propagates up to the function that is parsing the nearest enclosing bracket,
+//! which records it and recovers. The broken entry, element or attribute becomes
+//! [`ExpressionKind::Unreadable`], and its neighbors are unaffected. A budget limits how much text
+//! recovery may reread, so parsing takes linear time.
 
 mod body;
 mod expression;
@@ -23,7 +25,7 @@ use super::{Block, BlockId, ChunkKind, HclFile, SyntaxError, header};
 /// The maximum height of a syntax tree.
 const MAX_DEPTH: u32 = Limit::Nesting.usual_maximum() as u32;
 
-/// The ASCII characters of an identifier.
+/// A lookup table of the ASCII characters allowed in an identifier.
 const IN_WORD: [bool; 256] =
     byte_set(b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
 
@@ -45,7 +47,7 @@ impl HclFile {
         };
         let mut parser = Parser::new(&self.source, span).with_split_error(error);
         let mut body = parser.parse_items(true);
-        // the parser does not see that the closing brace is missing
+        // The parser only sees the body, so it can't tell that the closing brace is missing.
         if let Some(SyntaxError::UnclosedBracket(_)) = error
             && body.errors.is_empty()
         {
@@ -54,7 +56,8 @@ impl HclFile {
         body
     }
 
-    /// The value of an argument of a block. Parses only the items up to that argument.
+    /// Returns the expression assigned to the argument `name` of a block. Parsing stops as soon as
+    /// the argument is found.
     pub fn parse_argument(&self, id: BlockId, name: &str) -> Option<Arc<Expression>> {
         let (_, span, error) = self.index.block(id.index())?;
         let mut parser = Parser::new(&self.source, span?).with_split_error(error);
@@ -62,8 +65,8 @@ impl HclFile {
         body.attribute(name).cloned()
     }
 
-    /// The attributes outside of blocks, as in a `.tfvars` file, and the errors of all text outside
-    /// of blocks.
+    /// Parses everything outside of blocks, and returns the top-level attributes (as in a `.tfvars`
+    /// file) along with any syntax errors.
     pub fn top_level(&self) -> Body {
         let mut all = Body::default();
         for index in self.index.non_blocks() {
@@ -84,19 +87,21 @@ impl HclFile {
         all
     }
 
-    /// All syntax errors: first those outside of blocks, then block by block.
+    /// Returns all syntax errors in the file: first those outside of blocks, then those in each
+    /// block.
     pub fn syntax_errors(&self) -> Vec<SyntaxError> {
         self.syntax_errors_with(|id| self.parse_body(id).into())
     }
 
-    /// Like [`Self::syntax_errors`], for a caller that has parsed some bodies already.
+    /// Like [`Self::syntax_errors`], but obtains each block's body from `body`, so that the caller
+    /// can reuse bodies it has already parsed.
     pub fn syntax_errors_with(&self, body: impl Fn(BlockId) -> Arc<Body>) -> Vec<SyntaxError> {
         let mut errors = self.top_level().errors;
         for index in 0..=self.index.len() {
             let space = self.index.space_before(&self.source, index);
             let mut parser = Parser::new(&self.source, space);
             parser.newline_is_token = false;
-            // a carriage return without a line feed is not white space
+            // The splitter skips a lone carriage return, but HCL doesn't treat it as whitespace.
             if parser.peek().is_some() {
                 errors.push(SyntaxError::Unexpected(parser.char_span()));
             }
@@ -120,7 +125,7 @@ impl HclFile {
             errors.extend(Parser::new(&self.source, label.span).parse_label().err());
         }
         body.collect_errors(errors);
-        // a missing brace also causes the errors in the last line of the block
+        // A missing brace also causes errors on the block's last line, so list the brace first.
         let is_open = |error: &SyntaxError| matches!(error, SyntaxError::UnclosedBracket(_));
         if first == errors.len() {
             errors.extend(block.error);
@@ -130,7 +135,7 @@ impl HclFile {
     }
 }
 
-/// Whether the items in `span` of `source` have no syntax error.
+/// Whether the blocks and attributes in `span` parse without errors.
 pub(super) fn is_valid(source: &Source, span: Span) -> bool {
     let mut errors = Vec::new();
     let body = Parser::new(source, span).parse_items(false);
@@ -138,7 +143,8 @@ pub(super) fn is_valid(source: &Source, span: Span) -> bool {
     errors.is_empty()
 }
 
-/// Parses the expression in `span` of `source`. Newlines count as white space, as in parentheses.
+/// Parses the expression in `span`. Newlines are treated as whitespace, as they are inside
+/// parentheses.
 pub fn parse_expression(source: &Source, span: Span) -> Expression {
     let mut parser = Parser::new(source, span);
     parser.newline_is_token = false;
@@ -148,8 +154,8 @@ pub fn parse_expression(source: &Source, span: Span) -> Expression {
     }
 }
 
-/// Parses the template in `span` of `source`. It has no quotes around it, and its escapes are those
-/// of a heredoc, like a string of a JSON file after JSON's own escapes are decoded.
+/// Parses the unquoted template in `span`, such as a template file or a decoded JSON string. As in
+/// a heredoc, backslashes have no special meaning.
 pub(crate) fn parse_template(source: &Source, span: Span) -> Expression {
     Parser::new(source, span).parse_bare_template()
 }
@@ -158,23 +164,25 @@ type ParseResult<T> = Result<T, SyntaxError>;
 
 struct Parser<'a> {
     source: &'a Source,
-    /// From the start of the file to the end of the text to parse.
+    /// The source from the start of the file to the end of the range being parsed, so that offsets
+    /// are relative to the file.
     text: &'a [u8],
-    /// The next byte to read.
+    /// The offset of the next byte to read.
     pos: usize,
-    /// Whether the end of a line ends an item. Otherwise it is white space.
+    /// Whether a newline terminates the current item, as opposed to being whitespace.
     newline_is_token: bool,
-    /// The number of levels that are being parsed.
+    /// The current recursion depth.
     depth: u32,
-    /// The number of levels of the last tree.
+    /// The height of the most recently parsed subtree.
     height: u32,
-    /// From this byte on brackets may not be closed: see [`Parser::try_next_line`].
+    /// The offset from which brackets may be unclosed, or `usize::MAX` if none are expected. See
+    /// [`Parser::try_next_line`].
     unclosed_from: usize,
-    /// One more than the indentation of the current item. 0 if there is none.
+    /// The indentation of the current item plus one, or 0 outside of an item.
     indent_limit: usize,
-    /// The number of open blocks within the text to parse.
+    /// The number of nested blocks that are currently open.
     open_blocks: u32,
-    /// Skips brackets. Its budget limits how much text is read twice.
+    /// Used to skip over brackets during error recovery. Its budget limits how much text is reread.
     lexer: Lexer<'a, ()>,
     errors: Vec<SyntaxError>,
 }
@@ -200,15 +208,19 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Expects unclosed brackets after the position of `error`, which splitting found.
+    /// Passes in the error found while splitting the file, so that the parser expects unclosed
+    /// brackets from that position on.
     fn with_split_error(mut self, error: Option<SyntaxError>) -> Self {
         let bracket_error = error.filter(|error| !matches!(error, SyntaxError::NotOnOwnLine(_)));
         self.unclosed_from = bracket_error.map_or(usize::MAX, |error| error.span().range().start);
         self
     }
 
-    /// Skips white space and comments, and returns the next byte without consuming it. The end of a
-    /// line is `\n` if it is a token. `None` at the end of the text.
+    /// Skips whitespace and comments, and returns the next byte without consuming it. If newlines
+    /// are tokens, any line ending is returned as `\n`.
+    ///
+    /// Returns `None` at the end of the text, or where `try_next_line` decides that the next item
+    /// begins.
     #[inline]
     fn peek(&mut self) -> Option<u8> {
         match *self.text.get(self.pos)? {
@@ -242,11 +254,11 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Consumes the end of a line.
+    /// Consumes a line ending, unless the next line appears to start a new item. Returns whether it
+    /// was consumed.
     ///
-    /// If brackets may not be closed, the next line may already be the next item: it has the form
-    /// of one, and is not indented deeper than the current item. Then this consumes nothing and
-    /// returns false.
+    /// This only applies where brackets may be unclosed. A line then starts a new item if it looks
+    /// like a block or attribute, and isn't indented further than the current item.
     fn try_next_line(&mut self) -> bool {
         let line = self.pos + if self.text[self.pos] == b'\r' { 2 } else { 1 };
         if self.pos >= self.unclosed_from
@@ -260,8 +272,8 @@ impl<'a> Parser<'a> {
         true
     }
 
-    /// Sets the indentation of the item that starts here, if it is the first on its line. Returns
-    /// the previous value of `indent_limit`.
+    /// Records the indentation of the item that starts at `pos`, if it is the first on its line.
+    /// Returns the previous `indent_limit`, for the caller to restore.
     fn start_item(&mut self) -> usize {
         let outer_limit = self.indent_limit;
         if let Some(blanks) = header::indent(self.text, self.pos) {
@@ -285,7 +297,7 @@ impl<'a> Parser<'a> {
         self.text[self.pos..].starts_with(b"...")
     }
 
-    /// The next character. Empty at the end of a line.
+    /// The span of the next character, which is empty at the end of a line.
     fn char_span(&self) -> Span {
         let rest = self.slice(self.pos, self.text.len());
         let character = rest.chars().next().filter(|c| !matches!(c, '\r' | '\n'));
@@ -300,7 +312,7 @@ impl<'a> Parser<'a> {
         self.source.text().get(start..end).unwrap_or_default()
     }
 
-    /// The identifier that comes next. Does not consume it.
+    /// Returns the next identifier without consuming it.
     fn peek_word(&mut self) -> Option<Span> {
         if matches!(self.peek(), Some(b'0'..=b'9' | b'-')) {
             return None;
@@ -353,7 +365,7 @@ impl<'a> Parser<'a> {
         is_next
     }
 
-    /// Calls `read` with another value of `newline_is_token`.
+    /// Calls `read` with `newline_is_token` temporarily set to the given value.
     fn with_newlines<T>(&mut self, newline_is_token: bool, read: impl FnOnce(&mut Self) -> T) -> T {
         let before = std::mem::replace(&mut self.newline_is_token, newline_is_token);
         let result = read(self);
@@ -361,7 +373,7 @@ impl<'a> Parser<'a> {
         result
     }
 
-    /// Calls `read` one level deeper.
+    /// Calls `read` one recursion level deeper, or fails if that would exceed [`MAX_DEPTH`].
     fn descend<T>(&mut self, read: impl FnOnce(&mut Self) -> ParseResult<T>) -> ParseResult<T> {
         if self.depth == MAX_DEPTH {
             return Err(SyntaxError::TooDeep(self.char_span()));
@@ -372,7 +384,8 @@ impl<'a> Parser<'a> {
         result
     }
 
-    /// Adds a level on top of a tree of `height` levels.
+    /// Records a new node on top of a subtree of the given `height`, and fails if the tree becomes
+    /// too tall.
     fn add_level(&mut self, height: u32) -> ParseResult<()> {
         self.height = height + 1;
         if self.height > MAX_DEPTH {
@@ -381,7 +394,7 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    /// Consumes the bracket that closes the one at `open`.
+    /// Consumes `closer`, which should match the opening bracket at byte `open`.
     fn close(&mut self, open: usize, closer: u8) -> ParseResult<()> {
         if self.eat(closer) {
             return Ok(());
@@ -389,7 +402,7 @@ impl<'a> Parser<'a> {
         Err(self.unclosed_error(open, closer))
     }
 
-    /// The error if `closer` does not come next. `open` is the position of the opening bracket.
+    /// Builds the error for a missing `closer`. `open` is the offset of the opening bracket.
     fn unclosed_error(&mut self, open: usize, closer: u8) -> SyntaxError {
         match (self.peek(), closer) {
             (None | Some(b'}'), _) => SyntaxError::UnclosedBracket(Span::new(open, open + 1)),
@@ -399,8 +412,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Adds an error. If several brackets are not closed at the same place, only the innermost is
-    /// reported.
+    /// Records an error. Of several consecutive unclosed-bracket errors, only the first is kept,
+    /// which is the innermost bracket.
     fn add_error(&mut self, error: SyntaxError) {
         let is_unclosed = |error: &SyntaxError| matches!(error, SyntaxError::UnclosedBracket(_));
         if !(is_unclosed(&error) && self.errors.last().is_some_and(is_unclosed)) {
@@ -408,8 +421,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Skips text that cannot be parsed, up to `closer`, to any `}`, or to the end of a line if
-    /// that is a token. With `commas`, also stops at a comma.
+    /// Skips unparsable text, stopping before `closer`, any `}`, or a newline if newlines are
+    /// tokens. If `commas` is set, also stops before a comma.
     fn skip(&mut self, closer: u8, commas: bool) {
         while let Some(byte) = self.peek() {
             match byte {
@@ -426,7 +439,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Skips the string, the heredoc or the brackets that start here.
+    /// Skips the string, heredoc or bracketed text that starts at `pos`.
     fn skip_nested(&mut self) {
         let start = self.pos;
         if self.lexer.budget == 0 {
@@ -451,8 +464,8 @@ impl<'a> Parser<'a> {
 mod tests {
     use super::*;
 
-    /// Texts that would take quadratic time if the parser read them repeatedly. The splitter is not
-    /// used, because it would cut them into pieces.
+    /// These inputs would take quadratic time if the parser reread them. The splitter is bypassed,
+    /// because it would break them into small pieces.
     #[test]
     fn time_is_in_proportion_to_the_text() {
         for line in [

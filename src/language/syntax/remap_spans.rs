@@ -1,4 +1,8 @@
-//! Corrects spans after parsing: the text has moved, or the parser read a decoded copy of it.
+//! Rewrites all source spans in an expression after it has been parsed.
+//!
+//! This is needed when the parsed offsets don't match the file, because the text has moved or the
+//! parser was given a decoded copy. For example, a JSON string with escapes is decoded before it is
+//! parsed as a template, but findings must point at the original text.
 
 use gantrycd_base::text::Span;
 

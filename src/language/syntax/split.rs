@@ -1,4 +1,10 @@
-//! Splits a text into top-level chunks, even if it is broken.
+//! The first stage of parsing: splits an HCL file into top-level chunks (blocks, attributes,
+//! whitespace and unreadable text) by matching brackets.
+//!
+//! Splitting never fails. Most of this file is error recovery, so that one half-typed block doesn't
+//! swallow the rest of the file. If a `}` is missing, the block ends before the next line that
+//! looks like a top-level item, such as `resource "…"`. If there is one `}` too many, the block
+//! that closed early is extended to cover it.
 
 use gantrycd_base::text::{Source, Span};
 use memchr::{memchr, memmem, memrchr};
@@ -7,7 +13,7 @@ use super::header::{self, HeaderEnd, ItemHeader};
 use super::lexer::{Lexer, StopReason};
 use super::{Block, Chunk, ChunkKind, SyntaxError, parser};
 
-/// All chunks of `source` in order. Every byte is in exactly one.
+/// Splits `source` into chunks, in source order. Every byte belongs to exactly one chunk.
 pub(super) fn split(source: &Source) -> Vec<Chunk> {
     let text = source.text().as_bytes();
     let mut splitter = Splitter {
@@ -31,7 +37,7 @@ struct Splitter<'a> {
     text: &'a [u8],
     lexer: Lexer<'a, ()>,
     chunks: Vec<Chunk>,
-    /// The first chunk that an unmatched closing bracket may still extend.
+    /// The index of the earliest chunk that may still be extended to an unmatched closing bracket.
     first_extendable: usize,
 }
 
@@ -41,7 +47,7 @@ impl Splitter<'_> {
         self.chunks.push(Chunk { span, kind });
     }
 
-    /// Reads white space and comments.
+    /// Reads whitespace and comments into a `Space` chunk, if there are any.
     fn read_space(&mut self) {
         let start = self.lexer.pos;
         self.lexer.reset(0, false);
@@ -79,7 +85,7 @@ impl Splitter<'_> {
         }
     }
 
-    /// Whether a block or an attribute ends before `start` on the same line.
+    /// Whether the previous block or attribute ends on the same line as `start`.
     fn follows_item(&self, start: usize) -> bool {
         let last = self
             .chunks
@@ -96,7 +102,8 @@ impl Splitter<'_> {
         let start = self.lexer.pos;
         self.lexer.pos = brace;
         let is_closed = self.lexer.run() == StopReason::Closed;
-        // a header within the block is a sign that the block ended too late
+        // A top-level header inside the block suggests that the closing brace belongs to a later
+        // block, so confirm by parsing.
         let is_complete = is_closed && (self.lexer.first_header().is_none() || self.parses(start));
         if !is_complete {
             self.end_unclosed_item(brace + 1);
@@ -117,13 +124,13 @@ impl Splitter<'_> {
     /// Whether the text from `start` to the lexer's position parses without errors.
     fn parses(&mut self, start: usize) -> bool {
         let span = Span::new(start, self.lexer.pos);
-        // parsing costs about ten times as much as lexing
+        // Parsing costs about ten times as much as lexing.
         self.lexer.budget = self.lexer.budget.saturating_sub(10 * span.len());
         parser::is_valid(self.source, span)
     }
 
-    /// Ends an item that never closes before the next line that looks like an item, or with the
-    /// text.
+    /// Ends an unclosed item before the next line that looks like a new item, or at the end of the
+    /// file. The item extends at least to byte `floor`.
     fn end_unclosed_item(&mut self, floor: usize) {
         let resume = self.lexer.resume_point(self.is_indented(floor));
         self.lexer.error = self.lexer.error.or(self.lexer.unclosed_error(resume));
@@ -133,8 +140,8 @@ impl Splitter<'_> {
         self.lexer.pos = self.code_end(floor, end);
     }
 
-    /// Ends an unclosed item before the first header in it, at any indentation. Searches from byte
-    /// `from`.
+    /// Shortens an unclosed item so that it ends before the first top-level header it contains,
+    /// however that header is indented. The search starts at byte `from`.
     fn end_before_header(&mut self, from: usize, floor: usize) {
         let mut lexer = Lexer::new(&self.text[..self.lexer.pos], from.min(self.lexer.pos), ());
         lexer.reset(usize::MAX, true);
@@ -144,7 +151,7 @@ impl Splitter<'_> {
         }
     }
 
-    /// Whether the next line with text after byte `at` is indented deeper than the current item.
+    /// Whether the next non-blank line after byte `at` is indented further than the current item.
     fn is_indented(&self, at: usize) -> bool {
         let rest = &self.text[self.lexer.line_end(at)..];
         let code = rest.len() - rest.trim_ascii_start().len();
@@ -152,8 +159,8 @@ impl Splitter<'_> {
         blanks.take_while(|byte| header::is_blank(byte)).count() > self.lexer.indent
     }
 
-    /// The end of the code between `floor` and `end`. White space and comments on their own lines
-    /// belong to the next item.
+    /// Returns the end of the code between `floor` and `end`. Trailing whitespace and comments on
+    /// their own lines are excluded, because they belong with the next item.
     fn code_end(&self, floor: usize, mut end: usize) -> usize {
         loop {
             let code = self.text[floor..end].trim_ascii_end();
@@ -200,8 +207,10 @@ impl Splitter<'_> {
         self.push(start, kind);
     }
 
-    /// Reads text that is neither a block nor an attribute. It ends before the next line that looks
-    /// like one, or with the bracket that closes a broken block.
+    /// Reads text that isn't a well-formed start of a block or attribute. The chunk ends before the
+    /// next line that looks like an item, or after the closing bracket of a broken block.
+    ///
+    /// If the text starts like a known top-level block, it becomes a block without a body.
     fn read_unreadable(&mut self, head: Option<(ItemHeader, SyntaxError)>, indent: usize) {
         let start = self.lexer.pos;
         self.lexer.reset(indent, true);
@@ -260,9 +269,8 @@ impl Splitter<'_> {
         }
     }
 
-    /// Whether the line that starts at byte `line` starts an item: certainly, because of its
-    /// keyword, or probably, because it has the form of one and is not indented deeper than
-    /// `indent`.
+    /// Whether the line at byte `line` starts a new item. A known top-level header qualifies at any
+    /// indentation, and any other block or attribute only if it is indented by at most `indent`.
     fn starts_item(&self, line: usize, indent: usize) -> bool {
         header::word_start(self.text, line, usize::MAX).is_some_and(|at| {
             header::is_header(&self.text[at..])
@@ -270,11 +278,11 @@ impl Splitter<'_> {
         })
     }
 
-    /// Handles an unmatched closing bracket: perhaps the block before it ended too early. If so,
-    /// that block is extended to the bracket, and takes the indented items between.
+    /// Handles an unmatched closing bracket, which may mean that the preceding block closed too
+    /// early. If so, extends that block to the bracket, absorbing the indented items in between.
     fn extend_last_block(&mut self, error: SyntaxError) {
         let mut has_indented_items = false;
-        // each chunk is checked for one bracket only
+        // Don't rescan chunks for each unmatched bracket, which would take quadratic time.
         let first_extendable = std::mem::replace(&mut self.first_extendable, self.chunks.len());
         for index in (first_extendable..self.chunks.len()).rev() {
             let Chunk { span, kind } = &self.chunks[index];
@@ -307,8 +315,10 @@ impl Splitter<'_> {
         }
     }
 
-    /// Whether a block that is not indented ended before its real end: its last line is not just
-    /// `}`. A block on one line counts as complete if a blank line or a comment follows.
+    /// Whether an unindented block appears to have closed before its intended end.
+    ///
+    /// A multiline block closed early unless its last line is just `}`. A single-line block closed
+    /// early if the very next line contains code, rather than being blank or a comment.
     fn ended_early(&self, span: Span) -> bool {
         let block = &self.text[span.range()];
         let behind = &self.text[span.range().end..];

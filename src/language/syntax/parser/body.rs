@@ -1,4 +1,8 @@
-//! Parses bodies: attributes and nested blocks.
+//! Parses the body of an HCL block or file, which is a sequence of items: attributes
+//! (`name = value`) and nested blocks.
+//!
+//! After a syntax error, the parser skips to the end of the line and continues with the next item.
+//! An attribute with a broken value is kept, with an unreadable expression as its value.
 
 use gantrycd_base::text::Span;
 
@@ -7,15 +11,16 @@ use super::super::{SyntaxError, header};
 use super::{ParseResult, Parser, unreadable};
 
 impl Parser<'_> {
-    /// Parses items up to the end of the text or to the closing brace of the current nested block.
+    /// Parses items until the end of the text, or until the closing brace of the current nested
+    /// block.
     ///
-    /// `has_braces`: the items are between braces. Then they must be on lines of their own, unless
-    /// there is only one attribute and both braces are on its line.
+    /// `has_braces` says that the items are enclosed in braces. In that case, they can't share a
+    /// line with a brace, except in a single-line block with one attribute, such as `a { b = 1 }`.
     pub(super) fn parse_items(&mut self, has_braces: bool) -> Body {
         self.parse_items_until(has_braces, None)
     }
 
-    /// Like [`Self::parse_items`], but it stops after the attribute with the name `last`.
+    /// Like [`Self::parse_items`], but stops after the attribute named `last`.
     pub(super) fn parse_items_until(&mut self, has_braces: bool, last: Option<&str>) -> Body {
         let outer_errors = std::mem::take(&mut self.errors);
         let mut body = Body::default();
@@ -35,7 +40,7 @@ impl Parser<'_> {
                 }
                 end @ (None | Some(b'}')) if end.is_none() || self.open_blocks > 0 => {
                     if has_braces && item_on_line.is_some() && !is_one_line {
-                        // the brace may be beyond the end of the text to parse
+                        // The brace may lie just beyond the range being parsed.
                         let all = self.source.text().as_bytes();
                         let brace = usize::from(all.get(self.pos) == Some(&b'}'));
                         let span = Span::new(self.pos, self.pos + brace);
@@ -76,7 +81,7 @@ impl Parser<'_> {
         body
     }
 
-    /// Parses an attribute or a block. Returns its name or header.
+    /// Parses an attribute or block into `body`, and returns the span of its name or header.
     fn parse_item(&mut self, body: &mut Body) -> ParseResult<Span> {
         let start = self.pos;
         let Ok(name) = self.eat_name() else {
@@ -107,7 +112,7 @@ impl Parser<'_> {
         let start = self.pos;
         let value = self.parse_expression().and_then(|value| match self.peek() {
             None | Some(b'\n' | b'}') => Ok(value),
-            // the next item reports that it is on the same line
+            // Another item follows on the same line, which is reported when that item is parsed.
             _ if header::is_item(&self.text[self.pos..]) => Ok(value),
             _ => Err(SyntaxError::Unexpected(self.char_span())),
         });
@@ -166,7 +171,7 @@ impl Parser<'_> {
         })
     }
 
-    /// Parses a quoted label. Templates are not allowed in it.
+    /// Parses a quoted block label, which must not contain interpolations or directives.
     pub(super) fn parse_label(&mut self) -> ParseResult<Name> {
         let quoted = self.parse_quoted()?;
         let ExpressionKind::Template(mut template) = quoted.kind else {

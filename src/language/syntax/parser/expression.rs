@@ -1,4 +1,9 @@
-//! Parses expressions.
+//! Parses HCL expressions: conditionals, operators, traversals, function calls, collections and
+//! `for` expressions. Strings and heredocs are handled in `template`.
+//!
+//! Errors are caught at the nearest enclosing bracket, so in `{ a = var., b = 1 }` only the value
+//! of `a` is unreadable. The parser also tracks the height of each subtree in `height` and rejects
+//! trees that are too tall, so that they can safely be walked recursively.
 
 use compact_str::CompactString;
 use gantrycd_base::text::Span;
@@ -17,7 +22,7 @@ fn new_expression(start: u32, end: usize, kind: ExpressionKind) -> Expression {
     }
 }
 
-/// How tightly an operator binds.
+/// An operator's precedence. Higher values bind more tightly.
 fn precedence(operator: BinaryOperator) -> u8 {
     use BinaryOperator::*;
     match operator {
@@ -31,8 +36,8 @@ fn precedence(operator: BinaryOperator) -> u8 {
 }
 
 impl Parser<'_> {
-    /// Builds an expression that ends here. `height` is that of its highest part, except for the
-    /// part that was parsed last.
+    /// Builds an expression that spans from `start` to the current position. `height` is the height
+    /// of its tallest child other than the most recently parsed one, which is in `self.height`.
     fn build(&mut self, start: u32, height: u32, kind: ExpressionKind) -> ParseResult<Expression> {
         self.add_level(height.max(self.height))?;
         Ok(new_expression(start, self.pos, kind))
@@ -44,14 +49,14 @@ impl Parser<'_> {
 
     fn parse_conditional(&mut self) -> ParseResult<Expression> {
         let first = self.parse_operand();
-        // Nearly all expressions end here.
+        // Fast path: nearly all expressions are a single operand.
         if first.is_err() || matches!(self.peek(), None | Some(b'\n' | b',' | b')' | b']' | b'}')) {
             return first;
         }
         self.parse_after_operand(first?)
     }
 
-    /// Parses the operators and the conditional after the `first` operand.
+    /// Parses any binary operators and the conditional that follow the `first` operand.
     fn parse_after_operand(&mut self, first: Expression) -> ParseResult<Expression> {
         let predicate = self.parse_operation(first)?;
         if !self.eat(b'?') {
@@ -77,8 +82,10 @@ impl Parser<'_> {
         Err(self.missing_error("`:`"))
     }
 
-    /// Parses the operators and operands after the `first` operand. A list holds the operands whose
-    /// right side is not complete, because recursion would be too deep for a long chain of operators.
+    /// Parses the binary operators and operands that follow `first`, respecting precedence.
+    ///
+    /// Left operands that are still waiting for their right side are kept on an explicit stack,
+    /// because a long chain of operators would recurse too deeply.
     fn parse_operation(&mut self, first: Expression) -> ParseResult<Expression> {
         let mut pending: Vec<(Expression, u32, BinaryOperator)> = Vec::new();
         let mut right = first;
@@ -105,7 +112,7 @@ impl Parser<'_> {
         }
     }
 
-    /// The operator that comes next, and its length in bytes.
+    /// Returns the next binary operator and its length in bytes, without consuming it.
     fn peek_operator(&mut self) -> Option<(BinaryOperator, usize)> {
         use BinaryOperator::*;
         let first = self.peek()?;
@@ -121,14 +128,14 @@ impl Parser<'_> {
             (b'+', _) => (Add, 1),
             (b'-', _) => (Subtract, 1),
             (b'*', _) => (Multiply, 1),
-            // `/*` is an unclosed comment
+            // A `/*` here is an unclosed comment, not a division.
             (b'/', second) if second != Some(b'*') => (Divide, 1),
             (b'%', _) => (Modulo, 1),
             _ => return None,
         })
     }
 
-    /// Parses a term with its signs and its traversal.
+    /// Parses a term along with any unary operators before it and any traversal after it.
     fn parse_operand(&mut self) -> ParseResult<Expression> {
         if matches!(self.peek(), Some(b'-' | b'!')) {
             return self.parse_signed_operand();
@@ -164,7 +171,7 @@ impl Parser<'_> {
         Ok(operand)
     }
 
-    /// Parses the attributes, indexes and splats that follow `source`.
+    /// Parses the attribute accesses, indexes and splats that follow `source`.
     fn parse_traversal(&mut self, mut source: Expression) -> ParseResult<Expression> {
         loop {
             let end = self.pos;
@@ -186,7 +193,7 @@ impl Parser<'_> {
                     }
                 }
                 _ => {
-                    // white space after the expression is not part of it
+                    // Don't include trailing whitespace in the expression.
                     self.pos = end;
                     return Ok(source);
                 }
@@ -194,7 +201,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses what follows a dot: a name, or the number of a legacy index.
+    /// Parses what follows a dot: an attribute name, or a legacy index as in `a.0`.
     fn parse_traversal_step(&mut self, source: Expression) -> ParseResult<Expression> {
         let start = source.span.start;
         let kind = if matches!(self.peek(), Some(b'0'..=b'9')) {
@@ -217,7 +224,7 @@ impl Parser<'_> {
         self.build(start, height, kind)
     }
 
-    /// Parses `.*` and the names that follow, from the star on.
+    /// Parses a `.*` splat and the attributes that follow it. The parser must be at the `*`.
     fn parse_attribute_splat(&mut self, source: Expression, dot: usize) -> ParseResult<Expression> {
         self.pos += 1;
         let height = std::mem::replace(&mut self.height, 1);
@@ -234,7 +241,8 @@ impl Parser<'_> {
         self.build_splat(source, each, height)
     }
 
-    /// Parses `[*]` and everything that follows, from the star on.
+    /// Parses a `[*]` splat and the entire traversal that follows it. The parser must be at the
+    /// `*`.
     fn parse_full_splat(&mut self, source: Expression, open: usize) -> ParseResult<Expression> {
         self.pos += 1;
         self.close(open, b']')?;
@@ -268,7 +276,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses a keyword, a call or the first name of a reference.
+    /// Parses `true`, `false`, `null`, a function call or the first name of a reference.
     fn parse_identifier(&mut self) -> ParseResult<Expression> {
         let Some(word) = self.eat_word() else {
             return Err(self.missing_error("a value"));
@@ -297,7 +305,8 @@ impl Parser<'_> {
                 [b'0'..=b'9', ..] => 1,
                 [b'e' | b'E', b'0'..=b'9', ..] => 2,
                 [b'e' | b'E', b'+' | b'-', b'0'..=b'9', ..] => 3,
-                // part of the number only if a digit follows
+                // A dot is only part of the number if more digits follow, so don't advance `end`
+                // yet.
                 [b'.', ..] => {
                     at += 1;
                     continue;
@@ -309,7 +318,7 @@ impl Parser<'_> {
         self.pos = end;
         let span = Span::new(start, end);
         let text = self.source.slice(span);
-        // Rust's numbers have the same grammar
+        // Rust's float syntax matches HCL's for these characters.
         if !text.bytes().all(|byte| byte.is_ascii_digit()) && text.parse::<f64>().is_err() {
             return Err(SyntaxError::InvalidNumber(span));
         }
@@ -325,8 +334,8 @@ impl Parser<'_> {
         self.build(open as u32, 0, kind)
     }
 
-    /// Parses an expression and the closing bracket after it. Consumes the bracket even if the
-    /// expression has a syntax error.
+    /// Parses an expression and its closing bracket. After a syntax error, skips past the bracket
+    /// and returns an unreadable expression.
     fn parse_enclosed(&mut self, open: usize, closer: u8) -> Expression {
         let start = self.pos;
         self.with_newlines(false, |parser| {
@@ -341,7 +350,7 @@ impl Parser<'_> {
         })
     }
 
-    /// Recovers from an error: continues after `closer`.
+    /// Records `error`, and skips past `closer` if it can be found.
     fn recover(&mut self, error: SyntaxError, closer: u8) {
         self.add_error(error);
         self.skip(closer, false);
@@ -366,8 +375,8 @@ impl Parser<'_> {
         self.build(open as u32, 0, kind)
     }
 
-    /// Parses a list up to and including `closer`. Also returns whether `...` follows the last
-    /// element.
+    /// Parses comma-separated tuple elements or function arguments, up to and including `closer`.
+    /// Also returns whether `...` follows the last one.
     fn parse_list(&mut self, open: usize, closer: u8) -> (Vec<Expression>, bool) {
         self.with_newlines(false, |parser| {
             let mut elements = Vec::new();
@@ -397,7 +406,7 @@ impl Parser<'_> {
                     Err(error) => {
                         parser.add_error(error);
                         let end = parser.pos;
-                        // an unclosed string takes the rest of its line
+                        // An unclosed string has already consumed the rest of its line.
                         if !matches!(parser.text[end..], [b'\n', ..] | [b'\r', b'\n', ..]) {
                             parser.skip(closer, true);
                         }
@@ -486,8 +495,9 @@ impl Parser<'_> {
         EntryExpression { key, value }
     }
 
-    /// Parses an entry and the comma after it. Sets `key` and `start`, the start of the value, as
-    /// soon as they are known, so that they are not lost if an error follows.
+    /// Parses an object entry and the comma after it, and returns the value. `key` and `start` (the
+    /// offset of the value) are set as soon as they are known, so that the caller still has them
+    /// after an error.
     fn parse_entry_value(
         &mut self,
         open: usize,
@@ -523,7 +533,7 @@ impl Parser<'_> {
             rest[rest.iter().take_while(|byte| **byte == b' ').count()..].starts_with(b"= ")
         };
         let span = match self.peek_word() {
-            // Nearly all keys have this form.
+            // Fast path: nearly all keys are a bare name followed by `= `.
             Some(word) if is_key(self, word) && self.depth < super::MAX_DEPTH => {
                 (self.pos, self.height) = (word.range().end, 1);
                 word

@@ -1,8 +1,8 @@
-//! Parses quoted strings, heredocs and the templates in them.
+//! Parses quoted strings and heredocs, including their `${…}` interpolations and `%{…}` directives.
 //!
-//! Like Terraform, this first makes a list of tokens, then removes the white space that strip
-//! markers and `<<-` demand, then builds the tree. The order matters: a strip marker affects only
-//! its own line of a heredoc, and the indentation is measured afterwards.
+//! Like Terraform, this first builds a list of tokens, then trims whitespace as required by strip
+//! markers (`~`) and indented heredocs (`<<-`), and finally builds the tree. The order matters: a
+//! strip marker only affects its own line of a heredoc, and the indentation is measured afterward.
 
 use compact_str::CompactString;
 use gantrycd_base::text::Span;
@@ -15,7 +15,7 @@ use super::super::string_text::{find_heredoc_stop, find_string_stop, heredoc_end
 use super::{ParseResult, Parser, unreadable};
 
 enum Token {
-    /// Start and end in the buffer, and the span in the file.
+    /// Literal text: its start and end in [`TemplateTokens::buffer`], and its span in the file.
     Literal(usize, usize, Span),
     Interpolation(Expression),
     If(Expression),
@@ -29,15 +29,16 @@ enum Token {
 #[derive(Default)]
 struct TemplateTokens {
     list: SmallVec<[(Token, Span); 3]>,
-    /// The decoded text of all literals.
+    /// The decoded text of all literals, concatenated.
     buffer: CompactString,
-    /// Where the current literal starts in the buffer and in the file.
+    /// The start of the current literal, as offsets into the buffer and into the file.
     literal_start: (usize, usize),
-    /// Whether `~}` comes before the current literal.
+    /// Whether the current literal follows a `~}`, which strips its leading whitespace.
     trims_start: bool,
-    /// The height of the highest expression.
+    /// The height of the tallest expression in the template.
     max_height: u32,
-    /// The error of a broken directive. Without it, the other directives have no clear meaning.
+    /// The error from the first broken directive. It fails the whole template, because the
+    /// remaining directives can't be matched up reliably.
     error: Option<SyntaxError>,
 }
 
@@ -47,7 +48,8 @@ impl TemplateTokens {
         self.literal_start = (self.buffer.len(), at);
     }
 
-    /// Ends the literal before byte `at` of the file.
+    /// Ends the current literal just before byte `at` of the file, and adds its token unless it is
+    /// empty in the source.
     fn end_literal(&mut self, at: usize) {
         let (mut from, start) = self.literal_start;
         if start < at {
@@ -63,15 +65,15 @@ impl TemplateTokens {
         self.start_literal(at);
     }
 
-    /// Removes the white space at the end of the last literal, because `${~` follows.
+    /// Strips trailing whitespace from the last literal, for a `${~` or `%{~` that follows it.
     fn trim_end(&mut self) {
         if let Some((Token::Literal(from, to, _), _)) = self.list.last_mut() {
             *to = *from + self.buffer[*from..*to].trim_end().len();
         }
     }
 
-    /// Removes the indentation that all lines share. Blank lines do not count. A line that starts
-    /// with a template has no indentation.
+    /// Removes the indentation common to all lines of a `<<-` heredoc. Blank lines are ignored, and
+    /// a line that starts with an interpolation or directive has an indentation of zero.
     fn dedent(&mut self) {
         let buffer = &self.buffer;
         let mut indents = Vec::new();
@@ -97,16 +99,17 @@ impl TemplateTokens {
                 let mut characters = buffer[*from..*to].char_indices();
                 let cut = characters.nth(least).map_or(*to - *from, |(at, _)| at);
                 *from += cut;
-                // an escape is longer in the file
+                // This is approximate, since an escape sequence is longer in the file than in the
+                // buffer.
                 span.start = (span.start + cut as u32).min(span.end);
             }
         }
     }
 }
 
-/// A directive whose end is not reached.
+/// An `if` or `for` directive whose `endif` or `endfor` hasn't been reached yet.
 enum OpenDirective {
-    /// The condition and, once `else` was read, the parts before it.
+    /// The condition and, once `else` has been read, the parts of the first branch.
     If(Expression, Option<Vec<TemplatePart>>),
     For(Box<TemplateFor>),
 }
@@ -147,8 +150,10 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses a string of plain text and of references such as `${var.name}`. Most strings have
-    /// this form, which needs no tokens. After `None`, the position is anywhere in the string.
+    /// Fast path for the most common strings, which only contain plain text and simple references
+    /// such as `${var.name}`, and so need no token list.
+    ///
+    /// Returns `None` for any other string, in which case the caller must reset the position.
     fn parse_plain_string(&mut self, quote: usize) -> Option<Expression> {
         let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | b'$' | b'%' | ..b' ');
         let mut parts = Vec::new();
@@ -159,7 +164,7 @@ impl Parser<'_> {
             let is_last = self.text[self.pos] == b'"';
             if self.pos > start {
                 let span = Span::new(start, self.pos);
-                // Most strings have one part.
+                // Most strings have only one part, so avoid allocating room for more.
                 parts.reserve_exact(usize::from(is_last));
                 parts.push(TemplatePart::Literal(self.source.slice(span).into(), span));
             }
@@ -175,7 +180,8 @@ impl Parser<'_> {
         Some(self.template_expression(quote, inner, parts, false))
     }
 
-    /// Parses `${a.b}`, if it has only names and dots. So it adds no error, also if it fails.
+    /// Parses an interpolation that consists only of names and dots, such as `${a.b}`. This records
+    /// no errors even if it fails, so the caller can safely backtrack.
     fn parse_plain_reference(&mut self) -> Option<Expression> {
         let inner = self.text[self.pos..].strip_prefix(b"${")?;
         let length = inner
@@ -207,7 +213,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Appends the text up to byte `end` to the current literal, and decodes its escapes.
+    /// Appends the text up to byte `end` to the current literal, decoding its escape sequences.
+    /// Backslash escapes only apply if `is_quoted` is set.
     fn decode_text(&mut self, tokens: &mut TemplateTokens, end: usize, is_quoted: bool) {
         let invalid = self.source.invalid_offsets();
         let first = invalid.partition_point(|offset| (*offset as usize) < self.pos);
@@ -227,7 +234,7 @@ impl Parser<'_> {
                 [] => {}
                 [b'\\', ..] if is_quoted => self.decode_escape(tokens),
                 [first, ref behind @ ..] => {
-                    // `$${` stands for `${`
+                    // `$${` and `%%{` are escapes for a literal `${` and `%{`.
                     let is_escape = first != b'\\' && behind.starts_with(&[first, b'{']);
                     self.pos += 1 + usize::from(is_escape);
                     tokens.buffer.push(first.into());
@@ -236,7 +243,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Decodes a backslash and the characters after it.
+    /// Decodes the backslash escape at the current position. An invalid escape is reported and kept
+    /// as written.
     fn decode_escape(&mut self, tokens: &mut TemplateTokens) {
         let start = self.pos;
         let hex = |length: usize| {
@@ -270,8 +278,11 @@ impl Parser<'_> {
         self.pos = end;
     }
 
-    /// Parses a template from `${` or `%{` to its end. Fails only if the rest of the string or
-    /// heredoc cannot be parsed either. `quote`: the start of the string, unless it is a heredoc.
+    /// Parses an interpolation or directive, from its `${` or `%{` to the closing brace. `quote` is
+    /// the offset of the string's opening quote, or `None` in a heredoc or unquoted template.
+    ///
+    /// Recovers from syntax errors where it can, and only fails if the rest of the string can't be
+    /// parsed either.
     fn parse_sequence(
         &mut self,
         tokens: &mut TemplateTokens,
@@ -316,7 +327,7 @@ impl Parser<'_> {
             return Err(error);
         }
         self.lexer.budget -= passed;
-        // continue after the template if it ends on its line
+        // Recover after the closing brace, if there is one on the same line.
         let end = self.lexer.line_end(open);
         let mut depth = 0;
         let close = self.text[open..end].iter().position(|byte| {
@@ -329,7 +340,7 @@ impl Parser<'_> {
         });
         self.pos = close.map_or(end, |length| open + length + 1);
         if let (None, Some(quote)) = (close, quote) {
-            // the closing quote was taken for the start of another string
+            // The string's closing quote was mistaken for the start of a nested string.
             return Err(match error {
                 SyntaxError::UnclosedQuote(_) => SyntaxError::UnclosedQuote(Span::new(quote, end)),
                 error => error,
@@ -406,14 +417,14 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses lines up to and including the end `marker`. Returns the start of that last line, or
-    /// `None` at the end of the text.
+    /// Parses lines up to and including the end `marker`. Returns the start of the marker's line,
+    /// or `None` if the text ends first.
     fn parse_lines_until(
         &mut self,
         marker: Option<&[u8]>,
         tokens: &mut TemplateTokens,
     ) -> ParseResult<Option<usize>> {
-        // the end of the marker's line may be beyond the text to parse
+        // The marker's line ending may lie beyond the range being parsed.
         let all = self.source.text().as_bytes();
         loop {
             if let Some(end) = marker.and_then(|marker| heredoc_end(all, self.pos, marker))
@@ -443,14 +454,15 @@ impl Parser<'_> {
         }
     }
 
-    /// Builds the tree. Joins adjacent literals.
+    /// Builds the template's tree from its tokens, matching up directives and merging adjacent
+    /// literals.
     fn build_parts(&mut self, tokens: TemplateTokens) -> ParseResult<Vec<TemplatePart>> {
         if let Some(error) = tokens.error {
             return Err(error);
         }
         let buffer = &tokens.buffer;
-        // a single interpolation keeps its type, unless an empty literal beside it makes it a
-        // string
+        // A lone interpolation keeps its value's type. Keep an empty literal next to one, so that
+        // the result is still a string.
         let keeps_empty = matches!(
             &tokens.list[..],
             [(Token::Literal(..), _), (Token::Interpolation(_), _)]
