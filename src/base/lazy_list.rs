@@ -1,10 +1,15 @@
-//! The unpacked items of a packed list.
+//! A cache for lists whose items are decoded on demand.
+//!
+//! Large lists, such as a stack's resource instances, are stored in a compact (*packed*) encoding
+//! to save memory. A [`LazyList`] sits next to the packed data and holds the items that have been
+//! unpacked so far.
 
 use std::sync::OnceLock;
 
 use elsa::sync::FrozenBTreeMap;
 
-/// Keeps each item from its first use on. Most lists are asked for a few items, or for all at once.
+/// The items that have been unpacked from a compactly encoded list. Callers usually need either a
+/// few items or all of them, so the two cases are cached separately.
 pub struct LazyList<T> {
     all: OnceLock<Box<[T]>>,
     single: FrozenBTreeMap<usize, Box<T>>,
@@ -29,7 +34,8 @@ impl<T> From<Vec<T>> for LazyList<T> {
 }
 
 impl<T> LazyList<T> {
-    /// Returns an item, and unpacks it at its first use. The position must be in the list.
+    /// Returns the item at `position`, calling `unpack` if it isn't cached yet. The position must
+    /// be in bounds.
     #[inline]
     pub fn get(&self, position: usize, unpack: impl FnOnce() -> T) -> &T {
         if let Some(all) = self.all.get() {
@@ -48,7 +54,7 @@ impl<T> LazyList<T> {
         self.all.get().is_some()
     }
 
-    /// The number of different items that are in memory.
+    /// Returns the number of distinct items that have been unpacked.
     pub fn unpacked_count(&self) -> usize {
         self.all
             .get()

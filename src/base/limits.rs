@@ -1,7 +1,9 @@
-//! The limits of the analysis. They bound its time, its memory and the depth of its recursion.
+//! The limits that bound the time, memory and recursion depth of the analysis, so that one huge or
+//! malicious configuration can't exhaust them.
 //!
-//! Everything beyond a limit is unknown, and the user gets a note.
-//! `docs/contributing/rules/limits.md` has the same table; a test compares them.
+//! Whatever lies beyond a limit is treated as unknown, and is usually reported in an
+//! `analysis-limit` note. `docs/contributing/rules/limits.md` documents the same table, and a test
+//! keeps the two in sync.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,81 +11,96 @@ use std::sync::LazyLock;
 
 const MIB: usize = 1 << 20;
 
-/// For tests: an environment variable that lowers limits, as in `{"StackSteps": 10}`.
+/// The environment variable that tests use to lower limits. Its value is JSON, such as
+/// `{"StackSteps": 10}`.
 pub const LOWERING_VARIABLE: &str = "GANTRYCD_LS_TEST_LIMITS";
 
-/// The content of [`LOWERING_VARIABLE`]. All results depend on it, so the cache does too.
+/// The overrides parsed from [`LOWERING_VARIABLE`]. They can affect any result, so the cache has to
+/// take them into account.
 pub(crate) static LOWERED: LazyLock<BTreeMap<Limit, usize>> = LazyLock::new(|| {
     let text = std::env::var(LOWERING_VARIABLE).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()
 });
 
-/// A quantity that the analysis limits.
+/// A quantity for which the analysis has a fixed maximum.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize,
 )]
 pub enum Limit {
-    /// The height of a syntax tree or of a value. Both are built, walked and dropped by recursion.
-    /// In a debug build, parsing one level takes up to 10 kB of stack, and a thread has 2 MB.
+    /// The depth of a syntax tree or value, both of which are built, traversed and dropped
+    /// recursively. In a debug build, parsing one level uses up to 10 kB of a thread's 2 MB call
+    /// stack.
     Nesting,
-    /// The limit of `serde_json`.
+    /// The nesting depth of the input to `jsondecode`. This is the recursion limit of `serde_json`.
     DecodedJsonNesting,
-    /// Nested expressions, including those that references lead to.
+    /// The depth of nested expressions, including those reached through references.
     EvaluationDepth,
-    /// The bytes of a file that a function reads.
+    /// The size in bytes of a file read by a function such as `file`.
     FileSize,
-    /// The entries that one `fileset` visits. It visits them again after each edit.
+    /// The number of directory entries that one `fileset` call visits. The listing is repeated
+    /// after every edit.
     ListedFiles,
-    /// The values in one value or YAML text. Each alias counts as a copy.
+    /// The total number of elements in one value or YAML document, with YAML aliases expanded.
     ValueSize,
-    /// The bytes of all texts in one value.
+    /// The total size in bytes of the strings in one value.
     TextLength,
-    /// A step is a node of an expression, an element or some bytes of a text. It allocates at most
-    /// one value, so this also bounds the memory of an expression.
+    /// The evaluation steps for one expression. A step processes one syntax node, one element or a
+    /// fixed number of bytes. It allocates at most one value, so this also bounds an expression's
+    /// memory use.
     ExpressionSteps,
-    /// The steps of all expressions of a stack.
+    /// The evaluation steps for all expressions in a Terraform stack.
     StackSteps,
-    /// The bytes of all texts that the functions and templates of a stack produce.
+    /// The total size in bytes of the strings produced by a stack's functions and templates.
     ProducedText,
-    /// The values that stay in memory while a stack is planned.
+    /// The number of values, including nested elements, retained in memory while a stack is
+    /// planned.
     KeptValues,
-    /// The instances of all blocks of a stack. Blocks of the root module count only if they repeat.
+    /// The number of block instances in a stack. Blocks in the root module are only counted if they
+    /// use `count` or `for_each`.
     Instances,
-    /// The depth of a module tree.
+    /// The depth of nested module calls.
     ModuleDepth,
-    /// The nodes of a module tree.
+    /// The number of module calls in a stack's expanded module tree.
     ModuleCalls,
-    /// The loop elements in one block that are traced to find the outputs that it reads from other
-    /// states.
+    /// The number of loop iterations traced in one block to find out which outputs it reads from
+    /// other stacks' state.
     TracedElements,
-    /// GitHub's own limit for the matrix of a job.
+    /// The number of runs in a workflow job's matrix. This is GitHub's own limit.
     MatrixRuns,
-    /// The bytes that the `${{ }}` of a workflow insert into one text.
+    /// The number of bytes that `${{ }}` expressions insert into one string in a workflow.
     WorkflowText,
-    /// The bytes of a script or a local action that a workflow runs.
+    /// The size in bytes of a script or local action that a workflow runs.
     ScriptSize,
-    /// The length of a chain of scripts and local actions.
+    /// How deeply a workflow's scripts and local actions call each other.
     ScriptDepth,
-    /// The entries that the search for the states of one `external` block visits.
+    /// The number of directory entries visited while searching for the state files of one
+    /// `external` block.
     ExternalFiles,
-    /// The expressions and instances that one search for the sources of an unknown value visits.
+    /// The number of expressions and instances visited while tracing one unknown value back to its
+    /// sources.
     SourceSteps,
-    /// The stacks between the owner of an output and the reader that its next value harms.
+    /// The number of intermediate stacks through which a changed output is followed to a downstream
+    /// stack that it may break.
     PassingStacks,
-    /// The stacks that lose one address or name at once, or the equal blocks that a change deletes.
+    /// The number of places a moved resource could have come from: stacks that remove the same
+    /// address or name, or identical blocks deleted in one change.
     MoveOrigins,
-    /// The pairs of stacks that are compared only because one loses a type that the other gains.
+    /// The number of stack pairs that are checked for moves merely because one removes a resource
+    /// of a type that the other adds.
     StackPairs,
-    /// The pairs of an old and a new resource that only their arguments can match.
+    /// The number of pairs of old and new resources that have to be matched by comparing their
+    /// arguments.
     ResourcePairs,
-    /// The instances with which a moved object is compared if no key shows the right one.
+    /// The number of new instances that a moved object is compared with when its instance key
+    /// doesn't identify the right one.
     InstanceGuesses,
-    /// The new data sources with which one is compared whose address is gone.
+    /// The number of new data sources that are considered as the replacement for one whose address
+    /// no longer exists.
     ReaderGuesses,
 }
 
 impl Limit {
-    /// In the order of the table.
+    /// Every limit, in the same order as the table in the documentation.
     #[rustfmt::skip]
     pub const ALL: [Self; Self::ReaderGuesses as usize + 1] = {
         use Limit::*;
@@ -96,7 +113,8 @@ impl Limit {
         ]
     };
 
-    /// The table: the largest allowed quantity, and its name.
+    /// Returns this limit's default maximum and the description that follows the number in
+    /// messages.
     #[rustfmt::skip]
     const fn row(self) -> (usize, &'static str) {
         match self {
@@ -130,12 +148,12 @@ impl Limit {
         }
     }
 
-    /// The maximum if no test lowers it.
+    /// Returns the maximum, ignoring any override set by a test.
     pub const fn usual_maximum(self) -> usize {
         self.row().0
     }
 
-    /// The largest allowed quantity.
+    /// Returns the largest allowed quantity, including any override set by a test.
     #[inline]
     pub fn maximum(self) -> usize {
         let usual = self.usual_maximum();
@@ -144,12 +162,13 @@ impl Limit {
             .map_or(usual, |lowered| usual.min(*lowered))
     }
 
-    /// Whether values beyond it would be known without it. If not, it gives a gap but no finding.
+    /// Whether exceeding this limit hides values that would otherwise be known. A limit that
+    /// doesn't is reported as something that wasn't checked, but produces no finding.
     pub fn hides_values(self) -> bool {
         self != Self::SourceSteps
     }
 
-    /// Whether a quantity is within the limit.
+    /// Whether `quantity` is within the limit.
     #[inline]
     pub fn allows(self, quantity: usize) -> bool {
         quantity <= self.maximum()
@@ -157,7 +176,7 @@ impl Limit {
 }
 
 impl fmt::Display for Limit {
-    /// The maximum and its name: `50,000 instances in one stack`.
+    /// Formats the maximum with its description, as in `50,000 instances in one stack`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let maximum = self.maximum();
         let name = self.row().1;

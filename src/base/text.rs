@@ -1,4 +1,8 @@
-//! Source text, spans in bytes, and positions as lines and characters.
+//! Source text and positions within it, plus string helpers for messages.
+//!
+//! A [`Source`] holds the decoded contents of a file. Internally, we refer to parts of it by
+//! [`Span`], a byte range. Editors and reports need a line and character instead, so `Source`
+//! converts between offsets and [`Position`]s in whichever [`Encoding`] the client uses.
 
 mod change;
 mod file_encoding;
@@ -31,17 +35,16 @@ pub use names::{
 pub use shell::shell_word;
 pub use split::split_words;
 
-/// A range of **bytes** in a text.
+/// A half-open range of **byte** offsets in a string.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Span {
-    /// The first byte.
+    /// The offset of the first byte.
     pub start: u32,
-    /// One past the last byte.
+    /// The offset just past the last byte.
     pub end: u32,
 }
 
 impl Span {
-    /// The span from byte `start` up to but not including byte `end`.
     pub fn new(start: usize, end: usize) -> Self {
         debug_assert!(start <= end);
         Self {
@@ -50,12 +53,12 @@ impl Span {
         }
     }
 
-    /// The empty span before byte `offset`.
+    /// Creates an empty span at byte `offset`.
     pub fn empty_at(offset: usize) -> Self {
         Self::new(offset, offset)
     }
 
-    /// The span moved forward by some bytes.
+    /// Returns the span moved forward by `by` bytes.
     pub fn shifted(self, by: u32) -> Self {
         Self {
             start: self.start + by,
@@ -63,28 +66,27 @@ impl Span {
         }
     }
 
-    /// The span as a range for slicing.
+    /// Converts the span to a range for slicing.
     pub fn range(self) -> std::ops::Range<usize> {
         self.start as usize..self.end as usize
     }
 
-    /// Length in bytes.
+    /// Returns the length in bytes.
     pub fn len(self) -> usize {
         (self.end - self.start) as usize
     }
 
-    /// Whether the span has no bytes.
     pub fn is_empty(self) -> bool {
         self.start == self.end
     }
 
-    /// Whether a cursor at byte `offset` touches the span. A cursor is between two characters, so
-    /// it also touches a span that ends there.
+    /// Whether a cursor at byte `offset` is inside the span or at either end. The end is included
+    /// because a cursor sits between characters.
     pub fn touches(self, offset: u32) -> bool {
         self.start <= offset && offset <= self.end
     }
 
-    /// Whether all of `other` is within this span.
+    /// Whether `other` lies entirely within this span.
     pub fn contains(self, other: Span) -> bool {
         self.start <= other.start && other.end <= self.end
     }
@@ -105,12 +107,12 @@ impl std::fmt::Debug for Span {
     }
 }
 
-/// The unit in which a client counts characters within a line.
+/// The unit in which an LSP client measures columns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Encoding {
     /// Bytes.
     Utf8,
-    /// UTF-16 code units, the protocol's default.
+    /// UTF-16 code units, which are the default in LSP.
     #[default]
     Utf16,
     /// Unicode scalar values.
@@ -127,31 +129,32 @@ impl Encoding {
     }
 }
 
-/// A line and a character, both counted from 0.
+/// A zero-based line and column.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Position {
-    /// Lines end with `\n` or `\r\n`.
+    /// The line number. Lines end with `\n` or `\r\n`.
     pub line: u32,
-    /// In units of an [`Encoding`].
+    /// The column, measured in the units of an [`Encoding`].
     pub character: u32,
 }
 
-/// Replaces each byte that is not UTF-8. It has the same length, so all spans stay valid.
+/// The placeholder for each byte that isn't valid UTF-8. Unlike U+FFFD, it is one byte long, so
+/// offsets still match the file.
 pub(crate) const REPLACEMENT: char = '\u{1a}';
 
 /// Why a file cannot be read as text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DecodeError {
-    /// Terraform does not read UTF-16.
+    /// The file is UTF-16, which Terraform doesn't support.
     #[error("the file is UTF-16; save it as UTF-8")]
     Utf16,
-    /// The file has more than 4 GiB, the limit of a [`Span`].
+    /// The file is larger than 4 GiB, the most that a [`Span`] can address.
     #[error("the file is larger than 4 GiB")]
     TooLong,
 }
 
-/// An immutable text that is cheap to clone. Its line index is built when it is first needed,
-/// because most files never need one.
+/// The immutable contents of a source file, which are cheap to clone. The line index is built on
+/// first use, because most files never need one.
 #[derive(Clone, Debug)]
 pub struct Source {
     inner: Arc<Inner>,
@@ -161,9 +164,9 @@ pub struct Source {
 struct Inner {
     text: Box<str>,
     line_index: OnceLock<Box<LineIndex>>,
-    /// The encoding of the file. A byte order mark is not part of `text`.
+    /// The file's original encoding. Any byte order mark has been removed from `text`.
     file_encoding: FileEncoding,
-    /// The positions of bytes that were not UTF-8. The text has [`REPLACEMENT`] there.
+    /// The offsets at which invalid UTF-8 bytes were replaced with [`REPLACEMENT`].
     invalid_offsets: Box<[u32]>,
 }
 
@@ -175,7 +178,8 @@ impl Hash for Source {
 }
 
 impl Source {
-    /// A text from memory. Removes a byte order mark, but remembers it.
+    /// Creates a source from a string. A leading byte order mark is stripped, but remembered in the
+    /// file encoding.
     pub fn new(text: &str) -> Self {
         match text.strip_prefix('\u{feff}') {
             Some(text) => Self::from_parts(text, FileEncoding::MarkedUtf8, Vec::new()),
@@ -183,11 +187,11 @@ impl Source {
         }
     }
 
-    /// The text of a file that Terraform reads too. Replaces each byte that is not UTF-8 with
-    /// [`REPLACEMENT`], because Terraform allows such bytes in comments.
+    /// Decodes a file that Terraform reads as well. Invalid UTF-8 bytes are replaced with
+    /// [`REPLACEMENT`] instead of rejected, because Terraform allows them in comments.
     ///
     /// # Errors
-    /// If the file cannot be read as text.
+    /// Fails if the file is UTF-16 or larger than 4 GiB.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, DecodeError> {
         if FileEncoding::detect(bytes).is_utf16() {
             return Err(DecodeError::Utf16);
@@ -195,7 +199,7 @@ impl Source {
         Self::from_any_encoding(bytes)
     }
 
-    /// Like [`Self::from_bytes`], but it also reads UTF-16.
+    /// Like [`Self::from_bytes`], but also accepts UTF-16.
     pub fn from_any_encoding(bytes: &[u8]) -> Result<Self, DecodeError> {
         let encoding = FileEncoding::detect(bytes);
         let bytes = encoding.decode(bytes);
@@ -228,7 +232,7 @@ impl Source {
         }
     }
 
-    /// Whether both sources were read from the same bytes.
+    /// Whether both sources have the same text, encoding and invalid byte offsets.
     pub fn is_same(&self, other: &Self) -> bool {
         let a = &self.inner;
         let b = &other.inner;
@@ -238,8 +242,8 @@ impl Source {
                 && a.invalid_offsets == b.invalid_offsets
     }
 
-    /// Whether a file with the text `saved` has this text. Editors can change the byte order mark and
-    /// the line ends when they save.
+    /// Whether `saved` matches this text, ignoring the byte order mark and line endings, which
+    /// editors may change when saving.
     pub fn is_saved_as(&self, saved: &str) -> bool {
         let saved = saved.trim_start_matches('\u{feff}');
         saved.lines().eq(self.text().lines())
@@ -250,18 +254,19 @@ impl Source {
         self.inner.line_index.get_or_init(build)
     }
 
-    /// The text, without a byte order mark.
+    /// Returns the text, without a byte order mark.
     pub fn text(&self) -> &str {
         &self.inner.text
     }
 
-    /// The text within `span`. Empty if the span is not valid for this text.
+    /// Returns the text within `span`, or an empty string if the span is out of bounds or splits a
+    /// character.
     pub fn slice(&self, span: impl Into<Span>) -> &str {
         let span = span.into();
         self.inner.text.get(span.range()).unwrap_or_default()
     }
 
-    /// Whether the file starts with the byte order mark of UTF-8.
+    /// Whether the file starts with a UTF-8 byte order mark.
     pub fn has_bom(&self) -> bool {
         self.inner.file_encoding == FileEncoding::MarkedUtf8
     }
@@ -270,12 +275,12 @@ impl Source {
         self.inner.file_encoding
     }
 
-    /// The positions of bytes that were not UTF-8.
+    /// Returns the offsets of the bytes that weren't valid UTF-8.
     pub fn invalid_offsets(&self) -> &[u32] {
         &self.inner.invalid_offsets
     }
 
-    /// The position of byte `offset`. An offset behind the end counts as the end.
+    /// Converts a byte offset to a line and column. Offsets past the end of the text are clamped.
     pub fn position(&self, offset: u32, encoding: Encoding) -> Position {
         let offset = floor_char_boundary(&self.inner.text, offset);
         let narrow = self.line_index().line_col(TextSize::new(offset as u32));
@@ -289,8 +294,9 @@ impl Source {
         }
     }
 
-    /// The byte offset of `position`. If there is no such character, returns the end of its line or
-    /// of the text. A position within a character counts as the start of that character.
+    /// Converts a line and column to a byte offset. An out-of-range position is clamped to the end
+    /// of its line or of the text, and a position inside a character is rounded down to that
+    /// character's start.
     pub fn offset(&self, position: Position, encoding: Encoding) -> u32 {
         let text = &self.inner.text;
         let Some(range) = self.line_index().line(position.line) else {
@@ -314,29 +320,29 @@ impl Source {
         (start + floor_char_boundary(line, column)) as u32
     }
 
-    /// Whether the text has a line with this number, counted from 0.
+    /// Whether the zero-based `line` exists.
     pub fn has_line(&self, line: u32) -> bool {
         self.line_index().line(line).is_some()
     }
 
-    /// The number of lines. An empty text has one.
+    /// Returns the number of lines. Empty text has one line.
     pub fn line_count(&self) -> u32 {
         self.inner.text.bytes().filter(|b| *b == b'\n').count() as u32 + 1
     }
 
-    /// The start of the line that contains byte `offset`.
+    /// Returns the offset at which the line containing byte `offset` starts.
     pub fn line_start(&self, offset: u32) -> u32 {
         let before = &self.inner.text.as_bytes()[..(offset as usize).min(self.inner.text.len())];
         memchr::memrchr(b'\n', before).map_or(0, |at| at as u32 + 1)
     }
 
-    /// The part of a span that is on its first line.
+    /// Truncates `span` to its first line.
     pub fn first_line(&self, span: Span) -> Span {
         let line = self.slice(span).lines().next().unwrap_or_default();
         (span.start..span.start + line.len() as u32).into()
     }
 
-    /// The line ending that the text uses: that of its first line.
+    /// Returns the file's line ending, judging by its first line.
     pub fn line_ending(&self) -> &'static str {
         let text = self.inner.text.as_bytes();
         match memchr::memchr(b'\n', text) {
@@ -346,7 +352,7 @@ impl Source {
     }
 }
 
-/// The last character boundary at or before byte `offset`.
+/// Returns the last character boundary at or before byte `offset`.
 fn floor_char_boundary(text: &str, offset: u32) -> usize {
     let mut offset = text.len().min(offset as usize);
     while !text.is_char_boundary(offset) {
@@ -355,8 +361,8 @@ fn floor_char_boundary(text: &str, offset: u32) -> usize {
     offset
 }
 
-/// Escapes control characters, and characters that change the direction of the text, so that no
-/// text can control or deceive a terminal.
+/// Escapes control characters and bidirectional formatting characters, so that untrusted text can't
+/// manipulate a terminal or mislead its reader.
 pub fn escape_control_characters(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
@@ -369,12 +375,13 @@ pub fn escape_control_characters(text: &str) -> String {
     escaped
 }
 
-/// Whether [`escape_control_characters`] escapes a character.
+/// Whether [`escape_control_characters`] would escape `c`.
 pub fn is_control_character(c: char) -> bool {
     c.is_control() || matches!(c, '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Replaces the `#` comments of YAML or a shell script with spaces, so that a search skips them.
+/// Blanks out the `#` comments in YAML or a shell script, so that searches skip them while byte
+/// offsets stay the same.
 pub fn without_hash_comments(text: &str) -> Cow<'_, str> {
     static QUOTED_OR_COMMENT: LazyLock<Regex> = LazyLock::new(|| {
         let pattern = r#"(?m)"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?:^|[ \t])#[^\r\n]*"#;
@@ -386,7 +393,7 @@ pub fn without_hash_comments(text: &str) -> Cow<'_, str> {
     })
 }
 
-/// Adds a full stop, unless the text is a question or has one.
+/// Appends a period, unless the text already ends with a period or question mark.
 pub fn end_sentence(mut text: String) -> String {
     if !text.ends_with(['.', '?']) {
         text.push('.');
@@ -394,7 +401,7 @@ pub fn end_sentence(mut text: String) -> String {
     text
 }
 
-/// The first `length` characters of a text, and `…` if it has more.
+/// Truncates `text` to `length` characters, appending `…` if anything was removed.
 pub fn shorten(text: &str, length: usize) -> String {
     match text.char_indices().nth(length) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -402,7 +409,7 @@ pub fn shorten(text: &str, length: usize) -> String {
     }
 }
 
-/// A phrase as the start of a sentence.
+/// Converts the first character to uppercase if it is an ASCII letter.
 pub fn capitalize(phrase: &str) -> String {
     let mut letters = phrase.chars();
     let first = letters.next().map(|it| it.to_ascii_uppercase());

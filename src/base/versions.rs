@@ -1,4 +1,5 @@
-//! Two versions of one thing, such as a stack before and after an edit.
+//! A pair of old and new values, such as a stack before and after an edit. The named fields make
+//! the two harder to swap by accident than separate arguments or a tuple.
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Versions<T> {
@@ -7,7 +8,7 @@ pub struct Versions<T> {
 }
 
 impl<T> Versions<T> {
-    /// Applies a function to the old version, and then to the new one.
+    /// Applies `function` to both versions, starting with the old one.
     pub fn map<U>(self, mut function: impl FnMut(T) -> U) -> Versions<U> {
         Versions {
             old: function(self.old),

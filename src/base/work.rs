@@ -1,20 +1,21 @@
-//! Counts the expensive work of this process, for `check --stats`. Unlike a time, a count does not
-//! depend on the load of the machine, so tests can compare it.
+//! Process-wide counters for expensive operations, reported by `check --stats`. Unlike timings,
+//! counts don't depend on machine load, so tests can use them to catch performance regressions.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+/// A kind of expensive operation that is counted.
 #[derive(Clone, Copy)]
 pub enum Work {
-    /// A body that was dropped and parsed again counts twice.
+    /// Block bodies parsed. A body that is discarded and parsed again is counted twice.
     ParsedBlocks,
-    /// The steps of all evaluations.
+    /// Steps spent evaluating expressions.
     EvaluationSteps,
-    /// Each plan of a stack, also for a trial or an older revision.
+    /// Stacks planned, including plans made to validate a fix or analyze an older revision.
     Plans,
     UnpackedRows,
-    /// The fixes that were tried on a copy of the snapshot.
+    /// Fixes validated by applying them to a copy of the snapshot.
     Trials,
-    /// The state files whose rows were read, also from the cache.
+    /// State files whose resource instances were loaded, including those served from the cache.
     LoadedStates,
 }
 

@@ -1,11 +1,12 @@
-//! Evaluates expressions to values that record where they were written.
+//! Evaluates Terraform expressions, tracking where each value came from.
 //!
-//! [`evaluate`] takes an expression and a [`Scope`], which resolves references, and returns a
-//! [`Value`]. Everything that is not certain is unknown: a missing identity costs one finding, a
-//! wrong one merges two real objects.
+//! [`evaluate`] takes an expression and a [`Scope`], which resolves references such as `var.name`,
+//! and returns a [`Value`]. The value's *origin* records where it was written or computed, so that
+//! findings can point there. Anything we can't be certain of evaluates to unknown: a missing
+//! resource identity only costs us a finding, whereas a wrong one conflates two real objects.
 //!
-//! This is our own evaluator, because no library knows unknown values and the origin of each value.
-//! A function that it lacks gives an unknown value, which is safe.
+//! We have our own evaluator because no library supports both unknown values and origin tracking.
+//! Functions that it doesn't implement safely return unknown.
 
 mod budget;
 mod call;

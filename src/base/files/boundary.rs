@@ -1,14 +1,17 @@
-//! Decides which files the functions of a configuration may read.
+//! Restricts functions such as `file()` and `templatefile()` to the workspace and its Git
+//! repository.
 //!
-//! A finding can quote the result of `file()`, and a pipeline can post that finding in a pull
-//! request. So a module must not reach the credentials on the same disk.
+//! A finding can quote the result of `file()`, and a CI pipeline may post that finding on a pull
+//! request. Without this boundary, a module could leak credentials stored elsewhere on the same
+//! disk.
 
 use std::path::{Path, PathBuf};
 
 use super::Overlay;
 use super::links::resolve_links;
 
-/// The real paths of a workspace and of its git repository.
+/// The directories that a configuration may read from: the workspace and its Git repository, with
+/// symbolic links resolved.
 #[derive(Debug)]
 pub struct FileBoundary([PathBuf; 2]);
 
@@ -17,7 +20,8 @@ impl FileBoundary {
         Self([workspace, repository.unwrap_or(workspace)].map(resolve_links))
     }
 
-    /// Whether an absolute path is inside, after all its links are followed. It need not exist.
+    /// Whether an absolute path is inside the boundary once symbolic links are resolved. The path
+    /// doesn't have to exist. Paths that `overlay` handles without reading the disk are allowed.
     pub fn contains(&self, path: &Path, overlay: &Overlay) -> bool {
         let Some(real) = overlay.path_on_disk(path).map(resolve_links) else {
             return true;
@@ -27,8 +31,8 @@ impl FileBoundary {
     }
 }
 
-/// Whether a path is below a `.git` directory. The checkout of a pipeline can have its token in
-/// `.git/config`.
+/// Whether a path is inside a `.git` directory. These are off limits because a CI checkout may
+/// store its access token in `.git/config`.
 fn is_in_git_directory(path: &Path) -> bool {
     path.iter()
         .rev()

@@ -1,4 +1,8 @@
-//! Decides whether two directories are checkouts of one git repository. It starts no program.
+//! Detects whether two directories are checkouts of the same Git repository, without running `git`.
+//!
+//! A linked worktree or a second clone contains the same stacks as the original. Analyzing both as
+//! separate code would make every stack appear to conflict with its own copy. Checkouts are matched
+//! by their shared `.git` directory, their remotes or, failing that, a commit that both know.
 
 use std::path::{Path, PathBuf};
 
@@ -6,10 +10,11 @@ use super::git_directory::config_values;
 use super::links::resolve_links;
 use super::{GitDirectory, RemoteUrl};
 
-/// A clone, a linked worktree or a submodule.
+/// A Git working tree: a clone, a linked worktree or a submodule.
 pub struct Checkout {
     pub root: PathBuf,
-    /// The real path of the clone. A linked worktree has that of its main checkout.
+    /// The location of the clone, with symbolic links resolved. For a linked worktree, this is the
+    /// main checkout.
     clone: PathBuf,
     origin: Option<RepositoryName>,
     remotes: Vec<RepositoryName>,
@@ -19,13 +24,15 @@ pub struct Checkout {
 
 #[derive(PartialEq)]
 enum RepositoryName {
-    /// `OWNER/NAME`. The host is left out, because users of SSH give it other names.
+    /// A repository on a server, as `OWNER/NAME`. The host is omitted because SSH users often refer
+    /// to it by an alias.
     Hosted(String),
     Local(PathBuf),
 }
 
 impl Checkout {
-    /// The checkout around a directory. A bare repository has none.
+    /// Finds the checkout that contains `directory`. Returns `None` outside a repository, or in a
+    /// bare one.
     pub fn find(directory: &Path) -> Option<Self> {
         let root = directory.ancestors().find(|it| it.join(".git").exists())?;
         let git = GitDirectory::find(root);
@@ -49,8 +56,9 @@ impl Checkout {
         self.git.is_linked_worktree()
     }
 
-    /// Whether it is a linked worktree whose main checkout may be at or below a directory. In a
-    /// container, the absolute path to that checkout often leads nowhere.
+    /// Whether this is a linked worktree whose main checkout may be in or below `directory`. If the
+    /// worktree's Git directory doesn't exist, as often happens to its absolute path inside a
+    /// container, we assume that it is.
     pub fn is_worktree_from(&self, directory: &Path) -> bool {
         let is_below = || {
             self.clone.starts_with(resolve_links(directory))
@@ -59,8 +67,8 @@ impl Checkout {
         self.is_linked_worktree() && (!self.git.exists() || is_below())
     }
 
-    /// Whether both are different checkouts of one repository. A repository can have one submodule
-    /// in two versions, and needs both.
+    /// Whether `self` and `other` are separate checkouts of the same repository. Two submodules
+    /// aren't considered copies, because a repository may need two versions of the same submodule.
     pub fn is_copy_of(&self, other: &Self) -> bool {
         self.root != other.root
             && !(self.git.is_submodule() && other.git.is_submodule())
@@ -75,12 +83,14 @@ impl Checkout {
         if self.remotes.iter().any(names_other) {
             return true;
         }
-        // Repositories from one template share commits too, but a fork keeps the name.
+        // A shared commit isn't enough, since repositories created from the same template can share
+        // commits too. If both origins are known, also require the same name, which a fork keeps.
         let origins = self.origin.as_ref().zip(other.origin.as_ref());
         origins.is_none_or(|(own, others)| own.path().file_name() == others.path().file_name())
             && other.head.as_ref().is_some_and(|it| self.has_seen(it))
     }
 
+    /// Whether `commit` is checked out, or appears in the reflog of `HEAD` or in the packed refs.
     fn has_seen(&self, commit: &str) -> bool {
         let mut texts = ["logs/HEAD", "packed-refs"]
             .into_iter()
@@ -92,7 +102,7 @@ impl Checkout {
 impl RepositoryName {
     fn new(checkout: &Path, url: &str) -> Self {
         match RemoteUrl::parse(url) {
-            // A single letter is a drive of Windows.
+            // A single-letter host is really a Windows drive, as in `C:/infra`.
             Some(remote) if remote.host().len() > 1 => Self::Hosted(remote.path.to_lowercase()),
             _ => Self::Local(locate_clone(
                 &checkout.join(url.trim_start_matches("file://")),
@@ -108,7 +118,7 @@ impl RepositoryName {
     }
 }
 
-/// The real path without `.git`.
+/// Resolves the symbolic links in a repository's path and removes a trailing `.git` component.
 fn locate_clone(path: &Path) -> PathBuf {
     let mut real = resolve_links(path);
     if real.ends_with(".git") {

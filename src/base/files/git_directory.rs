@@ -1,4 +1,6 @@
-//! Reads facts of a checkout from the files of git, for the commands that must start no program.
+//! Reads information about a checkout, such as its current commit, origin URL and tracked files,
+//! directly from the `.git` directory. This is for commands that must not run external programs,
+//! including `git`.
 
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -8,12 +10,13 @@ use gix_index::hash::Kind;
 
 use super::{normalize, read_text};
 
-/// The directory in which git keeps the data of one checkout.
+/// The directory where Git stores a checkout's metadata, usually `.git`.
 pub struct GitDirectory {
     path: PathBuf,
-    /// Whether `.git` is a file that names the directory, as in a linked worktree or a submodule.
+    /// Whether `.git` is a file that points to this directory, as in a linked worktree or a
+    /// submodule.
     is_linked: bool,
-    /// `None` if it is missing or damaged.
+    /// The Git index, loaded on first use. It holds `None` if the file is missing or corrupt.
     index: OnceLock<Option<gix_index::File>>,
 }
 
@@ -33,7 +36,8 @@ impl GitDirectory {
         self.path.exists()
     }
 
-    /// Whether this is the directory of a linked worktree, which is `…/worktrees/NAME`.
+    /// Whether this directory belongs to a linked worktree, in which case its path ends in
+    /// `worktrees/NAME`.
     pub(super) fn is_linked_worktree(&self) -> bool {
         let parent = self.path.parent();
         self.is_linked && parent.is_some_and(|it| it.ends_with("worktrees"))
@@ -43,7 +47,7 @@ impl GitDirectory {
         self.is_linked && !self.is_linked_worktree()
     }
 
-    /// The URL of the remote `origin`, as written.
+    /// Returns the URL of the `origin` remote, as written in the Git configuration.
     pub fn origin_url(&self) -> Option<String> {
         let config = self.read_shared("config")?;
         let (_, rest) = config.split_once("[remote \"origin\"]")?;
@@ -52,7 +56,7 @@ impl GitDirectory {
             .map(String::from)
     }
 
-    /// The id of the commit that is checked out.
+    /// Returns the ID of the commit that `HEAD` points to.
     pub fn head_commit(&self) -> Option<String> {
         let head = self.read("HEAD")?;
         match head.trim().strip_prefix("ref: ") {
@@ -61,12 +65,12 @@ impl GitDirectory {
         }
     }
 
-    /// The id of the commit that is checked out, unless a branch is checked out.
+    /// Returns the current commit ID if `HEAD` is detached, or `None` if a branch is checked out.
     pub fn detached_commit(&self) -> Option<String> {
         parse_commit(&self.read("HEAD")?)
     }
 
-    /// The id that a whole name such as `refs/tags/v1` stands for.
+    /// Resolves a fully qualified ref, such as `refs/tags/v1`, to an object ID.
     pub fn resolve(&self, reference: &str) -> Option<String> {
         if let Some(line) = self.read_shared(reference) {
             return parse_commit(&line);
@@ -76,10 +80,10 @@ impl GitDirectory {
         parse_commit(entries.find(|(_, name)| *name == reference)?.0)
     }
 
-    /// The patterns of the files in a sparse checkout. `None` for a whole checkout.
+    /// Returns the sparse checkout patterns, or `None` for a full checkout.
     pub fn sparse_patterns(&self) -> Option<String> {
         let patterns = self.read("info/sparse-checkout")?;
-        // The patterns stay after the user turns the sparse checkout off.
+        // The patterns file remains after sparse checkout is disabled, so check the setting too.
         let configs = [self.read("config.worktree"), self.read_shared("config")];
         let value = configs
             .iter()
@@ -88,18 +92,18 @@ impl GitDirectory {
         (value == "true").then_some(patterns)
     }
 
-    /// The ignore patterns of this clone.
+    /// Returns the contents of `info/exclude`, the ignore patterns that are local to this clone.
     pub(super) fn excluded_patterns(&self) -> Option<String> {
         self.read_shared("info/exclude")
     }
 
-    /// Whether the index has a path.
+    /// Whether the Git index contains `path`, which is relative to the root of the checkout.
     pub(super) fn is_tracked(&self, path: &str) -> bool {
         self.index()
             .is_some_and(|index| index.entry_range(path.into()).is_some())
     }
 
-    /// Whether the index has a path below a directory.
+    /// Whether the Git index contains any file below `directory`.
     pub(super) fn tracks_below(&self, directory: &str) -> bool {
         let prefix = format!("{directory}/");
         self.index()
@@ -117,7 +121,8 @@ impl GitDirectory {
             _ => Kind::Sha1,
         };
         let path = self.path.join("index");
-        // The library expects room for its checksum, and would wait for a pipe.
+        // `gix_index` assumes that the file is long enough to hold a checksum. This check also
+        // rejects a named pipe, which would block the read.
         if path.metadata().ok()?.len() <= hash.len_in_bytes() as u64 {
             return None;
         }
@@ -132,7 +137,7 @@ impl GitDirectory {
         read_text(&self.path.join(name)).ok()
     }
 
-    /// Reads a file that all worktrees share.
+    /// Reads a file that is shared by all worktrees of the repository, such as `config`.
     pub(super) fn read_shared(&self, name: &str) -> Option<String> {
         read_text(&self.common_directory().join(name)).ok()
     }
@@ -143,7 +148,7 @@ impl GitDirectory {
     }
 }
 
-/// The directories of the submodules that a repository declares.
+/// Returns the submodule directories declared in a repository's `.gitmodules`.
 pub fn list_submodules(repository: &Path) -> Vec<PathBuf> {
     let text = read_text(&repository.join(".gitmodules")).unwrap_or_default();
     let paths = config_values(&text, "path");
@@ -157,7 +162,7 @@ fn parse_commit(line: &str) -> Option<String> {
     (id.len() >= 40 && id.bytes().all(|it| it.is_ascii_hexdigit())).then(|| id.to_owned())
 }
 
-/// The values of a key in any section of a configuration file of git.
+/// Returns every value of `key` in a Git configuration file, regardless of section.
 pub(super) fn config_values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
     let entries = text.lines().filter_map(|line| line.split_once('='));
     entries

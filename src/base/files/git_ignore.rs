@@ -1,5 +1,9 @@
-//! Decides whether git leaves a file out of each commit. It reads the files of git, and starts no
-//! program.
+//! Determines which files and directories Git ignores, without running `git`.
+//!
+//! Stack discovery uses this to recognize ignored directories. Fixes use it to avoid adding a block
+//! such as `removed` to a file that would never be committed. Patterns come from the user's global
+//! excludes file, the clone's `info/exclude` and the `.gitignore` files, in increasing order of
+//! precedence.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,15 +16,17 @@ use rustc_hash::FxHashSet;
 
 use super::{GitDirectory, read_text, relative};
 
-/// Whether git ignores a file below the root of a workspace. Without a repository, and in a workspace
-/// that is ignored as a whole, only the `.gitignore` files of the workspace count.
+/// Whether Git ignores `file`, which is below the workspace root `root`. If there is no repository,
+/// or the repository ignores the entire workspace, only the `.gitignore` files inside the workspace
+/// apply.
 pub fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
     let mut directories = file.ancestors().skip(1);
     if let Some(repository) = directories.find(|it| it.join(".git").exists()) {
         let git = GitDirectory::find(repository);
         let excludes = read_excludes(repository, &git);
         if !is_excluded(repository, &excludes, root, true) {
-            // The patterns do not apply to a file that was added before, or by force.
+            // Ignore patterns don't apply to a tracked file, which was either added earlier or
+            // force-added.
             return is_excluded(repository, &excludes, file, false)
                 && !git.is_tracked(&relative(repository, file));
         }
@@ -28,8 +34,11 @@ pub fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
     is_excluded(root, &[], file, false)
 }
 
-/// The directories in which git tracks no file, and would ignore a `.tf` file. `directories` are sorted,
-/// and start with the root of a workspace. Only those with `has_git_files` have `.git` or `.gitignore`.
+/// Finds the directories below `root` in which Git tracks nothing and would ignore a new `.tf`
+/// file.
+///
+/// `directories` must be sorted and start with the workspace root. `has_git_files` must be true for
+/// every directory that contains `.git` or `.gitignore`, since the others aren't searched for them.
 pub fn find_ignored_directories<'a>(
     root: &'a Path,
     directories: impl Iterator<Item = &'a Path>,
@@ -53,7 +62,8 @@ pub fn find_ignored_directories<'a>(
         rules.enter(directory, !is_below_root || has_git_files(directory));
         match (rules.is_ignored, is_below_root) {
             (true, true) => ignored.push(directory.to_owned()),
-            // A repository in the home directory often ignores the whole workspace.
+            // Discard rules that ignore the entire workspace, as a repository in the home directory
+            // often does.
             (true, false) => rules = IgnoreRules::default(),
             (false, _) => {}
         }
@@ -62,18 +72,19 @@ pub fn find_ignored_directories<'a>(
     ignored.into_iter().collect()
 }
 
-/// The patterns that count in one directory.
+/// The ignore rules in effect in one directory, including those inherited from its ancestors.
 #[derive(Clone, Default)]
 struct IgnoreRules<'a> {
     repository: Option<(&'a Path, Rc<GitDirectory>)>,
     patterns: Rc<Vec<Gitignore>>,
-    /// Whether a pattern matches the directory, or one above it.
+    /// Whether an ignore pattern matches this directory or one of its ancestors.
     is_excluded: bool,
+    /// Whether Git tracks nothing in this directory and would ignore a new `.tf` file there.
     is_ignored: bool,
 }
 
 impl<'a> IgnoreRules<'a> {
-    /// Turns the rules of its parent into those of a directory.
+    /// Descends into `directory`, updating the rules that were inherited from its parent.
     fn enter(&mut self, directory: &'a Path, has_git_files: bool) {
         if has_git_files && directory.join(".git").exists() {
             let git = GitDirectory::find(directory);
@@ -91,21 +102,22 @@ impl<'a> IgnoreRules<'a> {
         if has_git_files && let Ok(text) = read_text(&directory.join(".gitignore")) {
             Rc::make_mut(&mut self.patterns).push(compile(directory, text));
         }
-        // Below an ignored directory, the index needs no further search.
+        // If the parent is ignored, nothing below it is tracked, so the index lookup can be
+        // skipped.
         self.is_ignored = !is_top
             && (self.is_excluded || is_match(&self.patterns, &directory.join("any.tf"), false))
             && (self.is_ignored || !git.tracks_below(&relative(top, directory)));
     }
 }
 
-/// The texts with all patterns that can apply to the files of some directories, each with its own
-/// directory.
+/// Reads every ignore file that could apply to files in `directories`. Each file's contents are
+/// paired with the directory that its patterns are relative to.
 pub fn read_ignore_patterns<'a>(
     directories: impl Iterator<Item = &'a Path>,
 ) -> Vec<(&'a Path, String)> {
     let mut all = FxHashSet::default();
     for directory in directories {
-        // An earlier directory has added the further ancestors.
+        // Stop at the first ancestor already in the set, since its own ancestors are there too.
         _ = directory.ancestors().all(|it| all.insert(it));
     }
     let mut texts = Vec::new();
@@ -127,14 +139,15 @@ fn read_excludes(repository: &Path, git: &GitDirectory) -> Vec<Gitignore> {
         .collect()
 }
 
-/// The patterns of the user and of the clone, the weaker ones first.
+/// Reads the user's global excludes file and the clone's `info/exclude`, lowest precedence first.
 fn read_exclude_texts(git: &GitDirectory) -> impl Iterator<Item = String> + use<> {
     static USER_FILE: LazyLock<Option<PathBuf>> = LazyLock::new(gitconfig_excludes_path);
     let of_user = USER_FILE.as_deref().and_then(|path| read_text(path).ok());
     of_user.into_iter().chain(git.excluded_patterns())
 }
 
-/// Walks from `top` down to a path. No pattern brings back a file of an excluded directory.
+/// Whether `path` or one of its ancestors below `top` is excluded by an ignore pattern. As in Git,
+/// a negated pattern can't re-include a file whose parent directory is excluded.
 fn is_excluded(top: &Path, excludes: &[Gitignore], path: &Path, is_directory: bool) -> bool {
     let Ok(below) = path.strip_prefix(top) else {
         return false;
@@ -161,8 +174,8 @@ fn is_match(patterns: &[Gitignore], path: &Path, is_directory: bool) -> bool {
         .is_some_and(|it| it.is_ignore())
 }
 
-/// Compiles the patterns of an ignore file, once for each directory and text. Each fix asks again,
-/// and compiling takes much longer than reading.
+/// Compiles the patterns in an ignore file. Results are cached by directory and contents, because
+/// every fix repeats the lookup and compiling is much slower than reading.
 fn compile(directory: &Path, text: String) -> Gitignore {
     static COMPILED: LazyLock<DashMap<(PathBuf, String), Gitignore>> = LazyLock::new(DashMap::new);
     let key = (directory.to_owned(), text);

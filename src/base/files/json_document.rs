@@ -1,6 +1,8 @@
-//! Finds one JSON object among the lines that wrappers and hooks print around it.
+//! Extracts a JSON object from command output that may have other lines around it.
 //!
-//! Errors never quote these lines, because they can repeat a state with its secrets.
+//! When users redirect a command such as `terraform show -json` to a file, CI wrappers and hooks
+//! often add their own log lines before and after the JSON. We skip those lines and never quote
+//! them in errors, because they may echo the state along with its secrets.
 
 use std::io::{self, BufRead};
 
@@ -8,10 +10,11 @@ use serde::de::DeserializeOwned;
 
 use crate::text::to_utf8;
 
-/// Input with more bytes before its first `{` is some other kind of data.
+/// The maximum number of bytes to skip in search of the opening `{`. Beyond that, we assume that
+/// the input isn't JSON.
 const MAX_SKIPPED_BYTES: u64 = 16 << 20;
 
-/// The reason why the input is not exactly one JSON object.
+/// Why the input doesn't contain exactly one JSON object.
 #[derive(Debug, thiserror::Error)]
 pub enum DocumentError {
     #[error(transparent)]
@@ -33,8 +36,8 @@ pub enum JsonError {
     Content(#[from] serde_json::Error),
 }
 
-/// Parses the JSON object of a file in any encoding. Errors can quote the object, so do not use
-/// this for files with secrets.
+/// Parses the JSON object in a UTF-8 or UTF-16 file, skipping any lines around it. Errors may quote
+/// the object's contents, so don't use this for files that contain secrets.
 pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
     let mut rest = &*to_utf8(bytes);
     skip_lines_before(&mut rest)?;
@@ -43,7 +46,8 @@ pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
     Ok(value)
 }
 
-/// Moves to the first `{` that starts a line. Returns the number of lines before it.
+/// Advances to the first `{` that starts a line, ignoring indentation. Returns the number of lines
+/// skipped.
 pub fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentError> {
     let mut input = input.take(MAX_SKIPPED_BYTES);
     let mut lines = 0;
@@ -60,10 +64,11 @@ pub fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentError> {
     }
 }
 
-/// Reads the input after the end of the object.
+/// Consumes the input that follows the JSON object.
 ///
 /// # Errors
-/// If the remaining input looks like JSON. It is then a second document, or the rest of a damaged one.
+/// Fails if the object's last line has trailing text, or if a later line looks like JSON. Either
+/// suggests a second document or the remainder of a corrupt one.
 pub fn check_lines_after(mut input: impl BufRead) -> Result<(), DocumentError> {
     if skip_indentation(&mut input)?.is_some_and(|byte| byte != b'\n') {
         return Err(DocumentError::TrailingText);
@@ -76,7 +81,7 @@ pub fn check_lines_after(mut input: impl BufRead) -> Result<(), DocumentError> {
     Ok(())
 }
 
-/// Skips white space within a line, and returns the next byte.
+/// Skips whitespace on the current line, and returns the next byte without consuming it.
 fn skip_indentation(input: &mut impl BufRead) -> io::Result<Option<u8>> {
     loop {
         match input.fill_buf() {

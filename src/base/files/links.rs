@@ -1,4 +1,8 @@
-//! Follows symbolic links, also to files that may be deleted.
+//! Resolves symbolic links, including those whose target no longer exists.
+//!
+//! Stacks often share a file such as `providers.tf` through links, so editing or deleting the
+//! target affects each of them. `fs::canonicalize` isn't enough to find out which: it fails for
+//! deleted files, and on Windows it returns paths in a form that matches no others.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -6,7 +10,8 @@ use std::{fs, io};
 
 use super::normalize;
 
-/// The absolute path of an existing file or directory, without links.
+/// Returns the absolute path of an existing file or directory, with symbolic links resolved. Use
+/// this instead of `fs::canonicalize`, which adds a `\\?\` prefix on Windows.
 #[expect(clippy::disallowed_methods)]
 pub fn canonical_path(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     let real = fs::canonicalize(path)?;
@@ -14,10 +19,12 @@ pub fn canonical_path(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     Ok(plain.map_or(real, PathBuf::from))
 }
 
-/// Removes the prefix `\\?\` from a path. Windows resolves a path to `\\?\C:\infra`. That equals no
-/// path from an editor or an expression, and `/` is no separator in it. A long path loses the
-/// prefix too, or it would not start with its workspace. `std::fs` adds the prefix again where it
-/// is needed.
+/// Removes the verbatim prefix from a Windows path such as `\\?\C:\infra`. Returns `None` unless
+/// the prefix is followed by a drive or a network share.
+///
+/// Verbatim paths don't compare equal to paths from an editor or an expression, and don't treat `/`
+/// as a separator. Long paths lose the prefix too, since they otherwise wouldn't start with the
+/// workspace root. `std::fs` adds it back when necessary.
 fn remove_verbatim_prefix(path: &str) -> Option<String> {
     let rest = path.strip_prefix(r"\\?\")?;
     match rest.strip_prefix(r"UNC\") {
@@ -26,7 +33,8 @@ fn remove_verbatim_prefix(path: &str) -> Option<String> {
     }
 }
 
-/// The symbolic links in some directories, each with the changed or deleted file to which it points.
+/// Finds the symbolic links in `directories` that point to one of the `changed` files, which may
+/// have been deleted. Returns each link with its target.
 pub fn links_to<'a>(
     directories: &BTreeSet<PathBuf>,
     changed: &'a BTreeSet<PathBuf>,
@@ -50,7 +58,8 @@ pub fn links_to<'a>(
     links.map(|it| it.path()).filter_map(with_target).collect()
 }
 
-/// Resolves links in those directories of an absolute path that still exist.
+/// Resolves symbolic links in the ancestors of an absolute path, as far as those directories exist.
+/// The final component is left unresolved.
 pub fn resolve_directories(path: &Path) -> PathBuf {
     let resolved = path.ancestors().skip(1).find_map(|directory| {
         Some(
@@ -62,7 +71,8 @@ pub fn resolve_directories(path: &Path) -> PathBuf {
     normalize(resolved.as_deref().unwrap_or(path))
 }
 
-/// Resolves all links of an absolute path. If it does not exist, only those of its directories.
+/// Resolves all symbolic links in an absolute path. If the path doesn't exist, this resolves its
+/// existing ancestors instead.
 pub fn resolve_links(path: &Path) -> PathBuf {
     canonical_path(path).unwrap_or_else(|_| resolve_directories(path))
 }

@@ -1,4 +1,8 @@
-//! Other versions of some files, which hide those on disk.
+//! A view of the file system in which some files are replaced by in-memory versions.
+//!
+//! This lets us analyze another revision, such as the base of a pull request, without checking it
+//! out. The overlay holds that revision's version of each file that was changed, added or deleted,
+//! and all other reads fall through to the disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -9,28 +13,30 @@ use std::{fmt, fs, io};
 
 use super::{FileStamp, normalize, relative};
 
-/// A longer chain of links counts as a cycle.
+/// The limit on following symbolic links within an overlay. A chain that reaches it is treated as a
+/// cycle, and its target as missing.
 const MAX_LINKS: usize = 8;
 
-/// Each name, and whether it is that of a directory.
+/// The names in a directory, each with a flag that is true for subdirectories.
 pub type DirectoryEntries = BTreeSet<(OsString, bool)>;
 
-/// The version of one file in an [`Overlay`].
+/// What an [`Overlay`] substitutes for one path on disk.
 #[derive(Clone, PartialEq, Eq)]
 pub enum FileVersion {
     Missing,
     Content(Arc<[u8]>),
     /// A symbolic link, with its absolute target.
     Link(PathBuf),
-    /// The entries of a directory. Only [`Overlay::list_files_below`] reads them.
+    /// A directory listing, which is only used by [`Overlay::list_files_below`].
     Directory(Arc<DirectoryEntries>),
 }
 
-/// The file system, with other versions of some files. The default hides no file. Cheap to clone.
+/// A view of the file system with some files replaced, added or removed. The default overlay passes
+/// everything through to the disk. Cloning is cheap.
 #[derive(Clone, Default)]
 pub struct Overlay(Option<Arc<BTreeMap<PathBuf, FileVersion>>>);
 
-/// The source of the content of a path.
+/// Where a path's contents come from once the overlay has been applied.
 enum FileSource<'a> {
     Disk(&'a Path),
     Memory(&'a [u8]),
@@ -38,12 +44,12 @@ enum FileSource<'a> {
 }
 
 impl Overlay {
-    /// Creates an overlay with these versions. The paths must be absolute and normalized.
+    /// Creates an overlay from `files`, whose paths must be absolute and normalized.
     pub fn new(files: BTreeMap<PathBuf, FileVersion>) -> Self {
         Self((!files.is_empty()).then(|| files.into()))
     }
 
-    /// Returns a copy with versions of further files.
+    /// Returns a copy that also contains `files`. If a path is in both, the existing version wins.
     pub fn with_versions(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Self {
         let own = self.0.iter().flat_map(|files| files.iter());
         files.extend(own.map(|(path, version)| (path.clone(), version.clone())));
@@ -54,29 +60,30 @@ impl Overlay {
         self.0.is_none()
     }
 
-    /// The paths whose version differs from that on disk.
+    /// Returns the paths that the overlay overrides.
     pub fn paths(&self) -> impl Iterator<Item = &Path> {
         let paths = self.0.iter().flat_map(|files| files.keys());
         paths.map(PathBuf::as_path)
     }
 
-    /// Whether it has another version of the file at a normalized path.
+    /// Whether the overlay overrides `path`, which must be normalized.
     pub fn has_version(&self, path: &Path) -> bool {
         (self.0.as_ref()).is_some_and(|files| files.contains_key(path))
     }
 
-    /// Whether it has another version of a file, or of a file below a directory.
+    /// Whether the overlay overrides `path` or anything below it.
     pub fn affects(&self, path: &Path) -> bool {
         !self.is_empty() && self.versions_below(&normalize(path)).next().is_some()
     }
 
-    /// Whether both have the same version of a file, or of each file below a directory.
+    /// Whether both overlays hold the same versions of `path` and of everything below it.
     pub fn agrees_with(&self, other: &Self, path: &Path) -> bool {
         let path = normalize(path);
         self.versions_below(&path).eq(other.versions_below(&path))
     }
 
-    /// The stamp of a regular file. A cache never trusts that of another version.
+    /// Returns the stamp (the metadata used to detect changes) of a regular file. An in-memory
+    /// version has no timestamps, so a cache never trusts its stamp.
     pub fn stamp(&self, path: &Path) -> Option<FileStamp> {
         match self.locate(path) {
             FileSource::Disk(path) => FileStamp::from_path(path),
@@ -108,7 +115,8 @@ impl Overlay {
         }
     }
 
-    /// The path that [`Self::read`] opens. `None` if the overlay has the answer itself.
+    /// Returns the path that [`Self::read`] would open, or `None` if the overlay supplies the
+    /// contents or marks the file as missing.
     pub(super) fn path_on_disk<'a>(&'a self, path: &'a Path) -> Option<&'a Path> {
         match self.locate(path) {
             FileSource::Disk(path) => Some(path),
@@ -116,7 +124,8 @@ impl Overlay {
         }
     }
 
-    /// The entries of a directory. They can include files that this overlay removes.
+    /// Lists a directory, combining its entries on disk with those in the overlay. The result may
+    /// include files that the overlay marks as missing.
     pub fn list(&self, directory: &Path) -> BTreeSet<PathBuf> {
         let on_disk = fs::read_dir(directory).into_iter().flatten().flatten();
         let directory = normalize(directory);
@@ -127,8 +136,9 @@ impl Overlay {
         on_disk.chain(own).collect()
     }
 
-    /// The relative names of the files down to a depth below a directory, and the number of the visited
-    /// entries. `None` unless the overlay has all directories on the way.
+    /// Lists the files up to `depth` levels below `directory`, using only the listings stored in
+    /// the overlay. Returns their relative paths and the number of entries visited, or `None` if a
+    /// listing is missing or a name isn't UTF-8.
     pub fn list_files_below(&self, directory: &Path, depth: usize) -> Option<(Vec<String>, usize)> {
         let FileVersion::Directory(entries) = self.0.as_ref()?.get(&normalize(directory))? else {
             return None;
@@ -149,7 +159,8 @@ impl Overlay {
         Some((files, count))
     }
 
-    /// Corrects the relative names of the files on disk, down to a depth below a directory.
+    /// Applies the overlay to a file listing that was read from disk, adding and removing files as
+    /// needed. `names` are relative to `directory` and at most `depth` levels deep.
     pub fn correct_names(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
         let directory = normalize(directory);
         for (path, version) in self.versions_below(&directory) {
@@ -163,7 +174,7 @@ impl Overlay {
         }
     }
 
-    /// The versions of a normalized path and of all paths below it.
+    /// Iterates over the overlay's entries for a normalized `path` and everything below it.
     fn versions_below<'a>(
         &'a self,
         path: &'a Path,
@@ -190,14 +201,15 @@ impl Overlay {
     }
 }
 
-/// Does not compare contents: an overlay that is built again is another one.
+/// Compares by pointer, so two nonempty overlays that were built separately are unequal even if
+/// their contents match.
 impl PartialEq for Overlay {
     fn eq(&self, other: &Self) -> bool {
         self.0.as_ref().map(Arc::as_ptr) == other.0.as_ref().map(Arc::as_ptr)
     }
 }
 
-/// Files can contain secrets, so only their paths are printed.
+/// Prints only the paths, because file contents may include secrets.
 impl fmt::Debug for Overlay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.paths()).finish()

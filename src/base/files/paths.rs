@@ -1,10 +1,13 @@
-//! Path rules that do not access the disk.
+//! Normalizes and formats paths without accessing the file system.
+//!
+//! Paths used for I/O have the platform's separators, whereas Terraform expressions, globs and our
+//! reports use `/` everywhere. These helpers convert between the two forms.
 
 use std::borrow::Cow;
 use std::path::{Component, Path, PathBuf};
 
-/// Removes `.` and `..` from a path, and gives it the separators of the system. Only such paths may be
-/// compared as bytes.
+/// Resolves `.` and `..` lexically, and converts separators to the platform's own. Paths must be
+/// normalized before they are compared byte by byte.
 pub fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::with_capacity(path.as_os_str().len());
     for component in path.components() {
@@ -15,7 +18,7 @@ pub fn normalize(path: &Path) -> PathBuf {
                     out.push(component);
                 }
             }
-            // An expression writes a network share as `//host/share`.
+            // Terraform expressions spell a Windows network share as `//host/share`.
             Component::Prefix(prefix) => {
                 out.push(prefix.as_os_str().to_string_lossy().replace('/', "\\"))
             }
@@ -25,7 +28,7 @@ pub fn normalize(path: &Path) -> PathBuf {
     out
 }
 
-/// A path with `/` on every system, as expressions, globs and reports have it.
+/// Formats a path with `/` separators on every platform, as used in expressions, globs and reports.
 pub fn path_text(path: &Path) -> Cow<'_, str> {
     let text = path.to_string_lossy();
     if cfg!(windows) {
@@ -35,8 +38,8 @@ pub fn path_text(path: &Path) -> Cow<'_, str> {
     }
 }
 
-/// Removes empty parts, `.` and `..` from a path with `/`, as Terraform and its backends do. See
-/// <https://pkg.go.dev/path/filepath#Clean>.
+/// Simplifies a `/`-separated path by removing empty components and resolving `.` and `..`, as
+/// Terraform and its backends do. See <https://pkg.go.dev/path/filepath#Clean>.
 pub fn clean_path(path: &str) -> String {
     let root = if path.starts_with('/') { "/" } else { "" };
     let mut parts: Vec<&str> = Vec::new();
@@ -54,13 +57,14 @@ pub fn clean_path(path: &str) -> String {
     format!("{root}{}", parts.join("/"))
 }
 
-/// The last name of a path. It is empty if there is none, or if it is not UTF-8.
+/// Returns the final component of a path, or an empty string if there is none or it isn't UTF-8.
 pub fn file_name(path: &Path) -> &str {
     let name = path.file_name().and_then(|name| name.to_str());
     name.unwrap_or_default()
 }
 
-/// A path relative to `root`, with `/`. `.` for the root itself; unchanged for paths elsewhere.
+/// Formats `path` relative to `root`, with `/` separators. The root itself becomes `.`, and a path
+/// outside the root is returned in full.
 pub fn relative(root: &Path, path: &Path) -> Box<str> {
     if let Some(plain) = strip_plain_root(root, path) {
         return plain.into();
@@ -77,7 +81,8 @@ pub fn relative(root: &Path, path: &Path) -> Box<str> {
     }
 }
 
-/// Compares texts, which is much faster than comparing components. `None` for an unusual path.
+/// The fast path of [`relative`], which strips the root as a string instead of comparing
+/// components. Returns `None` if the general case is needed.
 fn strip_plain_root<'a>(root: &Path, path: &'a Path) -> Option<&'a str> {
     let below = path.to_str()?.strip_prefix(root.to_str()?)?;
     if !cfg!(unix) {

@@ -1,19 +1,24 @@
-//! Stands for the files that a glob may match, without a look at the disk.
+//! Approximates the set of files that a function call may read, without accessing the disk.
+//!
+//! In `file("policies/${var.name}.json")`, the exact path may be unknown, but any `.json` file
+//! below `policies` could be the one. That is enough to tell whether a changed file may affect the
+//! stack.
 
 use std::path::{Path, PathBuf};
 
 use super::normalize;
 
-/// The files that one call of a function may read.
+/// The files that a single function call may read.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum ReadFiles {
     One(PathBuf),
-    /// A part of the path is unknown: all files below this directory whose paths have this suffix.
+    /// Any file below the directory whose path ends with the suffix. This is used when the path is
+    /// a glob or is partly unknown.
     Below(PathBuf, String),
 }
 
 impl ReadFiles {
-    /// Reads a path relative to a directory. `*` is an unknown part.
+    /// Parses a path or glob relative to `directory`. Unknown parts of the path are written as `*`.
     pub fn new(directory: &Path, pattern: &str) -> Self {
         let Some((start, rest)) = pattern.split_once(['*', '?', '{', '[']) else {
             return Self::One(normalize(&directory.join(pattern)));
@@ -26,7 +31,7 @@ impl ReadFiles {
         Self::Below(normalize(&directory.join(parent)), ending.to_owned())
     }
 
-    /// Whether a path is one of the files, or a directory above all of them.
+    /// Whether `path` is one of these files, or a directory that contains all of them.
     pub fn contains(&self, path: &Path) -> bool {
         match self {
             Self::One(file) => file.starts_with(path),

@@ -1,4 +1,8 @@
-//! Records the files on which some results depend.
+//! Records which files were read while computing a result, so that we can tell later whether a
+//! cached copy is still valid.
+//!
+//! Each path is stored with its stamp: metadata such as the size and modification time. Missing
+//! files are recorded too, since creating one may change the result.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,16 +12,17 @@ use parking_lot::Mutex;
 
 use super::FileStamp;
 
-/// The stamp of each file or directory before its first read. `None` if it was missing.
+/// The stamp that each file or directory had just before it was first read, or `None` if it didn't
+/// exist.
 type FileStamps = BTreeMap<Arc<Path>, Option<FileStamp>>;
 
-/// The paths that were read so far. All clones write to one log.
+/// The paths that have been read so far. Clones share the same log.
 #[derive(Clone, Default, Debug)]
 pub struct ReadLog(Arc<Mutex<FileStamps>>);
 
 impl ReadLog {
-    /// Records the stamp of a path, unless the log has one. Call it before the read, so that a
-    /// change during the read is noticed.
+    /// Records the current stamp of `path`, unless it is already in the log. Call this before
+    /// reading, so that a change during the read is detected.
     pub fn record(&self, path: &Path) {
         let mut stamps = self.0.lock();
         if !stamps.contains_key(path) {
@@ -25,7 +30,8 @@ impl ReadLog {
         }
     }
 
-    /// Adds the paths of another log, with the stamps that they have there.
+    /// Copies the entries of `other` into this log. Paths that are already present keep their
+    /// stamps.
     pub fn extend(&self, other: &Self) {
         let new = other.stamps();
         let mut stamps = self.0.lock();
@@ -49,7 +55,8 @@ impl ReadLog {
     }
 }
 
-/// A log follows from the inputs that it belongs to, so it never makes them differ.
+/// All logs compare equal. A log is derived from the inputs it is stored with, so it shouldn't make
+/// them differ.
 impl PartialEq for ReadLog {
     fn eq(&self, _: &Self) -> bool {
         true

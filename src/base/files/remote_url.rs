@@ -1,17 +1,18 @@
-//! Splits the URL of a git remote.
+//! Parses Git remote URLs, in both the `https://host/owner/name.git` form and the SCP-like
+//! `git@host:owner/name.git` form, so that different spellings of one repository can be compared.
 
-/// The URL of a remote, without its login.
+/// The parts of a Git remote URL, excluding any user name or password.
 pub struct RemoteUrl<'a> {
-    /// `ssh` for the form `user@host:path`.
+    /// The URL scheme, or `ssh` for the SCP-like form `user@host:path`.
     pub scheme: &'a str,
     pub host_and_port: &'a str,
-    /// Without `.git`, and without slashes at its ends.
+    /// The repository path, without surrounding slashes or a `.git` suffix.
     pub path: &'a str,
 }
 
 impl<'a> RemoteUrl<'a> {
-    /// Splits a URL into its scheme, host and path. The caller decides which hosts and paths are
-    /// valid.
+    /// Splits a URL into its scheme, host and path. Validating the host and path is up to the
+    /// caller.
     pub fn parse(url: &'a str) -> Option<Self> {
         let (scheme, (authority, path)) = match url.split_once("://") {
             Some((scheme, rest)) => (scheme, rest.split_once('/')?),

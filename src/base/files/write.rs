@@ -1,8 +1,9 @@
-//! Writes a file completely or not at all, even if the process is killed or the disk is full.
+//! Writes files atomically, so that a killed process or a full disk can't leave a partial file
+//! behind.
 //!
-//! The content is written to a hidden file beside the target, and flushed to the disk. Only then is
-//! that file renamed to the target. Readers skip hidden files. After an error, the hidden file is
-//! removed.
+//! The contents go to a hidden temporary file next to the target, which is synced to disk and then
+//! renamed into place. Our readers skip hidden files, and the temporary file is removed if an error
+//! occurs.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -14,8 +15,9 @@ use super::canonical_path;
 
 const UNFINISHED_PREFIX: &str = ".gantrycd-ls-";
 
-/// Creates or replaces a file that the user named. A link stays a link. A pipe or a device, such as
-/// `/dev/stdout`, is written directly.
+/// Creates or replaces a file at a path chosen by the user. Symbolic links are followed instead of
+/// replaced. Pipes, devices such as `/dev/stdout` and the targets of broken links are written
+/// directly, without the atomic rename.
 pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {
@@ -27,10 +29,10 @@ pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     }
 }
 
-/// Creates a file with the usual permissions.
+/// Creates a new file with default permissions.
 ///
 /// # Errors
-/// Also if it exists.
+/// Fails if the file already exists or can't be written.
 pub fn create(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut new = Builder::new()
         .prefix(UNFINISHED_PREFIX)
@@ -40,7 +42,8 @@ pub fn create(path: &Path, content: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
-/// Creates or replaces a file that only the user can read. It does not follow a link at `path`.
+/// Creates or replaces a file that only the current user can read. A symbolic link at `path` is
+/// replaced instead of followed.
 pub fn write_privately(
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
@@ -50,20 +53,21 @@ pub fn write_privately(
     move_into_place(new, path)
 }
 
-/// Renames a finished file. Unlike `persist`, `fs::rename` can replace an open file on Windows.
+/// Renames a completed temporary file to `path`. This uses `fs::rename` because, unlike `persist`,
+/// it can replace an open file on Windows.
 pub fn move_into_place(new: NamedTempFile, path: &Path) -> io::Result<()> {
     let finished = new.into_temp_path().keep()?;
     fs::rename(&finished, path).inspect_err(|_| _ = fs::remove_file(&finished))
 }
 
-/// Creates a replacement beside `file`, with the same permissions and, if possible, the same owner.
-/// The caller passes it to [`move_into_place`].
+/// Writes `content` to a temporary file next to `file`, with the same permissions and, if possible,
+/// the same owner. Pass the result to [`move_into_place`] to replace the original.
 pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
     let metadata = fs::metadata(file)?;
     if metadata.permissions().readonly() {
         return Err(io::Error::other("the file is read-only"));
     }
-    // replacing a file needs no permission to write it, so ask for that first
+    // Renaming over a file doesn't require write access to it, so check for that explicitly.
     fs::OpenOptions::new().write(true).open(file)?;
     let mut new =
         NamedTempFile::with_prefix_in(UNFINISHED_PREFIX, directory_of(file)).map_err(|error| {
@@ -83,7 +87,7 @@ pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFi
     Ok(new)
 }
 
-/// Writes the content, and waits until the disk has it.
+/// Writes the contents of a temporary file and syncs them to disk.
 fn fill(
     new: &mut NamedTempFile,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,

@@ -1,8 +1,13 @@
-//! The difference between two versions of a text.
+//! Locates an edit by comparing the old and new versions of a file, so that spans in the old text
+//! can be mapped to the new one.
+//!
+//! This isn't a full diff: everything between the common prefix and the common suffix is treated as
+//! a single replacement.
 
 use super::Span;
 
-/// The text between the common start and the common end of two versions.
+/// The region that differs between two versions of a string, as a span in each. It is what remains
+/// after removing their common prefix and suffix.
 #[derive(Clone, Copy)]
 pub struct TextChange {
     pub old: Span,
@@ -11,7 +16,7 @@ pub struct TextChange {
 
 impl TextChange {
     pub fn new(old: &str, new: &str) -> Self {
-        // Whole chunks are much faster to compare than single bytes.
+        // Compare large chunks first, which is much faster, and then finish byte by byte.
         const CHUNK_SIZES: [usize; 2] = [256, 1];
         let mut old = old.as_bytes();
         let mut new = new.as_bytes();
@@ -30,7 +35,8 @@ impl TextChange {
         }
     }
 
-    /// Where a span of the old text is now. `None` if the change is inside of it, or removes it.
+    /// Maps a span in the old text to its position in the new text. Returns `None` if the change
+    /// overlaps the span or falls inside it.
     pub fn move_span(self, span: Span) -> Option<Span> {
         let moved = |offset: u32| offset - self.old.end + self.new.end;
         if span.start >= self.old.end {
@@ -40,7 +46,7 @@ impl TextChange {
         }
     }
 
-    /// Whether a span of the new text has changed, or is next to the change.
+    /// Whether a span in the new text overlaps or is adjacent to the change.
     pub fn touches(self, span: Span) -> bool {
         span.start <= self.new.end && self.new.start <= span.end
     }

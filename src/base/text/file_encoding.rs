@@ -1,22 +1,27 @@
-//! The encodings in which programs save text.
+//! Detects and converts between UTF-8 and UTF-16 files.
+//!
+//! Files created on Windows often aren't plain UTF-8. For example, redirecting
+//! `terraform show -json` in Windows PowerShell produces UTF-16. We decode such files to UTF-8, and
+//! remember the encoding so that an edited file can be written back in the same one.
 
 use std::borrow::Cow;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// The encoding of a file.
+/// The character encoding of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum FileEncoding {
     Utf8,
-    /// UTF-8 after a byte order mark.
+    /// UTF-8 with a byte order mark.
     MarkedUtf8,
-    /// Windows PowerShell redirects output like this.
+    /// Little-endian UTF-16, which Windows PowerShell uses for redirected output.
     Utf16Le,
     Utf16Be,
 }
 
 impl FileEncoding {
-    /// Recognises a byte order mark. Without one, a text is UTF-16 if every second byte is zero.
+    /// Detects the encoding from the start of a file. Without a byte order mark, the file is taken
+    /// to be UTF-16 if its first four bytes alternate between zero and nonzero.
     pub fn detect(head: &[u8]) -> Self {
         match head {
             [0xef, 0xbb, 0xbf, ..] => Self::MarkedUtf8,
@@ -30,8 +35,9 @@ impl FileEncoding {
         matches!(self, Self::Utf16Le | Self::Utf16Be)
     }
 
-    /// The same text in UTF-8, without a byte order mark. Invalid UTF-8 stays as it is, and invalid
-    /// UTF-16 becomes invalid UTF-8. So the caller sees damage in the same way for both.
+    /// Converts `bytes` to UTF-8 and strips the byte order mark. Invalid UTF-8 is passed through,
+    /// and invalid UTF-16 becomes invalid UTF-8, so callers can detect corruption the same way for
+    /// both.
     pub fn decode(self, bytes: &[u8]) -> Cow<'_, [u8]> {
         const INVALID_BYTE: u8 = 0xff;
         let to_unit = match self {
@@ -58,8 +64,8 @@ impl FileEncoding {
         decoded.into()
     }
 
-    /// The reverse of [`Self::decode`]. UTF-16 always gets a byte order mark. `None` if it would lose
-    /// invalid bytes.
+    /// The inverse of [`Self::decode`]. UTF-16 output always starts with a byte order mark. Returns
+    /// `None` if the target is UTF-16 and the input has invalid bytes, which would be lost.
     pub fn encode(self, utf8: &[u8]) -> Option<Vec<u8>> {
         let to_pair = match self {
             Self::Utf8 => return Some(utf8.to_vec()),
@@ -72,12 +78,12 @@ impl FileEncoding {
     }
 }
 
-/// The content of a file in any encoding, as UTF-8 without a byte order mark.
+/// Detects a file's encoding and returns its contents as UTF-8, without a byte order mark.
 pub fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     FileEncoding::detect(bytes).decode(bytes)
 }
 
-/// Converts a text to Unix line ends. On Windows, Git checks files out with other line ends.
+/// Converts CRLF line endings to LF. Git often checks files out with CRLF on Windows.
 pub fn with_unix_line_ends(text: &str) -> Cow<'_, str> {
     if text.contains("\r\n") {
         text.replace("\r\n", "\n").into()

@@ -1,11 +1,12 @@
-//! Lists of names and plurals in texts for users.
+//! Formats lists, plurals and articles for user-facing messages. Long lists are abbreviated, as in
+//! `a, b and 7 more`, so that a finding stays readable even if it involves hundreds of stacks.
 
 use std::fmt::Display;
 
-/// The maximum number of names in a list. Further names are only counted.
+/// The maximum number of names to show in a list. The rest are summarized as a count.
 pub const MAX_NAMES: usize = 10;
 
-/// `1 stack`, `2 stacks`, `2 directories`.
+/// Formats a count with its noun, pluralized as needed: `1 stack`, `2 stacks`, `2 directories`.
 pub fn count_noun(count: usize, noun: &str) -> String {
     match noun.strip_suffix('y') {
         _ if count == 1 => format!("1 {noun}"),
@@ -15,7 +16,7 @@ pub fn count_noun(count: usize, noun: &str) -> String {
     }
 }
 
-/// `a bucket`, `an alias`, `a user`.
+/// Prefixes a noun with its indefinite article: `a bucket`, `an alias`, `a user`.
 pub fn with_article(noun: &str) -> String {
     let article = if noun.starts_with(['a', 'e', 'i', 'o', 'A', 'E', 'I', 'O']) {
         "an"
@@ -25,7 +26,8 @@ pub fn with_article(noun: &str) -> String {
     format!("{article} {noun}")
 }
 
-/// A list that stands on its own: the first [`MAX_NAMES`] names, then `and 7 more`.
+/// Formats a standalone list: the first [`MAX_NAMES`] names, followed by something like
+/// `and 7 more` if there are others.
 pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
     let omitted = names.len().saturating_sub(MAX_NAMES);
     let mut listed: Vec<_> = names.take(MAX_NAMES).map(|it| it.to_string()).collect();
@@ -33,7 +35,7 @@ pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str)
     listed.join(separator)
 }
 
-/// A list within a sentence: `a, b and c`, or `a, b or c`.
+/// Joins names for use in a sentence, as in `a, b and c` or `a, b or c`.
 pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
     match &names
         .into_iter()
@@ -47,20 +49,22 @@ pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> 
     }
 }
 
-/// The first `shown` of `count` names within a sentence: `a, b and 7 more`. Takes only these names
-/// from the iterator.
+/// Joins the first `shown` of `count` names for use in a sentence, as in `a, b and 7 more`. Only
+/// the names that are shown are taken from the iterator.
 pub fn join_first(shown: usize, count: usize, names: impl IntoIterator<Item: Display>) -> String {
     let names = names.into_iter().take(shown.min(count));
     let omitted = (count > shown).then(|| format!("{} more", count - shown));
     join_with("and", names.map(|it| it.to_string()).chain(omitted))
 }
 
-/// At most three parts, for the title of a finding: `a, b and c`, or `a, b and 7 more`.
+/// Joins names into at most three parts, short enough for a finding's title: `a, b and c`, or
+/// `a, b and 7 more`.
 pub fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
     join_first(brief_length(count), count, names)
 }
 
-/// How many of `count` names a brief list shows, so that it never ends in "and 1 more".
+/// Returns the maximum number of names to show in a brief list of `count`, chosen so that the list
+/// never ends in "and 1 more".
 pub(super) fn brief_length(count: usize) -> usize {
     if count > 3 { 2 } else { 3 }
 }

@@ -1,10 +1,14 @@
-//! Writes the names of stacks and resources, so that every message quotes them the same way.
+//! Formats the names of stacks and resources, so that every message refers to them in the same way.
+//!
+//! Most stacks are named after their directory and appear as ``stack `live/web` ``. The exceptions
+//! are described in words: the root stack, whose name is just `.`, and stacks in other repositories
+//! that the user isn't allowed to see.
 
 use std::fmt::Display;
 
 use super::lists::{brief_length, join_briefly, join_first};
 
-/// Takes the place of the name of a stack that the organization index hides from this user.
+/// The placeholder name for a stack that the organization index hides from the current user.
 pub const HIDDEN_STACK: &str = "a stack that you may not see";
 
 /// Puts a name in backticks, which keeps a stack called `account` from reading as an ordinary word.
@@ -51,7 +55,8 @@ fn describe_first_stacks(
 ) -> String {
     let names: Vec<_> = names.into_iter().take(shown.min(count)).collect();
     let names = || names.iter().map(|name| name.as_ref());
-    // A stack that is described in words brings its own noun.
+    // A description such as "the root stack" already includes the noun, so it can't follow
+    // "stacks".
     let is_in_words = |name| name == HIDDEN_STACK || describe_root_stack(name).is_some();
     if count == 1 || names().any(is_in_words) {
         return join_first(shown, count, names().map(describe_stack));
@@ -64,7 +69,8 @@ pub fn describe_resource(address: impl Display, stack: &str) -> String {
     format!("{} in {}", quote(address), describe_stack(stack))
 }
 
-/// The unquoted name of a stack, for places where it stands alone, such as a tree or a table.
+/// Formats a stack's name without quotes, for places where it stands alone, such as a tree or a
+/// table.
 pub fn stack_label(name: &str) -> String {
     describe_root_stack(name).unwrap_or_else(|| name.to_owned())
 }

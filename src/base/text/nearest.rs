@@ -1,18 +1,21 @@
-//! Finds the known word that a misspelt one stands for.
+//! Finds "did you mean" suggestions for misspelled names, such as `lonely-realm` for
+//! `lonley-realm`. If two candidates are equally close, neither is suggested.
 
-/// A known word that is similar to a misspelt one.
+/// The closest match for a misspelled word.
 pub struct NearestWord<'a> {
-    /// The known word.
+    /// The suggested spelling.
     pub word: &'a str,
-    /// Whether no other known word is similar.
+    /// Whether this was the only similar candidate.
     pub is_only: bool,
 }
 
-/// The known word that is most similar to a misspelt one. `None` if none is similar, or two are
-/// equally similar.
+/// Finds the word in `known` that is closest to `written`. Returns `None` if nothing is similar or
+/// there is a tie.
 ///
-/// Words with one or two typing errors are similar, regardless of case. If there are none, a word
-/// that starts or ends with the misspelt one counts as similar.
+/// Words are similar if they are within two edits of each other, or one edit if `written` is
+/// shorter than six characters. Case and the difference between `_` and `-` are ignored. Failing
+/// that, words that start or end with `written` are accepted, provided that it is at least three
+/// bytes long.
 pub fn nearest<'a>(
     written: &str,
     known: impl IntoIterator<Item = &'a str>,

@@ -1,4 +1,8 @@
-//! Recognises secrets by their names, and in texts.
+//! Heuristics for recognizing secrets, so that we avoid storing or displaying them.
+//!
+//! Terraform only hides values that are marked as sensitive, and many secrets aren't. We therefore
+//! also judge a value by its name, such as `db_password`, and by its contents, such as a private
+//! key or a URL with a password.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -7,11 +11,11 @@ use regex::Regex;
 
 use super::split_words;
 
-/// Parts of names whose values are secrets.
+/// A regex alternation of the words that, as part of a name, indicate a secret value.
 pub const SECRET_WORDS: &str = "secret|token|passw|passphrase|pwd|credential|\
                      (?:api|access|private|account|encryption)[_-]?key|conn_str";
 
-/// Whether the value of a name is a secret.
+/// Whether `name` contains one of the [`SECRET_WORDS`], or ends in `auth` or `sas`, ignoring case.
 pub fn is_secret_name(name: &str) -> bool {
     static NAMES: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(&format!(r"(?i){SECRET_WORDS}|auth$|sas$")).expect("the pattern is valid")
@@ -19,7 +23,8 @@ pub fn is_secret_name(name: &str) -> bool {
     NAMES.is_match(name)
 }
 
-/// The keys of objects that pair a name with a value, as in the environment of a container.
+/// The attribute pairs used by objects that hold a name and a value, such as
+/// `{ name = "TOKEN", value = "…" }` in a container's environment.
 pub const NAMED_VALUES: [(&str, &str); 5] = [
     ("name", "value"),
     ("key", "value"),
@@ -28,13 +33,14 @@ pub const NAMED_VALUES: [(&str, &str); 5] = [
     ("ParameterKey", "ParameterValue"),
 ];
 
-/// Whether a value below a name must be hidden.
+/// Whether a value stored under `name` should be hidden as a likely secret.
 pub fn holds_secret(name: &str) -> bool {
     has_secret_word(name) || may_be_credential(name)
 }
 
-/// Whether the last part of a name is a short form such as `DBPASS`, or has a key such as `JWT_KEY`.
-/// Secret keys have countless names, so the list has the other kinds.
+/// Whether the last segment of a dotted name suggests a credential, either as an abbreviation such
+/// as `DBPASS` or as a key such as `JWT_KEY`. Secret keys go by too many names to list, so we list
+/// the harmless kinds instead.
 fn may_be_credential(name: &str) -> bool {
     const PUBLIC_KEYS: &str = "az bucket by cache condition crypto env file group hash index kms \
         label lookup managed map object parameter partition project pub public range region \
@@ -54,12 +60,13 @@ fn may_be_credential(name: &str) -> bool {
     }
 }
 
-/// Whether a text is an option of a command, such as `--password`, after which a secret follows.
+/// Whether `text` is a command-line option, such as `--password`, whose next argument is a secret.
 pub fn is_secret_option(text: &str) -> bool {
     text.starts_with('-') && !text.contains(['=', ' ']) && holds_secret(text)
 }
 
-/// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
+/// Like [`is_secret_name`], but excludes names that merely describe a secret, such as `secret_arn`,
+/// and includes those whose last word is `pass` or `pw`.
 pub fn has_secret_word(name: &str) -> bool {
     let last_word = split_words(name).pop().unwrap_or_default();
     let descriptions = [
@@ -82,7 +89,8 @@ pub fn has_secret_word(name: &str) -> bool {
                 .any(|it| descriptions.contains(it))
 }
 
-/// Whether a value only turns something on or off, so that it is no secret under any name.
+/// Whether `value` is a flag such as `true`, `off` or `null`, which isn't a secret no matter what
+/// it is called.
 pub fn is_switch(value: &str) -> bool {
     const SWITCHES: [&str; 9] = [
         "true", "false", "null", "yes", "no", "on", "off", "enabled", "disabled",
@@ -90,19 +98,21 @@ pub fn is_switch(value: &str) -> bool {
     SWITCHES.iter().any(|it| it.eq_ignore_ascii_case(value))
 }
 
-/// Whether a text has a private key, a URL with a password, or a setting with a secret's name.
+/// Whether `text` contains a private key, a bearer token, a URL with a password, or a setting whose
+/// name suggests a secret.
 pub fn contains_secret(text: &str) -> bool {
-    /// If a pattern has a group, that name decides.
+    /// Patterns without a capture group match a secret outright. The others capture a setting's
+    /// name, which is then checked.
     static PATTERNS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
         [
             r"PRIVATE KEY(?: BLOCK)?-----|://[^/:@ \n]*:[^/@ \n]+@|Bearer [!-~]",
-            // The address of a MySQL server in Go.
+            // A Go MySQL connection string, such as `user:password@tcp(host)/db`.
             r":[^@ \n]+@(?:tcp\(|unix\(|/)",
-            // The option of a command.
+            // A command-line option.
             r"--([A-Za-z0-9_-]+) ",
-            // `a=b`, `a: b` and `"a":"b"`, but not the `a:b` of an ARN.
+            // `a=b`, `a: b` and `"a":"b"`, but not `a:b`, which also occurs in ARNs.
             r#"([A-Za-z0-9_.-]+)(?:["']? *=|["'] *:|:[ \t\r\n])"#,
-            // The environment of a container, in JSON or YAML.
+            // A container environment variable, in JSON or YAML.
             r#"name["': ]+([A-Za-z0-9_.-]+)["', \t\r\n]+value["' ]*:"#,
         ]
         .map(|pattern| Regex::new(pattern).expect("the pattern is valid"))
@@ -116,8 +126,9 @@ pub fn contains_secret(text: &str) -> bool {
     })
 }
 
-/// Whether the whole value of a setting is a switch. `setting` has its name and the separator. In doubt
-/// it is not, because a password can start like one: `no,1`.
+/// Whether a setting's entire value is a flag such as `true` or `off`. `setting` is the range of
+/// its name and separator. Ambiguous cases return `false`, because a password such as `no,1` can
+/// start like a flag.
 fn is_set_to_switch(text: &str, setting: Range<usize>) -> bool {
     static VALUE: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"\A[ \t]*(?:"([A-Za-z]+)"|'([A-Za-z]+)'|([A-Za-z]+))"#)
@@ -136,7 +147,7 @@ fn is_set_to_switch(text: &str, setting: Range<usize>) -> bool {
     if (is_json || value.ends_with(['"', '\''])) && line_end.trim_start().starts_with([',', '}']) {
         return true;
     }
-    // YAML continues a text in the lines that are indented more than its key.
+    // A YAML scalar continues on following lines that are indented further than its key.
     let line = text[..setting.end].rsplit('\n').next().unwrap_or_default();
     let indent = |line: &str| line.len() - line.trim_start_matches([' ', '-']).len();
     let mut next_lines = below.lines().filter(|line| !line.trim().is_empty());

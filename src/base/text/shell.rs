@@ -1,4 +1,5 @@
-//! Quotes names for the commands that messages suggest.
+//! Quotes arguments in the shell commands that our messages suggest, so that they can be pasted
+//! safely even if a path contains spaces or special characters.
 
 use std::borrow::Cow;
 

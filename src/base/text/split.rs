@@ -1,8 +1,9 @@
-//! Splits names into words.
+//! Splits identifiers into words, so that heuristics can treat names such as `db_password`,
+//! `db-password` and `dbPassword` alike.
 
 use compact_str::CompactString;
 
-/// Splits `snake_case`, `kebab-case` and `CamelCase` into words in lower case.
+/// Splits a `snake_case`, `kebab-case` or `CamelCase` name into lowercase words.
 pub fn split_words(key: &str) -> Vec<CompactString> {
     let mut words = Vec::<CompactString>::new();
     let mut previous = '_';

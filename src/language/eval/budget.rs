@@ -1,4 +1,10 @@
-//! Counts the work and the memory of evaluations, and stops them at the [limits](gantrycd_base::limits).
+//! Tracks the work and memory spent on evaluating expressions, and enforces the
+//! [limits](gantrycd_base::limits) on them.
+//!
+//! A few nested `for` expressions can take practically forever, so the evaluator charges *steps* as
+//! it goes: roughly one per syntax node, collection element or chunk of text. Steps are limited
+//! both per expression and per Terraform stack. Once a limit is exceeded, the affected values
+//! become unknown.
 
 use std::cell::Cell;
 
@@ -10,38 +16,40 @@ use super::functions::RegexCache;
 use super::shared_calls::SharedCalls;
 use super::value::Value;
 
-/// The bytes of text that one step reads.
+/// The number of bytes of a string that can be read for one step.
 pub const BYTES_PER_STEP: usize = 128;
 
-/// The bytes of YAML that one step parses.
+/// The number of bytes of YAML that can be parsed for one step.
 pub const YAML_BYTES_PER_STEP: usize = 8;
 
-/// The bytes of call stack that must be free at each level. A level needs up to 8 KiB in a debug
-/// build, but it can also parse a block or walk a value.
+/// The free call stack space, in bytes, required before each level of recursion. A level itself
+/// needs up to 8 KiB in a debug build, but it may also parse a block or traverse a value.
 const STACK_RESERVE: usize = 512 << 10;
 const STACK_SEGMENT: usize = 8 << 20;
 
-/// The steps and the memory that the evaluations of one stack have used.
+/// The steps and memory used so far by the evaluations in one Terraform stack.
 ///
-/// A method returns false if a limit is exceeded. The caller must then return an unknown value.
+/// Methods return `false` or `None` when a limit is exceeded, in which case the caller must produce
+/// an unknown value.
 #[derive(Default)]
 pub struct Budget {
     depth: Cell<usize>,
-    /// The steps of all expressions whose evaluation has not ended.
+    /// The steps spent on the expressions that are currently being evaluated.
     expression_steps: Cell<usize>,
     stack_steps: Cell<usize>,
-    /// The part of them that a kept result has spared.
+    /// The portion of `stack_steps` that was charged for cached results, without the work being
+    /// redone.
     spared_steps: Cell<usize>,
     produced_bytes: Cell<usize>,
     kept_values: Cell<usize>,
-    /// The limit that caused the last refusal, until it is reported.
+    /// The first limit exceeded since [`Self::take_exceeded`] was last called.
     exceeded: Cell<Option<Limit>>,
-    /// The compiled patterns. The steps for compiling them are already counted.
+    /// The compiled regexes, whose compilation has already been charged to this budget.
     pub(super) regexes: RegexCache,
     pub(super) shared_calls: SharedCalls,
 }
 
-/// The part of a budget that some work has used.
+/// The cost of a piece of work, recorded so that it can be charged again when the result is reused.
 #[derive(Clone, Copy)]
 pub(super) struct BudgetUse {
     steps: usize,
@@ -50,14 +58,14 @@ pub(super) struct BudgetUse {
 
 impl Drop for Budget {
     fn drop(&mut self) {
-        // A refused request can have added any number.
+        // Clamp the count, since a rejected request may have added an arbitrarily large amount.
         let steps = self.stack_steps.get().min(Limit::StackSteps.maximum());
         Work::EvaluationSteps.add(steps - self.spared_steps.get());
     }
 }
 
 impl Budget {
-    /// Whether a quantity is within a limit.
+    /// Whether `quantity` is within `limit`. If it isn't, the limit is recorded as exceeded.
     pub fn check(&self, limit: Limit, quantity: usize) -> bool {
         let is_allowed = limit.allows(quantity);
         if !is_allowed {
@@ -66,12 +74,13 @@ impl Budget {
         is_allowed
     }
 
-    /// Notes that a limit makes a value unknown. The first limit is the cause of later ones.
+    /// Records that exceeding `limit` made a value unknown. An earlier limit that hasn't been
+    /// reported yet takes precedence, since it is the root cause.
     pub fn refuse(&self, limit: Limit) {
         self.exceeded.set(self.exceeded.get().or(Some(limit)));
     }
 
-    /// The limit that was exceeded since the last call.
+    /// Returns and clears the first limit that was exceeded since the previous call.
     pub fn take_exceeded(&self) -> Option<Limit> {
         self.exceeded.take()
     }
@@ -81,7 +90,8 @@ impl Budget {
         self.check(limit, counter.get())
     }
 
-    /// Runs `step` one level deeper. `None` if that is too deep.
+    /// Runs `step` one recursion level deeper, growing the call stack if necessary. Returns `None`
+    /// if that would exceed the depth limit.
     pub fn descend<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
         let depth = self.depth.get();
         if !self.check(Limit::EvaluationDepth, depth + 1) {
@@ -93,7 +103,8 @@ impl Budget {
         Some(result)
     }
 
-    /// Runs the evaluation of one expression. Afterwards, its steps count only for the stack.
+    /// Runs the evaluation of one expression. Once it finishes, its steps no longer count toward
+    /// the per-expression limit, but still count toward the stack's.
     pub(super) fn run_expression<T>(&self, evaluate: impl FnOnce() -> T) -> T {
         let steps = self.expression_steps.get();
         let result = evaluate();
@@ -101,7 +112,8 @@ impl Budget {
         result
     }
 
-    /// Runs a part of an expression. Its use is `None` if it exceeds a limit.
+    /// Runs `work` within the current expression and returns its result and cost. The cost is
+    /// `None` if a limit has been exceeded.
     pub(super) fn record<T>(&self, work: impl FnOnce() -> T) -> (T, Option<BudgetUse>) {
         let steps = self.expression_steps.get();
         let bytes = self.produced_bytes.get();
@@ -113,7 +125,8 @@ impl Budget {
         (result, self.exceeded.get().is_none().then_some(used))
     }
 
-    /// Takes a [recorded](Self::record) use again. Takes nothing if that would exceed a limit.
+    /// Charges a [recorded](Self::record) cost again, when a cached result is reused. Returns
+    /// `false` and charges nothing if that would exceed a limit.
     pub(super) fn try_spend(&self, used: BudgetUse) -> bool {
         let parts = [
             (&self.expression_steps, Limit::ExpressionSteps, used.steps),
@@ -137,19 +150,21 @@ impl Budget {
         true
     }
 
-    /// Takes steps for the current expression.
+    /// Charges `steps` to both the current expression and the stack. This also fails once the stack
+    /// has produced too much text.
     pub(super) fn spend_steps(&self, steps: usize) -> bool {
         self.check(Limit::ProducedText, self.produced_bytes.get())
             && self.add(&self.expression_steps, Limit::ExpressionSteps, steps)
             && self.spend_stack_steps(steps)
     }
 
-    /// Takes steps for work outside of an expression.
+    /// Charges `steps` to the stack alone, for work outside an expression.
     pub fn spend_stack_steps(&self, steps: usize) -> bool {
         self.add(&self.stack_steps, Limit::StackSteps, steps)
     }
 
-    /// Takes a step for each element of a value. `None` if that exceeds a limit.
+    /// Checks a value's depth and size, and charges one step for each value in it. Returns `None`
+    /// if a limit is exceeded.
     pub(super) fn measure(&self, value: &Value) -> Option<Contents> {
         self.check_size(value)
             .filter(|size| self.spend_steps(size.values))
@@ -161,19 +176,20 @@ impl Budget {
         })
     }
 
-    /// Counts new text.
+    /// Charges for `bytes` of newly produced text.
     pub(super) fn produce_text(&self, bytes: usize) -> bool {
         self.check(Limit::TextLength, bytes)
             && self.add(&self.produced_bytes, Limit::ProducedText, bytes)
     }
 
-    /// Like [`Self::measure`], outside of an expression.
+    /// Like [`Self::measure`], but for work outside an expression.
     pub(super) fn measure_for_stack(&self, value: &Value) -> Option<Contents> {
         self.check_size(value)
             .filter(|size| self.spend_stack_steps(size.values))
     }
 
-    /// Counts a value that stays in memory.
+    /// Charges for a value that will be retained in memory. Returns `false` and charges nothing if
+    /// it doesn't fit.
     pub fn keep(&self, value: &Value) -> bool {
         let Some(size) = self.check_size(value) else {
             return false;

@@ -1,4 +1,9 @@
-//! Function calls.
+//! Evaluates function calls.
+//!
+//! `try` and `can` are handled here because they need unevaluated arguments. Other calls go to the
+//! `Scope` if it defines the function, as Terragrunt's does, and otherwise to the built-ins in
+//! `functions`. Before running a built-in, we convert its arguments and handle null, unknown and
+//! sensitive values the way Terraform does.
 //!
 //! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go#L295> and
 //! <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/function.go#L211>.
@@ -26,7 +31,7 @@ impl Evaluator<'_> {
             "try" | "can" if call.expands_last => return Ok(self.unsupported()),
             "try" => return Ok(join_peers(name, self.eval_try(&call.arguments, frame)?)),
             "can" => return self.eval_can(&call.arguments, frame),
-            // templates cannot render other templates
+            // Rendering a template from within another template isn't supported.
             "templatefile" if self.in_template => return Err(EvalError),
             "templatestring" if !self.accepts_template(call) => return Ok(self.unsupported()),
             _ => {}
@@ -79,7 +84,8 @@ impl Evaluator<'_> {
             return Ok(self.unsupported());
         }
         let result = join_peers(name, self.apply_function(function, arguments)?);
-        // The locations in a template file are of no use, but its pattern is.
+        // Locations inside a template file are useless to callers, so keep the known parts of the
+        // string but attribute them to the call.
         if name == "templatefile"
             && result.pieces().is_none()
             && let Some(pattern) = result.pattern()
@@ -89,14 +95,16 @@ impl Evaluator<'_> {
         Ok(self.fill_origins(result, span))
     }
 
-    /// Whether `templatestring` certainly accepts its template. Terraform needs a reference.
+    /// Whether `templatestring` is certain to accept its template argument. Terraform requires a
+    /// reference, whereas OpenTofu allows any expression.
     fn accepts_template(&self, call: &Call) -> bool {
         let template = call.arguments.first().map(|it| &it.kind);
         let is_reference = matches!(template, Some(ExpressionKind::Attribute(..)));
         !self.in_template && (is_reference || self.scope.is_opentofu())
     }
 
-    /// Evaluates the arguments, `None` if their number is not known.
+    /// Evaluates a call's arguments, expanding a trailing `...`. Returns `None` if the expanded
+    /// list is unknown or exceeds the budget.
     fn eval_arguments(
         &self,
         call: &Call,
@@ -106,7 +114,9 @@ impl Evaluator<'_> {
             ("lookup", [map, key, rest @ ..]) if !call.expands_last => {
                 (self.eval_map_and_key(map, key, frame)?.into(), rest)
             }
-            // An inspection searches each argument for secrets.
+            // These functions only need part of a collection, so avoid charging for all of it. That
+            // doesn't apply if values will be shown to the user, because every argument is then
+            // scanned for secrets.
             ("contains" | "element" | "index" | "length", [collection, rest @ ..])
                 if !call.expands_last && !self.scope.is_inspection() =>
             {
@@ -136,6 +146,9 @@ impl Evaluator<'_> {
         Ok(Some(arguments))
     }
 
+    /// Checks and converts the arguments according to the function's parameters, and then runs it.
+    /// Marks such as "sensitive" are moved from the arguments to the result, unless a parameter
+    /// handles them itself.
     fn apply_function(&self, function: &Function, mut arguments: Vec<Value>) -> EvalResult {
         let required = function.parameters.len();
         if arguments.len() < required || arguments.len() > required && function.rest.is_none() {
@@ -193,7 +206,8 @@ impl Evaluator<'_> {
         Ok(value.with_marks(marks))
     }
 
-    /// Returns the first expression without an error.
+    /// Implements `try`, which returns the first argument that evaluates without an error. The
+    /// result is unknown if we can't tell whether an argument would fail in Terraform.
     ///
     /// See <https://github.com/hashicorp/hcl/blob/v2.23.0/ext/tryfunc/tryfunc.go>.
     fn eval_try(&self, expressions: &[Expression], frame: Frame<'_>) -> EvalResult {
@@ -225,7 +239,8 @@ impl Evaluator<'_> {
     }
 }
 
-/// The name and the argument of a call that decodes a large text without marks.
+/// Returns the function name and argument if `call` passes a large, unmarked string to `jsondecode`
+/// or `yamldecode`. The results of these calls are worth caching.
 fn large_encoded_text<'a>(call: &Call, arguments: &'a [Value]) -> Option<(&'static str, &'a str)> {
     let [argument] = arguments else {
         return None;
@@ -239,7 +254,7 @@ fn large_encoded_text<'a>(call: &Call, arguments: &'a [Value]) -> Option<(&'stat
     (argument.marks == Marks::default()).then_some((name, text))
 }
 
-/// Counts the bytes of text in a result, except for the parts that it shares with other values.
+/// Counts the bytes in a result's strings and keys, excluding those shared with other values.
 fn count_new_bytes(value: &Value) -> usize {
     let if_new = |text: &Arc<str>| match Arc::strong_count(text) {
         1 => text.len(),
@@ -257,8 +272,9 @@ fn count_new_bytes(value: &Value) -> usize {
     keys.chain(value.children().map(count_new_bytes)).sum()
 }
 
-/// One function in place of `outer(inner(…))`, with the inner call. It keeps what the text between
-/// them would lose: the locations in a file, or the shape of a partly unknown value.
+/// Recognizes `yamldecode(file(…))` and `jsondecode(jsonencode(…))`, and returns a single
+/// equivalent function along with the inner call. Skipping the intermediate string preserves the
+/// locations within the file, or the shape of a partly unknown value.
 fn fuse_calls<'a>(outer: &str, call: &'a Call) -> Option<(&'static Function, &'a Call)> {
     let (inner, fused) = match outer {
         "yamldecode" => ("file", &functions::yaml::DECODE_FILE),

@@ -1,7 +1,10 @@
-//! The elements or the entries of a collection, which all copies of the collection share.
+//! Shared storage for a value's *children*: the elements of a list, set or tuple, or the entries of
+//! a map or object.
 //!
-//! A map can have thousands of entries, and each instance of a block can refer to it. So neither a
-//! reference to it nor a question about its size visits them.
+//! A map can have thousands of entries and be referenced by every instance of a block, so referring
+//! to it or asking for its size must not traverse it. Size information is therefore computed once,
+//! on construction. Each child's origin also lists the references it passed through, such as
+//! `local.tags`, and those are added lazily.
 
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;
@@ -10,7 +13,7 @@ use std::{fmt, mem};
 
 use super::value::{Marks, ReferenceStep, Value, ValueData, ValueEntry};
 
-/// It can be used like a slice.
+/// The elements or entries of a collection, shared between clones. Dereferences to a slice.
 #[derive(Clone)]
 pub struct Children<T> {
     stored: Arc<StoredChildren<T>>,
@@ -20,34 +23,36 @@ pub struct Children<T> {
 struct StoredChildren<T> {
     all: Box<[T]>,
     contents: Contents,
-    /// The positions in the order of their texts, from the first search on. `None` unless all are texts.
+    /// The element indices sorted by string value, built on the first search. It holds `None`
+    /// unless every element is a known string.
     by_text: OnceLock<Option<Box<[usize]>>>,
 }
 
-/// A reference to the whole collection. The origins of the children get it when they are first read.
+/// A reference to the collection as a whole, which is added to the children's origins when they are
+/// first read.
 struct PendingReference<T> {
     step: Arc<ReferenceStep>,
     applied: OnceLock<Arc<StoredChildren<T>>>,
 }
 
-/// Facts about a value and everything in it. Values share their parts, so the size can exceed the
-/// memory in use.
+/// Summary information about a value and everything nested in it. Shared parts are counted each
+/// time they occur, so the sizes can exceed the actual memory use.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Contents {
     pub(super) values: usize,
-    /// The bytes of all texts and keys.
+    /// The total length in bytes of all strings and keys.
     pub(super) bytes: usize,
-    /// The levels below the value.
+    /// The number of nesting levels below the value.
     pub(super) depth: usize,
     pub(super) marks: Marks,
     pub(super) has_unknown: bool,
-    /// Whether a value without children has no origin.
+    /// Whether any leaf value is missing its origin.
     pub(super) lacks_origin: bool,
 }
 
-/// An element or an entry.
+/// An item in a collection: either an element or a key-value entry.
 pub trait Child: Clone {
-    /// Returns the key and the value of the child. The key of an element is empty.
+    /// Returns the child's key and value. Elements have an empty key.
     fn key_and_value(&self) -> (&str, &Value);
 
     fn value_mut(&mut self) -> &mut Value;
@@ -74,7 +79,8 @@ impl Child for ValueEntry {
 }
 
 impl<T: Child> Children<T> {
-    /// One child. The others stay as they are.
+    /// Returns a copy of the child at `position`, applying any pending reference to that child
+    /// alone.
     pub(super) fn pick(&self, position: usize) -> Option<T> {
         let mut child = self.stored.all.get(position)?.clone();
         if let Some(reference) = &self.reference {
@@ -121,7 +127,8 @@ impl<T: Child> Children<T> {
 }
 
 impl Children<Value> {
-    /// The first position of a text. `None` unless all elements are texts.
+    /// Finds the index of the first element equal to `text`, using binary search. Returns `None`
+    /// unless every element is a known string.
     pub(super) fn search_text(&self, text: &str) -> Option<Result<usize, Absent>> {
         let StoredChildren { all, by_text, .. } = &*self.stored;
         let sorted = by_text.get_or_init(|| {
@@ -145,7 +152,8 @@ impl Children<Value> {
 pub(super) struct Absent;
 
 impl Value {
-    /// Whether both are copies of one known collection. It compares no children.
+    /// Whether both values are clones of the same known collection. This compares pointers instead
+    /// of children, so collections that are merely equal don't match unless they are empty.
     pub(super) fn shares_children_with(&self, other: &Self) -> bool {
         let elements = self.element_list().zip(other.element_list());
         let entries = self.entry_list().zip(other.entry_list());
@@ -206,7 +214,8 @@ impl Value {
         }
     }
 
-    /// Adds a reference to the origin of everything in the value. The step has no previous one.
+    /// Records that this value and everything in it passed through the reference `step`, whose
+    /// `previous` field must be `None`.
     pub(super) fn add_reference(&mut self, step: &Arc<ReferenceStep>) {
         if let Some(origin) = &mut self.origin {
             origin.last_reference = Some(match origin.last_reference.take() {

@@ -1,7 +1,8 @@
-//! The pieces of a text that a template has joined.
+//! Records which pieces a template's result was assembled from.
 //!
-//! Terragrunt generates code from such texts. Its findings belong to the piece that a person wrote,
-//! and one unknown piece leaves the others known.
+//! Terragrunt generates Terraform code from templates. Keeping the pieces lets us report a finding
+//! in that code at the place where someone wrote it. It also means that a single unknown
+//! interpolation doesn't make the rest of the string unknown.
 
 use std::sync::Arc;
 
@@ -9,18 +10,20 @@ use super::text_pattern::{GAP, TextPattern};
 use super::value::{Location, Value, ValueData};
 use crate::syntax::{Template, TemplatePart};
 
-/// Branches with more pieces are dropped. Nested conditions can double their number.
+/// The maximum number of pieces in a [`Branches`], beyond which the alternatives are discarded.
+/// Each nested condition can double the count.
 const MAX_BRANCH_PIECES: usize = 500;
 
-/// The parts of a computed text.
+/// How a computed string was put together.
 #[derive(PartialEq, Debug)]
 pub enum Composition {
-    /// In order. Pieces of nested templates are part of this list.
+    /// The string's pieces in order, with nested templates flattened.
     Pieces(Vec<TextPiece>),
-    /// For an unknown text whose pieces need no locations.
+    /// The known parts of an unknown string, for cases where their locations aren't needed.
     Pattern {
         pattern: TextPattern,
-        /// Whether the parts that make its value sensitive are gaps too.
+        /// Whether sensitive parts have also been replaced by gaps, which makes the pattern safe to
+        /// show.
         omits_secrets: bool,
     },
 }
@@ -34,24 +37,24 @@ impl Value {
     }
 }
 
-/// A part of a text.
+/// One piece of a string built by a template.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct TextPiece {
-    /// The content.
     pub text: PieceText,
-    /// The literal text in its template, or the expression in `${…}` or `%{…}`.
+    /// The location of the literal text in the template, or of the expression in `${…}` or `%{…}`.
     pub location: Location,
-    /// The texts that an unknown piece can stand for.
+    /// The possible expansions of a piece that depends on an unknown condition.
     pub(super) branches: Option<Arc<Branches>>,
 }
 
-/// The results of a condition that is unknown.
+/// The two possible results of a condition whose value is unknown.
 #[derive(PartialEq, Eq, Hash, Debug)]
 pub(super) struct Branches {
     condition: Location,
-    /// For `true` and for `false`. A loop has its body once, and nothing.
+    /// The pieces produced if the condition is `true` and if it is `false`. For a loop, these are
+    /// one iteration of its body and nothing at all.
     texts: [Vec<TextPiece>; 2],
-    /// The number of pieces, with those of nested branches.
+    /// The total number of pieces, including those in nested branches.
     size: usize,
 }
 
@@ -70,7 +73,7 @@ impl Branches {
     }
 }
 
-/// Whether a part of a text has [`Branches`].
+/// Whether any piece of a string has [`Branches`].
 pub(super) fn has_branches(value: &Value) -> bool {
     value
         .pieces()
@@ -80,18 +83,19 @@ pub(super) fn has_branches(value: &Value) -> bool {
 /// The content of a [`TextPiece`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum PieceText {
-    /// Text of the template itself, after escapes and indents were removed.
+    /// Literal text from the template, after processing escapes and stripping indentation.
     Literal(Arc<str>),
-    /// The value of an interpolation, and where that value was written or computed.
+    /// An interpolated value, and the location where it was written or computed.
     Value(Arc<str>, Option<Location>),
     /// An interpolation with an unknown or sensitive value.
     UnknownValue,
-    /// An `if` or a `for` with an unknown result.
+    /// An `%{ if }` or `%{ for }` directive with an unknown result.
     UnknownDirective,
 }
 
 impl TextPiece {
-    /// The pieces of a text. `location` is the expression that gives it.
+    /// Returns the pieces of a string value. A value without recorded pieces, or a sensitive one,
+    /// becomes a single piece at `location`, the expression that produced it.
     pub fn split(value: &Value, location: &Location) -> Vec<Self> {
         let origin = value.origin.as_ref();
         let text = match (&value.data, value.pieces()) {
@@ -123,8 +127,9 @@ impl TextPiece {
         }
     }
 
-    /// The condition of the piece at `position`, and the whole text if it is true or false. `None`
-    /// if the piece has no branches.
+    /// Expands the piece at `position` into its two branches. Returns the location of the condition
+    /// and the complete list of pieces for `true` and for `false`, or `None` if the piece has no
+    /// branches.
     pub fn expand(pieces: &[Self], position: usize) -> Option<(&Location, [Vec<Self>; 2])> {
         let branches = pieces[position].branches.as_ref()?;
         let before = &pieces[..position];
@@ -134,7 +139,7 @@ impl TextPiece {
         Some((&branches.condition, texts))
     }
 
-    /// The text. `None` if it is unknown.
+    /// Returns the piece's text, or `None` if it is unknown.
     pub fn known_text(&self) -> Option<&str> {
         match &self.text {
             PieceText::Literal(text) | PieceText::Value(text, _) => Some(text),
@@ -143,7 +148,9 @@ impl TextPiece {
     }
 }
 
-/// Whether a template may give code. Others give a name, which counts as one piece.
+/// Whether a template looks like it could produce code: it is a heredoc, or contains a newline,
+/// quote or directive. Other templates are assumed to build a name, which is treated as a single
+/// piece.
 pub(super) fn may_be_code(template: &Template) -> bool {
     template.is_heredoc
         || template.parts.iter().any(|part| match part {

@@ -1,7 +1,9 @@
-//! `predicate ? then : otherwise`
+//! Evaluates conditional expressions: `predicate ? then : otherwise`.
 //!
-//! HCL evaluates both branches and converts the result to their common type. It ignores errors in
-//! the branch that is not taken, but not its type.
+//! HCL evaluates both branches and converts the result to their common type, so `true ? 1 : "a"` is
+//! the string `"1"`. Errors in the branch that isn't taken are ignored, but its type still matters.
+//! If the predicate is unknown, we keep whatever the branches have in common, such as identical
+//! tags in two maps.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,19 +20,21 @@ use crate::syntax::{
     BinaryOperator, EntryExpression, Expression, ExpressionKind, TemplatePart, UnaryOperator,
 };
 
-/// A branch of a conditional.
+/// One evaluated branch of a conditional.
 struct Branch {
     result: EvalResult,
     possible_errors: u32,
-    /// The type that the branch has in Terraform, `None` if [`Evaluator::error_type`] does not
-    /// know it.
+    /// The type that Terraform assigns to the branch, or `None` if the branch fails and
+    /// [`Evaluator::error_type`] can't determine it.
     ty: Option<Type>,
 }
 
 impl Branch {
-    /// Makes the type of a branch unknown if the branch may fail. A branch that fails in Terraform
-    /// may have no type. Terraform then does not convert the result. That makes no difference if
-    /// the branch leaves the `taken` type as it is.
+    /// Sets the branch's type to unknown if the branch might fail in Terraform.
+    ///
+    /// A failing branch may have no type, in which case Terraform doesn't convert the result. We
+    /// can keep the type if that makes no difference, because unifying it with `taken`, the type of
+    /// the selected branch, leaves `taken` unchanged.
     fn forget_type_if_failing(&mut self, taken: Option<&Type>) {
         if self.possible_errors == 0 {
             return;
@@ -55,8 +59,8 @@ impl Branch {
     }
 }
 
-/// Returns the sensitive mark of a branch. A branch makes the result sensitive even if it is not
-/// taken.
+/// Returns a branch's sensitive mark, if any. A sensitive branch makes the result sensitive even if
+/// it isn't taken.
 pub(super) fn sensitive_mark(branch: &EvalResult) -> Marks {
     let value = branch.as_ref();
     value.map_or(Marks::default(), |value| value.marks.only_sensitive())
@@ -86,7 +90,7 @@ impl Evaluator<'_> {
         let ty = match (then_type, otherwise_type) {
             (_, ty) if then.is_untyped_null() => ty.clone(),
             (ty, _) if otherwise.is_untyped_null() => ty.clone(),
-            // Terraform does not convert the result if it does not know one of the types
+            // Terraform doesn't convert the result if either type is undetermined.
             (Type::Any, _) | (_, Type::Any) => Type::Any,
             (then, otherwise) => {
                 if then.contains_unknown() || otherwise.contains_unknown() {
@@ -115,7 +119,8 @@ impl Evaluator<'_> {
         self.discard_possible_errors(other.possible_errors);
         let mut value = taken.result?;
         if ty.contains_unknown() && value.children().next().is_none() {
-            // An empty tuple has no origin yet.
+            // An empty tuple has no origin yet, and needs one to remember its value through the
+            // conversion.
             value = self.fill_origins(value, taken_span);
         }
         if ty.contains_unknown() && !value.is_null() || !value.is_wholly_known() && value.ty() != ty
@@ -125,7 +130,8 @@ impl Evaluator<'_> {
         Ok(convert(&value, &ty)?.with_marks(marks))
     }
 
-    /// Records the two texts that the unknown result of a conditional can be, if it may be code.
+    /// Attaches both possible strings to the unknown result of a conditional, if the scope may use
+    /// them to generate code.
     fn keep_branches(&self, result: Value, parts: &[Expression; 3], values: [&Value; 2]) -> Value {
         let is_text = |value: &&Value| has_branches(value) || value.ty() == Type::Text;
         if !self.scope.generates_code() || result.is_known() || !values.iter().any(is_text) {
@@ -164,8 +170,8 @@ impl Evaluator<'_> {
         }
     }
 
-    /// The type that HCL gives to an expression with an error, [`Type::Any`] if HCL does not know
-    /// it. `None` for rare expressions, whose type is not computed here.
+    /// Returns the type that HCL assigns to an expression that fails, which is [`Type::Any`] if HCL
+    /// can't determine one. Returns `None` for the rarer kinds of expression that we don't model.
     fn error_type(&self, expression: &Expression, frame: Frame<'_>) -> Option<Type> {
         let child_type = |child: &Expression| match self.eval(child, frame) {
             Ok(value) => Some(value.ty()),
@@ -214,7 +220,8 @@ impl Evaluator<'_> {
     }
 }
 
-/// The common part of two values: the result of a conditional whose predicate is not known.
+/// Returns what `a` and `b` have in common, which is the result of a conditional with an unknown
+/// predicate. Equal strings and shared object keys are kept, and anything else becomes unknown.
 fn common_value(a: &Value, b: &Value, ty: Type) -> Value {
     let is_object = |value: &Value| {
         matches!(

@@ -1,4 +1,8 @@
-//! Type constraints of variables: conversion and default values.
+//! Parses and applies the `type` constraints of input variables.
+//!
+//! Terraform converts a variable's value to the declared type and fills in defaults for attributes
+//! such as `optional(string, "eu")`. We have to do the same to see the value that the module
+//! actually receives.
 //!
 //! See <https://developer.hashicorp.com/terraform/language/expressions/type-constraints>.
 
@@ -15,7 +19,7 @@ use super::types::{Type, is_convertible};
 use super::value::{KeyLookup, Value, ValueData, ValueEntry};
 use crate::syntax::{EntryExpression, Expression, ExpressionKind};
 
-/// The `type` of a variable.
+/// The parsed `type` argument of a variable.
 #[derive(Clone, Debug)]
 pub enum TypeConstraint {
     /// A primitive type, `any`, or an unknown type.
@@ -28,31 +32,31 @@ pub enum TypeConstraint {
     Map(Box<TypeConstraint>),
     /// `tuple([…])`
     Tuple(Vec<TypeConstraint>),
-    /// `object({…})`, sorted by name.
+    /// `object({…})`, with its attributes sorted by name.
     Object(Vec<AttributeConstraint>),
 }
 
-/// An attribute of `object({…})`.
+/// One attribute in an `object({…})` constraint.
 #[derive(Clone, Debug)]
 pub struct AttributeConstraint {
     name: Arc<str>,
     constraint: TypeConstraint,
-    /// The default value, if the attribute is optional.
+    /// The default for an optional attribute, which is a null value unless one is specified. `None`
+    /// means that the attribute is required.
     default: Option<Value>,
 }
 
-/// Reads a type constraint. An invalid one makes every value unknown.
+/// Parses a type constraint. An invalid constraint converts every value to unknown.
 pub fn parse_type_constraint(expression: &Expression, file: &Arc<Path>) -> TypeConstraint {
     parse(expression, file).unwrap_or(TypeConstraint::Plain(Type::Unknown))
 }
 
 impl TypeConstraint {
-    /// The constraint `any`.
     pub fn any() -> Self {
         TypeConstraint::Plain(Type::Any)
     }
 
-    /// The type of the converted values.
+    /// Returns the type of a value after conversion, which is unknown for `any`.
     pub fn ty(&self) -> Type {
         match self.target() {
             Type::Any => Type::Unknown,
@@ -60,7 +64,8 @@ impl TypeConstraint {
         }
     }
 
-    /// Converts a value and adds defaults. The result is unknown if Terraform rejects the value.
+    /// Fills in defaults and converts `value` to this type. The result is unknown if Terraform
+    /// would reject the value or if a limit is exceeded.
     pub fn apply(&self, value: &Value, budget: &Budget) -> Value {
         let target = self.target();
         if target == Type::Unknown {
@@ -77,7 +82,7 @@ impl TypeConstraint {
         converted.unwrap_or_else(|| Value::unknown_of(self.ty()))
     }
 
-    /// Whether Terraform certainly refuses a value because of its types and keys.
+    /// Whether Terraform is certain to reject `value`, judging by its types and keys alone.
     pub fn refuses(&self, value: &Value) -> bool {
         let is_sequence = matches!(
             value.data,
@@ -106,7 +111,7 @@ impl TypeConstraint {
         }
     }
 
-    /// The type that values are converted to.
+    /// Returns the type that values are converted to.
     fn target(&self) -> Type {
         match self {
             TypeConstraint::Plain(ty) => ty.clone(),
@@ -127,8 +132,9 @@ impl TypeConstraint {
         }
     }
 
-    /// Adds missing attributes to objects and removes those that are not declared. Counts the
-    /// attributes of all objects, and stops at the limit.
+    /// Recursively fills in missing optional attributes and drops undeclared ones. `count`
+    /// accumulates the attributes of all objects, and objects beyond the value size limit become
+    /// unknown.
     fn add_defaults(&self, value: &Value, count: &Cell<usize>) -> Value {
         if let TypeConstraint::Object(attributes) = self {
             count.set(count.get() + attributes.len());
@@ -183,13 +189,14 @@ impl AttributeConstraint {
         }
     }
 
-    /// The entry of `object` for this attribute. `None` if a required attribute is missing, which
-    /// the conversion then rejects.
+    /// Returns this attribute's entry in `object`, using the default if it is missing or null.
+    /// Returns `None` for a missing required attribute, which makes the subsequent conversion fail.
     fn entry(&self, object: &Value, count: &Cell<usize>) -> Option<ValueEntry> {
         match (object.get(&self.name), &self.default) {
             (KeyLookup::Entry(entry), default) if default.is_none() || !entry.value.is_null() => {
                 Some(ValueEntry {
-                    // An entry with a hashed key has no name.
+                    // Restore the name, which is empty if the object only stores hashes of its
+                    // keys.
                     key: self.name.clone(),
                     ..entry.with_value(self.constraint.add_defaults(&entry.value, count))
                 })
@@ -204,7 +211,7 @@ fn parse(expression: &Expression, file: &Arc<Path>) -> Option<TypeConstraint> {
         ExpressionKind::Variable(name) => return parse_name(name),
         ExpressionKind::Call(call) => call,
         ExpressionKind::Parenthesis(inner) => return parse(inner, file),
-        // Terraform 0.11 has quotes around the type
+        // Terraform 0.11 syntax quotes the type, as in `type = "string"`.
         _ => return parse_name(expression.literal()?.0),
     };
     let [argument] = &call.arguments[..] else {
@@ -241,7 +248,7 @@ fn parse_name(name: &str) -> Option<TypeConstraint> {
     })
 }
 
-/// Reads `name = type`, `name = optional(type)` or `name = optional(type, default)`.
+/// Parses `name = type`, `name = optional(type)` or `name = optional(type, default)`.
 fn parse_attribute(entry: &EntryExpression, file: &Arc<Path>) -> Option<AttributeConstraint> {
     let (name, _) = entry.key.literal()?;
     let optional = entry.value.call_of("optional").map(|it| &it.arguments[..]);

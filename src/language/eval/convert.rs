@@ -1,4 +1,10 @@
-//! Converts values to other types as Terraform does. Texts, numbers and bools keep their origin.
+//! Implements Terraform's automatic type conversions, such as `"1"` to a number or a tuple to a
+//! list.
+//!
+//! Converted values keep their origin (the place where they were written), so findings can still
+//! point there. Unlike Terraform, we may not know the target type, for example when one branch of a
+//! conditional comes from a data source. In that case, only the parts of a value that no conversion
+//! would change remain known.
 
 use super::number::Number;
 use super::set;
@@ -7,14 +13,14 @@ use super::unconverted::Unconverted;
 use super::unify::unify;
 use super::value::{PartialObject, Value, ValueData, ValueEntry};
 
-/// The result of a step of an evaluation.
+/// The result of evaluating an expression or operation.
 pub type EvalResult = Result<Value, EvalError>;
 
-/// Terraform reports an error for this expression.
+/// Indicates that Terraform would report an error for the expression.
 #[derive(Debug)]
 pub struct EvalError;
 
-/// Converts a value to type `to`.
+/// Converts `value` to the type `to`.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/convert/public.go#L49>.
 pub(super) fn convert(value: &Value, to: &Type) -> EvalResult {
@@ -96,7 +102,7 @@ fn convert_compound(value: &Value, to: &Type) -> EvalResult {
     Ok(value.with_data(data))
 }
 
-/// The type of an unknown value or a null after its conversion to type `to`.
+/// Returns the type of an unknown or null value after it is converted to `to`.
 fn converted_type(to: &Type) -> Type {
     match to {
         to if !to.is_dynamic() => to.clone(),
@@ -107,7 +113,8 @@ fn converted_type(to: &Type) -> Type {
     }
 }
 
-/// The elements of a tuple, a list or a set as those of a list or a set.
+/// Converts a tuple, list or set to a list, or to a set if `is_set`, with elements of type
+/// `wanted`.
 fn convert_elements(value: &Value, wanted: &Type, is_set: bool) -> Result<ValueData, EvalError> {
     if !is_set && value.is_uncertain_set() {
         return Ok(ValueData::Unknown(Type::list(Type::Unknown)));
@@ -148,7 +155,8 @@ fn convert_entries(entries: &[ValueEntry], ty: &Type) -> Result<Vec<ValueEntry>,
         .collect()
 }
 
-/// The type that all elements are converted to: the wanted one, or if it is `any`, a common one.
+/// Returns the type to convert a collection's children to. This is `wanted`, unless that is `any`,
+/// in which case the children's types are unified.
 fn common_type(value: &Value, wanted: &Type) -> Result<Type, EvalError> {
     match &value.data {
         _ if *wanted != Type::Any => Ok(wanted.clone()),
@@ -160,7 +168,8 @@ fn common_type(value: &Value, wanted: &Type) -> Result<Type, EvalError> {
     }
 }
 
-/// The type of elements that were converted to `ty`, which can leave their type open.
+/// Returns the actual type of `elements` that were converted to `ty`, which may contain `any` or an
+/// unknown type. In that case, it is an error for their types to differ.
 pub(super) fn element_type<'a>(
     ty: &Type,
     elements: impl Iterator<Item = &'a Value>,
@@ -200,8 +209,9 @@ fn convert_partial(
     }
 }
 
-/// The part of a value that stays the same if it is converted to an unknown type: texts, and
-/// texts in objects. The origins keep other simple values, see [`Unconverted`].
+/// Converts a value to an unknown type, keeping the parts that no conversion would change: strings,
+/// nulls and object keys. Everything else becomes unknown, although simple values are remembered in
+/// their origin as an [`Unconverted`].
 pub(super) fn with_unknown_type(value: &Value) -> Value {
     let data = match &value.data {
         ValueData::Text(_) | ValueData::Null(Type::Any) => return value.clone(),
@@ -226,7 +236,7 @@ pub(super) fn with_unknown_type(value: &Value) -> Value {
     value.with_data(data)
 }
 
-/// The value as a number, `None` if it is not known.
+/// Converts a value to a number, or to `None` if it is unknown. Null is an error.
 pub(super) fn to_number(value: &Value) -> Result<Option<Number>, EvalError> {
     match convert(value, &Type::Number)?.data {
         ValueData::Number(number) => Ok(Some(number)),
@@ -235,7 +245,7 @@ pub(super) fn to_number(value: &Value) -> Result<Option<Number>, EvalError> {
     }
 }
 
-/// The value as a condition, `None` if it is not known.
+/// Converts a value to a Boolean, or to `None` if it is unknown. Null is an error.
 pub(super) fn to_bool(value: &Value) -> Result<Option<bool>, EvalError> {
     match convert(value, &Type::Bool)?.data {
         ValueData::Bool(value) => Ok(Some(value)),

@@ -1,7 +1,7 @@
-//! Keeps the last large texts that a thread has decoded.
+//! A per-thread cache of recent `jsondecode` and `yamldecode` results for large documents.
 //!
-//! A thousand stacks can decode one YAML file with an entry for each of them. Without this module, the
-//! work would grow with the square of their number.
+//! A thousand stacks may all decode the same YAML file, which contains an entry for each of them.
+//! Without this cache, the total work would be quadratic in the number of stacks.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -13,18 +13,20 @@ use super::budget::BudgetUse;
 use super::evaluate::Evaluator;
 use super::{EvalResult, Location, Value};
 
-/// A shorter text is decoded each time, so that it does not displace a large one.
+/// The minimum length in bytes of a cached document. Shorter ones are decoded every time, so that
+/// they don't evict large ones.
 pub(super) const MIN_LENGTH: usize = 1024;
 
-/// The number of texts that each thread keeps.
+/// The number of documents cached per thread.
 const CAPACITY: usize = 8;
 
 thread_local! {
-    /// The one that was used last comes first.
+    /// The cached documents, most recently used first.
     static RECENT: RefCell<VecDeque<Rc<DecodedText>>> = RefCell::default();
 }
 
-/// The name of the function, and the location that the origins in its result have.
+/// The part of the cache key that identifies the call: the function's name, and the location that
+/// the decoded values' origins refer to.
 pub(super) type Decoder = (&'static str, Option<Location>);
 
 struct DecodedText {
@@ -35,7 +37,8 @@ struct DecodedText {
     may_be_error: bool,
 }
 
-/// A source with this text. It shares its memory with an equal one that was decoded recently.
+/// Creates a `Source` for `text`, reusing the allocation of an identical document in the cache if
+/// there is one.
 pub(super) fn shared_source(text: &str) -> Source {
     let known = RECENT.with_borrow(|recent| {
         let mut sources = recent.iter().map(|decoded| &decoded.source);
@@ -45,8 +48,9 @@ pub(super) fn shared_source(text: &str) -> Source {
 }
 
 impl Evaluator<'_> {
-    /// The result of `decode`, which must depend only on the other two arguments. A kept result takes
-    /// the same steps from the budget, so the order of stacks decides nothing.
+    /// Returns the cached result for `decoder` and `source`, or calls `decode`, which must depend
+    /// on nothing else. A cache hit is charged the same steps as the original call, so results
+    /// don't depend on the order in which stacks are evaluated.
     pub(super) fn decode_once(
         &self,
         decoder: Decoder,

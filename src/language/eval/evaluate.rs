@@ -1,8 +1,12 @@
-//! Evaluates expressions.
+//! The evaluator's entry points and its main dispatch over expression kinds.
 //!
-//! Follows HCL's evaluation in Terraform 1.11 step by step:
-//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go>. Results beyond the
-//! [`Budget`] are unknown.
+//! Evaluation closely follows HCL as used by Terraform 1.11:
+//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go>. Anything that exceeds
+//! the [`Budget`] becomes unknown.
+//!
+//! An operation on a value that we don't know might succeed or fail in Terraform. The evaluator
+//! counts these *possible errors*, because they determine whether we can predict the result of
+//! `try` and `can`.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -20,18 +24,19 @@ use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueEntry, ValueOrigin};
 use crate::syntax::{self, Expression, ExpressionKind, KeyExpression, Name};
 
-/// Evaluates an expression of `file`. The result is unknown if Terraform reports an error for it.
+/// Evaluates an expression written in `file`. The result is unknown if Terraform would report an
+/// error.
 pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> Value {
     try_evaluate(expression, scope, file).unwrap_or_else(|_| Value::unknown())
 }
 
-/// Like [`evaluate`], but returns an error if Terraform certainly reports one.
+/// Like [`evaluate`], but returns evaluation errors instead of converting them to an unknown value.
 pub fn try_evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> EvalResult {
     evaluate_with_uncertainty(expression, scope, file).0
 }
 
-/// Evaluates an expression, and also returns whether Terraform may report an error although the
-/// result is a value.
+/// Like [`try_evaluate`], but also returns whether the outcome is uncertain, meaning that some
+/// subexpression may or may not fail in Terraform.
 pub fn evaluate_with_uncertainty(
     expression: &Expression,
     scope: &dyn Scope,
@@ -56,34 +61,36 @@ pub fn evaluate_with_uncertainty(
     (result, evaluator.possible_errors.get() > 0)
 }
 
-/// Evaluates an expression without a scope: every reference is unknown.
+/// Evaluates an expression in an empty scope, where every reference is unknown.
 pub fn constant(expression: &Expression, file: &Arc<Path>) -> Value {
     evaluate(expression, &(), file)
 }
 
-/// One evaluation.
+/// The context for evaluating one top-level expression or template file.
 pub(super) struct Evaluator<'a> {
     pub(super) scope: &'a dyn Scope,
     file: &'a Arc<Path>,
     pub(super) budget: &'a Budget,
-    /// Whether it evaluates a template file.
+    /// Whether a template passed to `templatefile` or `templatestring` is being rendered.
     pub(super) in_template: bool,
-    /// The number of sub-expressions that may be an error in Terraform. If it is zero, an error is
-    /// certain, and so is a value.
+    /// The number of subexpressions that may or may not fail in Terraform. While this is zero, we
+    /// are certain whether the expression succeeds.
     possible_errors: Cell<u32>,
 }
 
-/// The names that an expression can use besides those of the scope.
+/// The local bindings introduced by enclosing `for` and splat expressions, which are available in
+/// addition to the names in the scope.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Frame<'a> {
     pub(super) variables: Option<&'a ForVariables<'a>>,
-    /// The value of [`ExpressionKind::Element`].
+    /// The current element of a splat, which [`ExpressionKind::Element`] evaluates to.
     pub(super) element: Option<&'a Value>,
-    /// Whether the result becomes a part of a text, so that its references need no record.
+    /// Whether the result will be interpolated into a string, in which case the references it
+    /// passes through don't need to be recorded.
     pub(super) is_in_text: bool,
 }
 
-/// The variables of a `for`.
+/// The key and value variables for one iteration of a `for`, linked to those of the enclosing loop.
 pub(super) struct ForVariables<'a> {
     key: Option<(&'a str, Value)>,
     value: (&'a str, Value),
@@ -114,7 +121,7 @@ impl<'a> Frame<'a> {
 
     pub(super) fn find(&self, name: &str) -> Option<&Value> {
         let mut scopes = std::iter::successors(self.variables, |it| it.outer);
-        // if both variables have one name, the value hides the key
+        // If the key and value variables have the same name, the value shadows the key.
         scopes.find_map(|variables| {
             [Some(&variables.value), variables.key.as_ref()]
                 .into_iter()
@@ -144,12 +151,13 @@ impl Evaluator<'_> {
         result
     }
 
-    /// Takes steps. Returns false if there are not enough left.
+    /// Charges `steps` to the budget. Returns `false` if a limit is exceeded.
     pub(super) fn spend_steps(&self, steps: usize) -> bool {
         self.budget.spend_steps(steps)
     }
 
-    /// Takes the steps for reading a value with its texts. `None` if that exceeds a limit.
+    /// Charges for reading all of `value`, including its strings. Returns `None` if a limit is
+    /// exceeded.
     pub(super) fn spend_steps_for(&self, value: &Value) -> Option<Contents> {
         self.budget.measure(value).filter(|size| {
             self.budget.check(Limit::TextLength, size.bytes)
@@ -157,27 +165,29 @@ impl Evaluator<'_> {
         })
     }
 
-    /// Takes the steps for a collection that a function is about to build.
+    /// Charges for a collection of `count` values that a function is about to build. Returns
+    /// `false` if a limit is exceeded.
     pub(super) fn reserve_values(&self, count: usize) -> bool {
         self.budget.check(Limit::ValueSize, count) && self.spend_steps(count)
     }
 
-    /// Whether a function may build a text of this length.
+    /// Whether a function may build a string of `length` bytes.
     pub(super) fn allows_text(&self, length: usize) -> bool {
         self.budget.check(Limit::TextLength, length)
     }
 
-    /// Notes that the current expression may be an error in Terraform.
+    /// Records that the current expression may or may not fail in Terraform.
     pub(super) fn note_possible_error(&self) {
         self.possible_errors.set(self.possible_errors.get() + 1);
     }
 
-    /// Takes back possible errors that do not matter.
+    /// Discards `count` possible errors that turned out not to matter, such as those in a branch
+    /// that isn't taken.
     pub(super) fn discard_possible_errors(&self, count: u32) {
         self.possible_errors.set(self.possible_errors.get() - count);
     }
 
-    /// Runs a step and counts the possible errors in it.
+    /// Runs `step`, and returns its result along with the number of possible errors it recorded.
     pub(super) fn count_possible_errors<T>(&self, step: impl FnOnce() -> T) -> (T, u32) {
         let before = self.possible_errors.get();
         let result = step();
@@ -188,7 +198,7 @@ impl Evaluator<'_> {
         Location::new(self.file, span)
     }
 
-    /// Sets the origin of everything in `value` that has none: the expression at `span`.
+    /// Attributes every part of `value` that has no origin yet to the expression at `span`.
     pub(super) fn fill_origins(&self, value: Value, span: Span) -> Value {
         if !value.contents().lacks_origin {
             return value;
@@ -204,7 +214,8 @@ impl Evaluator<'_> {
         })
     }
 
-    /// The result of an expression that is not supported.
+    /// Returns the result for an expression that we can't evaluate: an unknown value, recorded as a
+    /// possible error.
     pub(super) fn unsupported(&self) -> Value {
         self.note_possible_error();
         Value::unknown()
@@ -216,7 +227,8 @@ impl Evaluator<'_> {
         } else {
             None
         };
-        // The scope cannot use the spans of a template file, so the limit is reported at the call.
+        // Spans inside a template file mean nothing to the scope, so leave the limit to be reported
+        // at the call that renders it.
         if !self.in_template
             && let Some(limit) = self.budget.take_exceeded()
         {
@@ -226,8 +238,8 @@ impl Evaluator<'_> {
         result.unwrap_or_else(|| Ok(self.unsupported()))
     }
 
-    /// Evaluates an expression by its kind. Each arm is a single call, so that a level needs little
-    /// stack.
+    /// Evaluates an expression according to its kind. The arms delegate to other functions to keep
+    /// this recursive function's stack frame small.
     fn dispatch(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
         let span = expression.span;
         match &expression.kind {
@@ -279,8 +291,10 @@ impl Evaluator<'_> {
         self.literal(value, span)
     }
 
-    /// Notes a possible error if the result of an operation is not known. Sets the origin to `span`
-    /// if there is one. The operations without a span can build objects.
+    /// Post-processes the result of an operation, recording a possible error if it is unknown.
+    ///
+    /// If `span` is given, it becomes the origin of a result that has none. Operations that can
+    /// build objects pass `None`, and have their entries checked for secrets instead.
     pub(super) fn finish_operation(&self, result: EvalResult, span: Option<Span>) -> EvalResult {
         let value = result?;
         if !value.is_known() {
@@ -317,7 +331,8 @@ impl Evaluator<'_> {
                 });
             } else {
                 self.note_possible_error();
-                // an unknown key can replace every entry before it, but a half-typed one is new
+                // An unknown key could overwrite any earlier entry, so those are no longer certain.
+                // A key that the user is still typing is assumed to be new.
                 let is_half_typed = matches!(&entry.key, KeyExpression::Expression(key)
                     if matches!(key.kind, ExpressionKind::Unreadable));
                 if !is_half_typed {
@@ -338,7 +353,7 @@ impl Evaluator<'_> {
         let value = match &key.kind {
             ExpressionKind::Variable(name) => Value::text(name),
             ExpressionKind::Null => Value::text("null"),
-            // Terraform requires parentheses around a reference
+            // Terraform requires parentheses around a reference that is used as a key.
             ExpressionKind::Attribute(..) => return Err(EvalError),
             _ => self.eval(key, frame)?,
         };

@@ -1,7 +1,9 @@
-//! The functions of Terraform and OpenTofu whose arguments decide their result.
+//! The registry of built-in Terraform and OpenTofu functions.
 //!
-//! The result of every other function is unknown. So is the result of these where a function
-//! returns [`Value::unknown`].
+//! Each submodule declares a table of [`Function`]s, using [`fixed`] or [`variadic`] with the name,
+//! parameters, return type and implementation. We only implement functions whose result is
+//! predictable, so calls to others, such as `timestamp`, evaluate to unknown. An implementation can
+//! also return [`Value::unknown`] when it can't be sure of matching Terraform.
 
 mod choices;
 mod conversions;
@@ -29,20 +31,21 @@ use super::number::Number;
 use super::types::Type;
 use super::value::{Marks, Value, ValueData};
 
-/// A function of Terraform.
+/// The signature and implementation of a built-in function.
 pub(super) struct Function {
     name: &'static str,
     pub(super) parameters: &'static [ValueSpec],
-    /// The parameter for all further arguments, if there can be any.
+    /// The parameter that applies to any additional arguments, if the function is variadic.
     pub(super) rest: Option<ValueSpec>,
     returns: fn() -> Type,
-    /// Computes the result. Each argument has the type of its parameter and is neither null, unknown
-    /// nor sensitive unless the parameter allows it.
+    /// Computes the result. Each argument has already been converted to its parameter's type, and
+    /// is neither null, unknown nor sensitive unless the parameter allows it. A collection may
+    /// still contain unknown elements.
     pub(super) apply: fn(&Evaluator<'_>, &[Value]) -> EvalResult,
 }
 
 impl Function {
-    /// The type of the result when it is not known.
+    /// Returns the type to use for an unknown result.
     pub(super) fn result_type(&self) -> Type {
         match (self.returns)() {
             Type::Any => Type::Unknown,
@@ -51,25 +54,31 @@ impl Function {
     }
 }
 
-/// Describes a parameter or the result of a function.
+/// The type of a function's parameter or result, plus flags such as [`NULL`] that say which special
+/// arguments a parameter accepts.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/argument.go>.
 #[derive(Clone, Copy)]
 pub(super) struct ValueSpec {
-    /// A function, because the type of a list cannot be written in a constant.
+    /// Builds the type. This is a function because collection types can't be constructed in a
+    /// constant.
     pub(super) ty: fn() -> Type,
     allowed: u8,
 }
 
-/// The argument can be null.
+/// The parameter accepts null, which is otherwise an error.
 pub(super) const NULL: u8 = 1;
-/// The argument can be unknown or known in part.
+/// The parameter accepts unknown values and partly known objects. Without this flag, they make the
+/// result unknown and the function isn't run.
 pub(super) const UNKNOWN: u8 = 2;
-/// The argument can be sensitive.
+/// The function receives the argument with its marks, such as "sensitive". Without this flag, they
+/// are stripped and reapplied to the result.
 pub(super) const SENSITIVE: u8 = 4;
-/// Unknown elements in the argument cannot make the call an error.
+/// Unknown elements inside the argument can't make the call fail, so they aren't recorded as a
+/// possible error.
 pub(super) const UNKNOWN_CONTENT: u8 = 8;
-/// The function mostly needs only one child of the argument. Otherwise it takes the steps itself.
+/// The function usually reads at most one child of the argument, so the call isn't charged for the
+/// whole collection. If the function reads more, it must charge the steps itself.
 pub(super) const ANY_SIZE: u8 = 16;
 
 impl ValueSpec {
@@ -77,7 +86,7 @@ impl ValueSpec {
         Self { ty, allowed: 0 }
     }
 
-    /// Returns a copy that also allows these kinds of arguments.
+    /// Returns a copy with the `allowed` flags added.
     const fn allow(self, allowed: u8) -> Self {
         Self {
             ty: self.ty,
@@ -98,11 +107,12 @@ const TEXTS: ValueSpec = ValueSpec::new(|| Type::list(Type::Text));
 const BOOLS: ValueSpec = ValueSpec::new(|| Type::list(Type::Bool));
 const LIST: ValueSpec = ValueSpec::new(|| Type::list(Type::Any));
 const SET: ValueSpec = ValueSpec::new(|| Type::set(Type::Any));
-/// Every value, also a null or an unknown one, without its marks.
+/// Accepts any value, including null and unknown ones. Marks are stripped.
 const NULLABLE: ValueSpec = ANY.allow(NULL | UNKNOWN);
-/// A collection of which unknown elements cannot make the call an error.
+/// Accepts a collection with its marks intact, for functions that can't fail because of unknown
+/// elements.
 const COLLECTION: ValueSpec = ANY.allow(SENSITIVE | UNKNOWN_CONTENT);
-/// Every value without a change.
+/// Accepts any value and passes it to the function unchanged.
 const VERBATIM: ValueSpec = ANY.allow(NULL | UNKNOWN | SENSITIVE);
 
 /// Declares a function with a fixed number of arguments.
@@ -121,7 +131,7 @@ const fn fixed(
     }
 }
 
-/// Declares a function with any number of arguments.
+/// Declares a function that takes `parameters`, followed by any number of `rest` arguments.
 const fn variadic(
     name: &'static str,
     parameters: &'static [ValueSpec],
@@ -147,7 +157,7 @@ const FAMILIES: &[&[Function]] = &[
     sets::FUNCTIONS,
     texts::FUNCTIONS,
     yaml::FUNCTIONS,
-    // The search is linear, so the rare functions come last.
+    // Lookup is a linear search, so rarely used functions come last.
     encodings::FUNCTIONS,
     hashes::FUNCTIONS,
     networks::FUNCTIONS,
@@ -156,7 +166,7 @@ const FAMILIES: &[&[Function]] = &[
     yaml_encoding::FUNCTIONS,
 ];
 
-/// Finds a function by its name.
+/// Looks up a built-in function by name.
 pub(super) fn find(name: &str) -> Option<&'static Function> {
     FAMILIES
         .iter()
@@ -165,8 +175,8 @@ pub(super) fn find(name: &str) -> Option<&'static Function> {
         .find(|function| function.name == name)
 }
 
-/// Returns the result, or else an unknown value. `None` stands for a result that is not computed
-/// here, or for an error.
+/// Unwraps `result`, treating `None` as an unknown value and a possible error. Implementations use
+/// `None` both for unsupported cases and for errors that they don't distinguish from those.
 fn or_unknown(evaluator: &Evaluator<'_>, result: Option<Value>) -> EvalResult {
     Ok(result.unwrap_or_else(|| evaluator.unsupported()))
 }

@@ -1,5 +1,8 @@
-//! Objects whose keys are known only as hashes. An expression can select an entry by its key, but it
-//! cannot list the keys.
+//! Represents objects for which we only know the hashes of the keys.
+//!
+//! Cached state stores the keys in a stack's outputs as hashes, because they may contain personal
+//! data. An expression in a downstream stack can still look up an entry, as in
+//! `outputs.subnets["app"]`, by hashing the key it asks for. It can't enumerate the keys, though.
 
 use std::sync::Arc;
 
@@ -7,7 +10,8 @@ use gantrycd_base::text::KeyHash;
 
 use super::value::{KeyLookup, PartialObject, Value, ValueData, ValueEntry};
 
-/// All entries of an object, sorted by hash. The key of each [`ValueEntry`] is empty.
+/// All entries of an object, sorted by the hash of their key. The `key` field of each
+/// [`ValueEntry`] is empty.
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub(super) struct HashedEntries(Arc<[(KeyHash, ValueEntry)]>);
 
@@ -22,7 +26,8 @@ impl HashedEntries {
 }
 
 impl Value {
-    /// An object or a map with exactly these entries.
+    /// Creates an object or map with exactly these entries, whose keys are only known by their
+    /// hashes.
     pub fn with_hashed_keys(entries: impl Iterator<Item = (KeyHash, Value)>) -> Self {
         let mut entries: Vec<_> = entries
             .map(|(hash, it)| (hash, ValueEntry::new("", it)))
@@ -41,8 +46,8 @@ impl Value {
         matches!(&self.data, ValueData::Partial(partial) if partial.hashed_entries.is_some())
     }
 
-    /// Changes the values behind the hashed keys, which [`Self::children`] leaves out. `None` for any
-    /// other value.
+    /// Applies `change` to the values of an object with hashed keys, which [`Self::children`]
+    /// doesn't include. Returns `None` for any other kind of value.
     pub(super) fn map_hashed_values(&self, change: impl Fn(&Value) -> Value) -> Option<ValueData> {
         let ValueData::Partial(partial) = &self.data else {
             return None;

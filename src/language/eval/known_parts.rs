@@ -1,7 +1,9 @@
-//! Gives an unknown text its known parts.
+//! Preserves the known parts of a string that is unknown as a whole.
 //!
-//! One unknown image makes the whole JSON of a container unknown, yet it still names a table. The
-//! pattern is in the origin of the value, so it passes through locals, inputs and outputs.
+//! For example, an unknown image name makes a container definition's entire `jsonencode` result
+//! unknown, but the JSON may still mention a table that another stack manages. We keep such
+//! fragments as a *pattern*: known text with gaps for the unknown parts. The pattern is stored in
+//! the value's origin, so it passes through locals, inputs and outputs.
 
 use std::sync::Arc;
 
@@ -13,11 +15,12 @@ use super::functions::json::{encode, quote};
 use super::text_pattern::{GAP, MAX_LENGTH, TextPattern};
 use super::value::{Value, ValueData, ValueOrigin};
 
-/// The functions that keep the known parts of their arguments. Any other, such as `replace`, may not.
+/// The functions whose results retain the known parts of their arguments. Others, such as
+/// `replace`, could alter those parts.
 pub(super) const TEXT_FUNCTIONS: [&str; 4] = ["format", "join", "jsonencode", "lower"];
 
 impl ValueOrigin {
-    /// Returns the known parts of the text. Call it only for the origin of an unknown value.
+    /// Returns the known parts of the string. Only call this on the origin of an unknown value.
     pub fn pattern(&self) -> Option<TextPattern> {
         match self.composition.as_deref()? {
             Composition::Pattern { pattern, .. } => Some(pattern.clone()),
@@ -37,7 +40,8 @@ impl ValueOrigin {
 }
 
 impl Value {
-    /// Returns the known parts of an unknown text, or `None` for any other value.
+    /// Returns the known parts of an unknown string, or `None` if the value is known or has no
+    /// recorded parts.
     pub fn pattern(&self) -> Option<TextPattern> {
         match self.data {
             ValueData::Unknown(_) => self.origin.as_ref()?.pattern(),
@@ -45,7 +49,7 @@ impl Value {
         }
     }
 
-    /// Returns the known parts of an unknown text, unless they may have a secret.
+    /// Like [`Self::pattern`], but returns `None` if the known parts may contain a secret.
     pub fn visible_pattern(&self) -> Option<TextPattern> {
         match self.origin.as_ref()?.composition.as_deref()? {
             Composition::Pattern {
@@ -57,7 +61,8 @@ impl Value {
         }
     }
 
-    /// What it adds to another text. A secret is a gap.
+    /// Returns the pattern that this value contributes when it is embedded in another string.
+    /// Secrets become gaps.
     pub fn to_pattern(&self) -> TextPattern {
         match self.to_visible_text() {
             Some(text) => TextPattern::from(&*text),
@@ -67,6 +72,8 @@ impl Value {
 }
 
 impl Evaluator<'_> {
+    /// Attaches `pattern` to an unknown value, with the expression at `span` as its origin. A
+    /// pattern that is too long is dropped.
     pub(super) fn add_pattern(
         &self,
         value: Value,
@@ -87,14 +94,14 @@ impl Evaluator<'_> {
     }
 }
 
-/// The known parts of the result of one of the [`TEXT_FUNCTIONS`].
+/// Computes the known parts of the result of a call to one of the [`TEXT_FUNCTIONS`].
 pub(super) fn find_call_pattern(name: &str, arguments: &[Value]) -> Option<TextPattern> {
     let mut pattern = TextPattern::default();
     match (name, arguments) {
         ("format", [format, values @ ..]) => {
             append_format(&format.to_visible_text()?, values, &mut pattern)?
         }
-        // The order of a set depends on its unknown elements.
+        // Sets are excluded because their order depends on their unknown elements.
         ("join", [separator, list])
             if matches!(list.data, ValueData::Tuple(_) | ValueData::List(..))
                 && !list.is_sensitive() =>
@@ -133,7 +140,8 @@ fn append_format(mut format: &str, mut values: &[Value], pattern: &mut TextPatte
             continue;
         }
         if verb.contains('[') {
-            // An index also selects the values of the following verbs.
+            // An explicit index such as `%[2]s` also changes which arguments the later verbs use,
+            // so treat them all as gaps.
             values = &[];
         }
         match (verb, values.split_off_first()) {

@@ -1,15 +1,16 @@
-//! Numbers as exact decimals.
+//! Represents Terraform numbers as exact decimals.
 //!
-//! Terraform computes with binary numbers of 64 to 512 bits. Results are only computed where they
-//! are the same at every precision. All others are unknown.
+//! Terraform uses binary floating point with 64 to 512 bits of precision, which we don't emulate.
+//! Instead, arithmetic only succeeds if the result would be the same at any precision. For example,
+//! `1.5 + 2.25` is `3.75`, but `0.1 + 0.2` returns `None` and evaluates to unknown.
 
 use std::cmp::Ordering;
 use std::fmt;
 
 use super::convert::EvalError;
 
-/// The maximum number of decimal places. Any two numbers in units of the same decimal place fit
-/// into an `i128`.
+/// The maximum number of decimal places. This ensures that any two numbers fit in an `i128` when
+/// brought to a common scale.
 const MAX_SCALE: u32 = 18;
 
 /// The number `digits / 10^scale`, with the smallest possible scale.
@@ -20,7 +21,8 @@ pub struct Number {
 }
 
 impl Number {
-    /// `digits / 10^scale`, or `None` if it does not fit.
+    /// Creates the number `digits / 10^scale`. Returns `None` if it has too many digits or decimal
+    /// places.
     fn new(mut digits: i128, mut scale: i32) -> Option<Self> {
         while scale > 0 && digits % 10 == 0 {
             digits /= 10;
@@ -37,13 +39,13 @@ impl Number {
         })
     }
 
-    /// A whole number.
     pub(crate) fn integer(digits: i64) -> Self {
         Self { digits, scale: 0 }
     }
 
-    /// Reads a decimal number, `None` if Terraform may read the text as a number that is not
-    /// supported here: a negative zero, an infinity, too many digits.
+    /// Parses a decimal number. Returns `Ok(None)` if Terraform might accept the string but we
+    /// can't represent it, as with negative zero, infinity or too many digits. An error means that
+    /// it is certainly not a number.
     pub(super) fn parse(text: &str) -> Result<Option<Self>, EvalError> {
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
         if !unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
@@ -72,26 +74,28 @@ impl Number {
         Ok(Self::new(digits, places - i32::from(exponent)))
     }
 
-    /// Both numbers in units of the same decimal place, and that place.
+    /// Brings both numbers to a common scale, and returns their digits along with that scale.
     fn align(self, other: Self) -> (i128, i128, i32) {
         let scale = self.scale.max(other.scale);
         let digits = |number: Self| i128::from(number.digits) * 10i128.pow(scale - number.scale);
         (digits(self), digits(other), scale as i32)
     }
 
-    /// Whether a binary number can represent it exactly.
+    /// Whether the number can be represented exactly in binary floating point.
     fn is_binary(&self) -> bool {
         self.digits % 5i64.pow(self.scale) == 0
     }
 
-    /// The result of an operation, if it and both operands are exact at every precision.
+    /// Builds the result of an operation on `self` and `other`. Returns `None` unless the result
+    /// and both operands are exact in binary floating point.
     fn result(self, other: Self, digits: i128, scale: i32) -> Option<Self> {
         let result = Self::new(digits, scale)?;
         let is_exact = [self, other, result].iter().all(Self::is_binary);
         is_exact.then_some(result)
     }
 
-    /// Whether a product or a quotient is the negative zero, which prints as `-0`.
+    /// Whether one operand is zero and the other negative, so that multiplying or dividing them
+    /// could produce negative zero, which Terraform prints as `-0`.
     fn gives_negative_zero(self, other: Self) -> bool {
         self.digits == 0 && other.digits < 0 || self.digits < 0 && other.digits == 0
     }
@@ -132,24 +136,24 @@ impl Number {
         self.result(other, left.checked_rem(right)?, scale)
     }
 
-    /// The number with the other sign; `None` for zero, which has a sign in Terraform.
+    /// Negates the number. Returns `None` on overflow, and for zero, which is signed in Terraform.
     pub(super) fn negated(self) -> Option<Self> {
         let digits = self.digits.checked_neg().filter(|digits| *digits != 0)?;
         Some(Self { digits, ..self })
     }
 
-    /// The largest whole number that is not greater.
+    /// Rounds down to an integer.
     pub(super) fn floor(self) -> Self {
         Self::integer(self.digits.div_euclid(10i64.pow(self.scale)))
     }
 
-    /// The smallest whole number that is not less.
+    /// Rounds up to an integer.
     pub(super) fn ceil(self) -> Self {
         let floor = self.floor();
         Self::integer(floor.digits + i64::from(floor != self))
     }
 
-    /// The number as an integer. `None` if it is not whole.
+    /// Returns the number as an integer, or `None` if it has a fractional part.
     pub fn as_integer(self) -> Option<i64> {
         (self.scale == 0).then_some(self.digits)
     }

@@ -1,4 +1,8 @@
-//! Functions that choose or find an element.
+//! Terraform functions that test, select or search for elements, such as `anytrue`, `coalesce`,
+//! `contains` and `element`.
+//!
+//! Many of these have a known result even if some elements are unknown. For example,
+//! `anytrue([var.unknown, true])` is `true`.
 
 use super::*;
 use crate::eval::children::Absent;
@@ -35,13 +39,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("one", &[ANY.allow(UNKNOWN_CONTENT)], ANY, one),
 ];
 
-/// Whether an element passes the test, `None` if it is not known.
+/// Whether any element of `list` passes `test`. Returns `None` if that depends on unknown elements.
 fn has_element(list: &Value, test: fn(&Value) -> bool) -> Option<bool> {
     let has_element = list.elements().iter().any(test);
     (has_element || list.is_wholly_known()).then_some(has_element)
 }
 
-/// The first argument that is neither null nor an empty text.
+/// Returns the first argument that is neither null nor an empty string, converted to the arguments'
+/// common type.
 fn coalesce(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let types: Vec<Type> = args.iter().map(Value::ty).collect();
     let ty = unify(&types).ok_or(EvalError)?;
@@ -58,7 +63,7 @@ fn coalesce(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Err(EvalError)
 }
 
-/// The first argument that is neither null nor an empty list.
+/// Returns the first argument that is neither null nor an empty list.
 fn coalescelist(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     for value in args {
         match &value.data {
@@ -102,7 +107,7 @@ fn element(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     let wrapped = index.rem_euclid(count as i64) as usize;
     if index < 0 && wrapped != 0 && matches!(args[0].data, ValueData::Tuple(_)) {
-        // an error in Terraform 1.11, but not in later versions
+        // A negative index into a tuple is an error in Terraform 1.11, but not in later versions.
         evaluator.note_possible_error();
         return Err(EvalError);
     }
@@ -132,7 +137,7 @@ fn index(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Err(EvalError)
 }
 
-/// The only element, or null if there is none.
+/// Returns the only element of a collection, or null if it is empty.
 fn one(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     match (&args[0].data, args[0].elements()) {
         (ValueData::List(ty, _) | ValueData::Set(ty, _), []) => Ok(Value::null(ty.clone())),

@@ -1,4 +1,8 @@
-//! Type conversions and sensitive marks.
+//! Terraform's explicit conversion functions, such as `tostring` and `toset`, and the functions
+//! that add, remove or test the sensitive mark.
+//!
+//! The latter are more cautious during an *inspection*: an evaluation whose values are shown to the
+//! user, as in a hover. There, we also mark values that merely look like secrets.
 
 use super::*;
 use crate::eval::convert::convert;
@@ -22,7 +26,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("tomap", &[VERBATIM], ANY, |_, args| {
         convert(&args[0], &Type::map(Type::Any))
     }),
-    // Each ephemeral value is unknown here.
+    // Ephemeral values always evaluate to unknown here, so a fully known value contains none.
     fixed("ephemeralasnull", &[VERBATIM], ANY, |_, args| {
         Ok(if args[0].is_wholly_known() {
             args[0].clone()
@@ -35,7 +39,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         &[ANY.allow(NULL | SENSITIVE)],
         BOOL,
         |evaluator, args| {
-            // A provider can mark the value of a reference, and a hover marks further values.
+            // We can only be sure that a literal isn't sensitive, because a provider may mark a
+            // referenced value. Conversely, an inspection marks more values than Terraform does.
             let is_literal = args[0]
                 .origin
                 .as_ref()
@@ -60,7 +65,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         ANY,
         |evaluator, args| {
             let mut value = args[0].clone();
-            // Users also unmark real secrets, for example to loop over them.
+            // People also call `nonsensitive` on real secrets, for example to use them in
+            // `for_each`, so keep anything but a Boolean hidden from display.
             if !evaluator.scope.is_inspection() || value.ty() == Type::Bool {
                 value.marks = value.marks.only_references();
             }

@@ -1,4 +1,8 @@
-//! URLs, character sets and CSV.
+//! Terraform's functions for URL encoding, Base64 encoding of files and character sets, and CSV
+//! decoding.
+//!
+//! Only UTF-8, UTF-16LE and UTF-16BE are supported as character sets. Others produce an unknown
+//! result, as does malformed CSV.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -68,7 +72,7 @@ fn decode_text(encoded: &str, encoding: &str) -> Option<Value> {
         "UTF-16BE" => from_utf16(u16::from_be_bytes)?,
         _ => return None,
     };
-    // The tools take this character for a decoding error.
+    // Terraform and OpenTofu treat U+FFFD as a sign that decoding failed.
     (!text.contains(char::REPLACEMENT_CHARACTER)).then(|| Value::text(&text))
 }
 
@@ -96,8 +100,8 @@ fn csvdecode(evaluator: &Evaluator<'_>, text: &str) -> Option<Value> {
     Some(ValueData::List(objects[0].ty(), objects[1..].to_vec().into()).into())
 }
 
-/// Consumes one CSV record, and returns its fields. Returns `None` for a misplaced quote, which Go
-/// refuses. The CSV libraries of Rust accept it.
+/// Consumes one CSV record and returns its fields, or `None` if a quote is misplaced. We parse CSV
+/// ourselves because Go rejects such quotes, whereas Rust's CSV libraries accept them.
 fn read_record(rest: &mut &str) -> Option<Vec<String>> {
     let mut fields = Vec::new();
     loop {

@@ -1,4 +1,9 @@
-//! Files and their paths.
+//! Terraform's file system and template functions, such as `file`, `fileset`, `dirname` and
+//! `templatefile`.
+//!
+//! All file access goes through the `Scope`. A file that can't be found yields an unknown value,
+//! because it may be generated before Terraform runs. Reading it is only an error if the scope is
+//! certain that it will still be missing.
 
 use std::path::{Component, Path};
 use std::sync::Arc;
@@ -12,10 +17,11 @@ use crate::eval::set::build_set;
 
 const PATH: ValueSpec = TEXT.allow(UNKNOWN | SENSITIVE);
 
-/// The cost of opening a file.
+/// The number of budget steps charged for opening a file.
 const STEPS_PER_FILE: usize = 20;
 
-/// Users hash large archives, and thousands of assets. These must not use up the limits of a stack.
+/// The size in bytes of the largest file that we hash or encode. Configurations often hash large
+/// archives or thousands of assets, which must not exhaust the stack's budget.
 const MAX_ENCODED_FILE: usize = 64 * 1024;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -70,7 +76,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     fixed("templatestring", &[TEXT, ANY], TEXT, |evaluator, args| {
         let rendered = evaluator.render(text(&args[0])?, "", &args[1])?;
-        // Terraform and OpenTofu differ if the result is not a text.
+        // Terraform and OpenTofu behave differently if the result isn't a string.
         Ok(rendered
             .as_text()
             .map_or_else(|| evaluator.unsupported(), Value::text))
@@ -93,7 +99,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ),
 ];
 
-/// Like [`clean_path`], but keeps the drive or the network share of a Windows path.
+/// Like [`clean_path`], but preserves the drive or network share in a Windows path.
 fn clean_local_path(path: &str) -> String {
     let Some(Component::Prefix(volume)) = Path::new(path).components().next() else {
         return clean_path(path);
@@ -102,8 +108,8 @@ fn clean_local_path(path: &str) -> String {
     format!("{volume}{}", clean_path(rest))
 }
 
-/// The set of files that match a pattern. `None` if there are none, because they may be created
-/// before Terraform runs.
+/// Implements `fileset`. Returns `None` (unknown) for an unsupported pattern or an unavailable
+/// listing, and also if nothing matches, since the files may be created before Terraform runs.
 fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Option<Value> {
     const WILDCARDS: [char; 4] = ['*', '?', '[', '{'];
     if directory.contains(WILDCARDS)
@@ -114,7 +120,7 @@ fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Opti
     }
     let glob = GlobBuilder::new(pattern).literal_separator(true).build();
     let glob = glob.ok()?.compile_matcher();
-    // Only the directory before the first wildcard can have matches.
+    // Matches can only be below the literal directory prefix that precedes the first wildcard.
     let literal = pattern.split(WILDCARDS).next()?;
     let (prefix, rest) = pattern.split_at(literal.rfind('/').map_or(0, |slash| slash + 1));
     let depth = if rest.contains("**") {
@@ -135,7 +141,8 @@ fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Opti
     (!files.is_empty()).then(|| build_set(Type::Text, files).into())
 }
 
-/// The content of a file. `None` if it is not known or too large.
+/// Reads the file at `path` through the scope. Returns `None` if the path or contents are unknown
+/// or a limit is exceeded, and an error if the file is certainly missing.
 pub(super) fn read_file(
     evaluator: &Evaluator<'_>,
     path: &Value,
@@ -150,7 +157,8 @@ pub(super) fn read_file(
     Ok(bytes.filter(|it| evaluator.spend_steps(STEPS_PER_FILE + it.len() / BYTES_PER_STEP)))
 }
 
-/// A hash or an encoding of the file in the first argument.
+/// Applies `encode`, a hash or encoding function, to the file named by the first argument. The
+/// result is unknown for files larger than [`MAX_ENCODED_FILE`].
 pub(super) fn encode_file(
     evaluator: &Evaluator<'_>,
     args: &[Value],
@@ -166,7 +174,8 @@ pub(super) fn encode_file(
     or_unknown(evaluator, encoded)
 }
 
-/// The text of a path. `None` if it is unknown, or starts at the home directory.
+/// Returns a path argument as a string, or `None` if it is unknown or starts with `~`. The home
+/// directory depends on who runs Terraform.
 fn visible_path(path: &Value) -> Option<&str> {
     path.as_text().filter(|path| !path.starts_with('~'))
 }

@@ -1,4 +1,8 @@
-//! `format` and `formatlist`.
+//! Terraform's printf-style functions, `format` and `formatlist`.
+//!
+//! We support the verbs `%s`, `%q`, `%v`, `%t`, `%d`, `%x` and `%f`, with the common width and
+//! precision options. Anything else, such as an explicit argument index or a number that needs
+//! rounding, produces an unknown string.
 //!
 //! See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/stdlib/format.go>.
 
@@ -12,8 +16,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     variadic("formatlist", &[TEXT], NULLABLE, TEXTS, formatlist),
 ];
 
-/// Fills the verbs of a template, as `format` does. The result is unknown if a verb is not
-/// supported.
+/// Substitutes `args` for the verbs in `template`, as `format` does. The result is unknown if an
+/// argument is unknown or a verb is unsupported.
 fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> EvalResult {
     let is_readable =
         |arg: &Value| evaluator.spend_steps_for(arg).is_some() && arg.is_wholly_known();
@@ -54,7 +58,8 @@ fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> Eva
     Ok(Value::text(&(result + rest)))
 }
 
-/// Formats a value for a verb like `s` and options like `-5.2`. `None` if that is not supported.
+/// Formats one value for a verb such as `s` with options such as `-5.2`. Returns `None` if the
+/// combination is unsupported.
 fn format_value(
     evaluator: &Evaluator<'_>,
     value: &Value,
@@ -78,7 +83,7 @@ fn format_value(
         },
         ("v", None) => match &value.data {
             ValueData::Text(text) => Some(text.to_string()),
-            // Terraform prints others with an exponent
+            // Terraform may print larger or fractional numbers with an exponent.
             ValueData::Number(number) => match number.as_integer() {
                 Some(number @ -999_999..=999_999) => Some(number.to_string()),
                 _ => None,
@@ -129,7 +134,8 @@ fn format_number(
     })
 }
 
-/// Adds spaces or zeros for a width like `5`, `-5` or `05`.
+/// Pads `text` with spaces or zeros to a width such as `5`, `-5` or `05`. Returns `None` if the
+/// width or text is unsupported.
 fn pad(evaluator: &Evaluator<'_>, text: String, width: &str) -> Option<String> {
     if width.is_empty() {
         return Some(text);

@@ -1,4 +1,7 @@
-//! Hashes of texts and files.
+//! Terraform's hash functions for strings and files, such as `sha256` and `filemd5`, plus `uuidv5`.
+//!
+//! Resource names often include a hash to make them unique, so predicting a name can depend on
+//! these.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -71,7 +74,7 @@ fn uuidv5(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         "x500" => Uuid::NAMESPACE_X500,
         other => match Uuid::try_parse(other) {
             Ok(namespace) => namespace,
-            // Go accepts further spellings.
+            // Go accepts additional UUID formats, so this isn't necessarily an error.
             Err(_) => return Ok(evaluator.unsupported()),
         },
     };

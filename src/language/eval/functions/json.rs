@@ -1,4 +1,8 @@
-//! `jsondecode` and `jsonencode`.
+//! Terraform's `jsondecode` and `jsonencode` functions, and conversions between our values and
+//! `serde_json`'s.
+//!
+//! Encoding reproduces Go's output, including its extra escapes. When decoding, input that
+//! `serde_json` rejects but Terraform might accept produces an unknown value instead of an error.
 
 use gantrycd_base::limits::Limit;
 use serde_json::Value as Json;
@@ -21,7 +25,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         match serde_json::from_str(text) {
             Ok(json) => Ok(json_to_value(&json)),
             Err(_) if !may_start_json(text.trim_start()) => Err(EvalError),
-            // Terraform accepts half surrogate pairs, huge numbers and a bracket after the value
+            // Unlike `serde_json`, Terraform accepts unpaired surrogates, huge numbers and a stray
+            // closing bracket after the value.
             Err(_) if text.contains(|c: char| r"\]}0123456789".contains(c)) => Ok(Value::unknown()),
             Err(_) => Err(EvalError),
         }
@@ -32,7 +37,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
-/// `jsondecode(jsonencode(value))`, the usual way to drop the types of collections.
+/// Evaluates `jsondecode(jsonencode(value))`, a common idiom for erasing collection types, as a
+/// single function. This preserves the known parts of a partly unknown value.
 pub(in crate::eval) const ROUND_TRIP: Function = fixed(
     "jsondecode",
     &[NULLABLE.allow(UNKNOWN_CONTENT)],
@@ -49,7 +55,7 @@ fn may_start_json(text: &str) -> bool {
 
 fn to_json_type(value: Value) -> Value {
     match value.data {
-        // Unknown elements have no place in the order of a set.
+        // The order of a set can't be determined while some of its elements are unknown.
         ValueData::Set(..) if !value.is_wholly_known() => Value::unknown(),
         ValueData::List(_, elements) | ValueData::Set(_, elements) => {
             ValueData::Tuple(elements).into()
@@ -57,14 +63,14 @@ fn to_json_type(value: Value) -> Value {
         ValueData::Map(_, entries) => ValueData::Object(entries).into(),
         ValueData::Null(_) => Value::null(Type::Any),
         ValueData::Unknown(ref ty) if !ty.is_primitive() => Value::unknown(),
-        // Its entries may still change their type, or hide behind hashes.
+        // A partly known object's entries may still change type, or may only have hashed keys.
         ValueData::Partial(_) => Value::unknown(),
         data => data.into(),
     }
 }
 
-/// Converts JSON to a value without origins. Numbers that are not whole are unknown, because
-/// `serde_json` rounds them.
+/// Converts JSON to a value with no origins. Numbers that aren't stored as an `i64` become unknown,
+/// because `serde_json` may have rounded them.
 pub fn json_to_value(json: &Json) -> Value {
     match json {
         Json::Null => Value::null(Type::Any),
@@ -86,12 +92,12 @@ pub fn json_to_value(json: &Json) -> Value {
     }
 }
 
-/// Converts a value to JSON. `None` if it is not wholly known.
+/// Converts a value to JSON. Returns `None` if any part of it is unknown.
 pub fn value_to_json(value: &Value) -> Option<Json> {
     serde_json::from_str(&encode(value)?).ok()
 }
 
-/// The value as JSON text, `None` if it is not wholly known.
+/// Serializes a value as `jsonencode` does. Returns `None` if any part of it is unknown.
 pub fn encode(value: &Value) -> Option<String> {
     Some(match &value.data {
         ValueData::Null(_) => "null".into(),
@@ -113,7 +119,8 @@ pub fn encode(value: &Value) -> Option<String> {
     })
 }
 
-/// A JSON string. Go also escapes characters that have a meaning in HTML or JavaScript.
+/// Quotes `text` as a JSON string. Like Go, this also escapes characters that are special in HTML
+/// or JavaScript.
 pub(in crate::eval) fn quote(text: &str) -> String {
     let mut quoted = Json::from(text).to_string();
     for c in ['<', '>', '&', '\u{2028}', '\u{2029}'] {

@@ -1,4 +1,8 @@
-//! Maps and objects.
+//! Terraform's map and object functions, such as `keys`, `lookup` and `merge`.
+//!
+//! Where possible, these work on partly known objects (`ValueData::Partial`). That matters for
+//! tags: in `merge(var.unknown, { team = "web" })`, the `team` tag is known even though the full
+//! set of keys isn't.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,7 +37,8 @@ fn keys(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             let names = attributes.iter().map(|(name, _)| Value::text(name));
             ValueData::Tuple(names.collect()).into()
         }
-        // A tuple for an object, and a list for a map.
+        // The result would be a tuple for an object and a list for a map. We don't know which this
+        // is, so leave the element type unknown.
         ValueData::Partial(partial) if partial.all_keys_known() => {
             ValueData::List(Type::Unknown, keys.collect()).into()
         }
@@ -74,7 +79,8 @@ fn lookup(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let found = match key.as_text().map(|key| map.get(key)) {
         Some(KeyLookup::Entry(entry)) => entry.value.clone(),
         Some(KeyLookup::Absent) => match (default.ok_or(EvalError)?, &map.data) {
-            // if it is a map, Terraform converts the default to its type
+            // The partly known value might be a map, in which case Terraform would convert the
+            // default to its element type.
             (default, ValueData::Partial(_)) => with_unknown_type(&default),
             (default, _) => default,
         },
@@ -85,8 +91,8 @@ fn lookup(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Ok(found.with_marks(map.marks | key.marks))
 }
 
-/// Merges maps and objects. The last argument with a key wins. An argument with unknown keys hides
-/// all entries before it that it could replace.
+/// Merges maps and objects, with later arguments taking precedence. An argument with unknown keys
+/// discards every earlier entry that it might overwrite.
 fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let mut entries: BTreeMap<Arc<str>, ValueEntry> = BTreeMap::new();
     let mut possible_keys: BTreeSet<Arc<str>> = BTreeSet::new();
@@ -130,7 +136,7 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     possible_keys.retain(|key| !entries.contains_key(key));
     let entries = entries.into_values().collect();
-    // The type of an object is slow to build, and only the type of a map matters here.
+    // Skip computing an object's type, which is slow. The type only matters for a map.
     let is_object = |first: &&Value| matches!(first.data, ValueData::Object(_));
     let ty = args.first().filter(|it| !is_object(it)).map(Value::ty);
     let data = match &ty {
@@ -140,7 +146,7 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             may_have_more,
             hashed_entries: None,
         })),
-        // maps of one type stay a map, everything else becomes an object
+        // Merging maps of the same type produces a map. Anything else produces an object.
         Some(map @ Type::Map(ty)) if args.iter().all(|arg| arg.ty() == *map) => {
             ValueData::Map((**ty).clone(), entries)
         }

@@ -1,4 +1,7 @@
-//! IP networks.
+//! Terraform's and OpenTofu's IP network functions, such as `cidrsubnet` and `cidrhost`.
+//!
+//! The helpers return `None` for out-of-range arguments and for edge cases in which Go or different
+//! Terraform versions might disagree with us. The call then evaluates to unknown.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -6,7 +9,8 @@ use ipnet::IpNet;
 
 use super::*;
 
-/// The versions of the tools differ in whether one call may add more bits to a prefix.
+/// The most bits that one call may add to a prefix. Whether more are allowed depends on the
+/// Terraform or OpenTofu version.
 const MAX_NEW_BITS: i64 = 32;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -27,7 +31,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
-/// Passes the network in the first argument, and the other arguments. `None` is an unknown result.
+/// Parses the first argument as a CIDR prefix, and passes it to `compute` along with the remaining
+/// arguments. If `compute` returns `None`, the result is unknown.
 fn with_network(
     evaluator: &Evaluator<'_>,
     args: &[Value],
@@ -44,18 +49,19 @@ fn with_network(
 }
 
 fn parse_network(text: &str) -> Option<IpNet> {
-    // `ipnet` alone would also accept leading zeros.
+    // Validate the address with `std` first, because `ipnet` would accept leading zeros.
     unambiguous(text.split_once('/')?.0.parse().ok()?)?;
     Some(text.parse::<IpNet>().ok()?.trunc())
 }
 
-/// Returns the address, unless it is an IPv4 address in the form of IPv6. Go treats
-/// `::ffff:10.0.0.1` as an address of either version.
+/// Rejects IPv4-mapped IPv6 addresses such as `::ffff:10.0.0.1`, which Go can treat as either IP
+/// version.
 fn unambiguous(address: IpAddr) -> Option<IpAddr> {
     (address.to_canonical() == address).then_some(address)
 }
 
-/// The number of addresses in a subnet whose prefix has more bits, and the length of that prefix.
+/// Returns the number of addresses and the prefix length of a subnet that extends `network`'s
+/// prefix by `new_bits`.
 fn measure(network: IpNet, new_bits: i64) -> Option<(u128, u8)> {
     if !(0..=MAX_NEW_BITS).contains(&new_bits) {
         return None;
@@ -67,8 +73,7 @@ fn measure(network: IpNet, new_bits: i64) -> Option<(u128, u8)> {
     ))
 }
 
-/// Computes the address at an offset in a network. Returns `None` if the network has fewer
-/// addresses.
+/// Returns the address at `offset` within `network`, or `None` if the offset is out of range.
 fn address_at(network: IpNet, offset: u128) -> Option<IpAddr> {
     if offset >= measure(network, 0)?.0 {
         return None;
@@ -115,7 +120,8 @@ fn subnet(network: IpNet, args: &[Value]) -> Option<Value> {
 }
 
 fn subnets(network: IpNet, args: &[Value]) -> Option<Value> {
-    // The tools step back before the first address, and take the way forward for an overflow.
+    // Terraform and OpenTofu start from the subnet before the first address. For an all-zero
+    // address that wraps around, and they mistake the next step for an overflow.
     if network.addr().is_unspecified() {
         return None;
     }

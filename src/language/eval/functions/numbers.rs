@@ -1,5 +1,7 @@
-//! Functions of single numbers. The tools compute powers and logarithms with 64 bits, so only the
-//! results that every processor rounds alike are known.
+//! Terraform's `abs`, `signum`, `log`, `pow` and `parseint` functions.
+//!
+//! Terraform and OpenTofu compute powers and logarithms in 64-bit floating point. We only return a
+//! result if it can't be affected by rounding on any processor, and leave the others unknown.
 
 use super::*;
 
@@ -33,7 +35,8 @@ fn log(args: &[Value]) -> Option<Value> {
     let number = args[0].as_integer()?;
     let base = args[1].as_integer()?;
     let exponent = number.checked_ilog(base)?;
-    // `log(1000, 10)` is less than 3, and `log(536870912, 2)` is more than 29.
+    // Even exact powers can be off in floating point: `log(1000, 10)` is slightly below 3, and
+    // `log(536870912, 2)` is slightly above 29.
     let is_exact = base.pow(exponent) == number && (exponent <= 1 || base == 2 && exponent < 29);
     is_exact.then(|| Value::integer(exponent.into()))
 }
@@ -42,7 +45,7 @@ fn pow(args: &[Value]) -> Option<Value> {
     let power = args[0]
         .as_integer()?
         .checked_pow(args[1].as_integer()?.try_into().ok()?)?;
-    // The tools round a sum of such results to 53 bits, so this leaves room for one.
+    // Terraform and OpenTofu round sums of these results to 53 bits, so leave some headroom.
     (power.unsigned_abs() < 1 << 40).then(|| Value::integer(power))
 }
 

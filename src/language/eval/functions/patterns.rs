@@ -1,7 +1,8 @@
-//! Regular expressions and `replace`.
+//! Terraform's `regex`, `regexall` and `replace` functions.
 //!
-//! Go's patterns have the syntax of RE2: <https://github.com/google/re2/wiki/Syntax>. The `regex`
-//! crate agrees with it for ASCII texts and most patterns. Everything else is unknown.
+//! Terraform uses Go's RE2 syntax: <https://github.com/google/re2/wiki/Syntax>. The `regex` crate
+//! behaves the same way for ASCII input and most patterns. In all other cases, the result is
+//! unknown.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -39,14 +40,16 @@ static DIFFERENT_IN_GO: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// The sizes of compiled patterns, in bytes. A larger one is slower to build and to run.
+/// The size limits, in bytes, that are tried in turn when compiling a regex. Larger regexes are
+/// slower to build and run, so they cost more budget steps.
 const REGEX_SIZES: [usize; 3] = [16 << 10, 128 << 10, 1 << 20];
 
-/// The last compiled patterns. All instances of a block usually use the same ones.
+/// A cache of recently compiled regexes, since all instances of a block tend to use the same
+/// patterns. Unsupported patterns are cached as `None`.
 #[derive(Default)]
 pub(in crate::eval) struct RegexCache(RefCell<FxHashMap<Box<str>, Option<SizedRegex>>>);
 
-/// A pattern, and the smallest of [`REGEX_SIZES`] that it fits into.
+/// A compiled regex, and the smallest of the [`REGEX_SIZES`] that it fits in.
 type SizedRegex = (Rc<Regex>, usize);
 
 impl RegexCache {
@@ -79,9 +82,10 @@ impl RegexCache {
     }
 }
 
-/// Compiles a pattern for a text, if Go matches it in the same way. Takes the steps for the search.
+/// Compiles `pattern` and charges the budget for searching `text` with it. Returns `None` if the
+/// pattern is invalid, Go might match differently or a limit is exceeded.
 fn compile(evaluator: &Evaluator<'_>, pattern: &Value, text: &str) -> Option<Rc<Regex>> {
-    // `\s` matches a vertical tab, but not in Go
+    // Rust's character classes are Unicode-aware, and its `\s` matches a vertical tab, unlike Go's.
     if !text.is_ascii() || text.contains('\u{b}') {
         return None;
     }
@@ -94,7 +98,8 @@ fn compile(evaluator: &Evaluator<'_>, pattern: &Value, text: &str) -> Option<Rc<
     evaluator.spend_steps(steps).then_some(regex)
 }
 
-/// The whole match if the pattern has no groups, an object if they have names, else a tuple.
+/// Converts a match to Terraform's result: the matched string if there are no capture groups, an
+/// object for named groups, or a tuple for unnamed ones.
 fn captures_to_value(regex: &Regex, captures: &Captures<'_>) -> EvalResult {
     let group = |index| match captures.get(index) {
         Some(found) => Value::text(found.as_str()),
@@ -110,7 +115,7 @@ fn captures_to_value(regex: &Regex, captures: &Captures<'_>) -> EvalResult {
     }
     let entries = names.into_iter().zip(groups);
     let entries = entries.map(|(name, value)| Some(ValueEntry::new(name?, value)));
-    // Terraform does not allow groups with and without names in one pattern
+    // Terraform doesn't allow mixing named and unnamed groups.
     let entries: Option<Vec<_>> = entries.collect();
     Ok(Value::object(entries.ok_or(EvalError)?))
 }
@@ -135,7 +140,8 @@ fn regexall(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Ok(ValueData::List(ty, matches).into())
 }
 
-/// Replaces a text, or a pattern between slashes.
+/// Replaces every occurrence of a substring, or of a regex if the search string is wrapped in
+/// slashes.
 fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let whole = text(&args[0])?;
     let searched = text(&args[1])?;
@@ -143,7 +149,8 @@ fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let pattern = searched
         .strip_prefix('/')
         .and_then(|it| it.strip_suffix('/'));
-    // Over all matches, each reference to a group can insert at most the whole text.
+    // Bound the result's length up front. Summed over all matches, each `$` group reference can
+    // insert at most the entire input.
     let fits = |matches: usize, references: usize| {
         let inserted = matches.saturating_mul(by.len());
         let copied = whole.len().saturating_mul(references + 1);

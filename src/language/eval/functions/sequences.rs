@@ -1,4 +1,8 @@
-//! Lists and tuples.
+//! Terraform's list and tuple functions, such as `concat`, `flatten`, `length` and `slice`, plus a
+//! few numeric ones such as `min` and `ceil`.
+//!
+//! These often feed `count` and `for_each`, so functions such as `concat` and `flatten` keep a
+//! collection's length known even if some of its elements aren't.
 
 use super::*;
 use crate::eval::convert::{convert, to_number};
@@ -44,7 +48,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("sum", &[ANY], NUMBER, sum),
 ];
 
-/// A tuple for a tuple, otherwise a list of the same type.
+/// Builds a sequence of `elements` with the same marks as `collection`. A list or set produces a
+/// list with the same element type, and a tuple produces a tuple.
 fn sequence_like(collection: &Value, elements: Vec<Value>) -> Value {
     let data = match &collection.data {
         ValueData::List(ty, _) | ValueData::Set(ty, _) => {
@@ -110,7 +115,8 @@ fn compact(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 
 fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     if !args.iter().all(Value::is_known) {
-        // One tuple makes the result a tuple, so the other types do not matter.
+        // If any argument is a tuple, so is the result, and the other arguments' types don't
+        // matter.
         let has_tuple = args.iter().any(|it| matches!(it.data, ValueData::Tuple(_)));
         let has_known_elements = |it: &Value| is_sequence(it) || it.is_untyped_empty_sequence();
         let value = if has_tuple && args.iter().all(has_known_elements) {
@@ -130,7 +136,8 @@ fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     let types: Vec<Type> = args.iter().map(Value::ty).collect();
     let are_lists = types.iter().all(|ty| matches!(ty, Type::List(_)));
-    // lists stay a list if their elements have a common type
+    // Concatenating lists produces a list if their elements have a common type, and a tuple
+    // otherwise.
     let common = if are_lists { unify(&types) } else { None };
     let mut elements = Vec::new();
     for list in args {
@@ -178,7 +185,8 @@ fn flatten(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Ok(value.with_marks(marks))
 }
 
-/// Returns false if the number of elements is not known.
+/// Recursively appends the flattened elements of `value`, collecting the marks of the collections
+/// it unpacks. Returns `false` if the number of elements is unknown.
 fn flatten_into(value: &Value, elements: &mut Vec<Value>, marks: &mut Marks) -> bool {
     match &value.data {
         _ if value.is_uncertain_set() => {}

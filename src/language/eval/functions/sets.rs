@@ -1,4 +1,7 @@
-//! Sets.
+//! Terraform's set functions: `setintersection`, `setproduct`, `setsubtract` and `setunion`.
+//!
+//! Except for `setproduct`, these need fully known arguments, since an unknown element might equal
+//! any other.
 
 use super::*;
 use crate::eval::convert::convert;
@@ -27,7 +30,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
-/// The elements that are among the `others`, or those that are not. `None` beyond a limit.
+/// Keeps the `elements` that occur in `others` if `is_among_others` is true, and those that don't
+/// otherwise. Returns `None` if a limit is exceeded.
 fn select(
     evaluator: &Evaluator<'_>,
     elements: Vec<Value>,
@@ -53,7 +57,8 @@ fn combine_sets(
     if !sets.iter().all(Value::is_wholly_known) {
         return Ok(Value::unknown());
     }
-    // an empty set without a type can have every type
+    // An empty, untyped set is compatible with any element type, so leave it out of the
+    // unification.
     let typed = sets
         .iter()
         .map(Value::ty)
@@ -84,8 +89,8 @@ fn combine_sets(
     Ok(build_set(element, result.unwrap_or_default()).into())
 }
 
-/// All combinations of one element of each argument: a set if one of the arguments is a set, else a
-/// list.
+/// Returns the Cartesian product of the arguments. The result is a set if any argument is a set,
+/// and a list otherwise.
 fn setproduct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     if args.len() < 2 {
         return Err(EvalError);
@@ -102,7 +107,8 @@ fn setproduct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         let Some(size) = evaluator.spend_steps_for(arg) else {
             return Ok(Value::unknown().with_marks(marks));
         };
-        // Each tuple so far is repeated for each element, and each element for each tuple.
+        // Check the size before building the product. Each existing tuple is repeated once per new
+        // element, and each new element once per existing tuple.
         let grow = |total: usize, added: usize| {
             let repeated = total.saturating_mul(elements.len());
             repeated.saturating_add(added.saturating_mul(product.len()))

@@ -1,4 +1,7 @@
-//! Texts.
+//! Terraform's string functions, such as `join`, `lower`, `split` and `substr`.
+//!
+//! Go and Rust differ in a few details of Unicode handling, such as case conversion and grapheme
+//! boundaries. Where that could change the result, it is unknown.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +12,8 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use super::*;
 
-/// The bytes that count as one step in a function that reads each character.
+/// The number of bytes covered by one budget step in functions that process a string character by
+/// character.
 const CHARACTERS_PER_STEP: usize = 8;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -29,7 +33,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(Value::text(&BASE64_STANDARD.encode(text(&args[0])?)))
     }),
     fixed("base64decode", &[TEXT], TEXT, |_, args| {
-        // Go also accepts line breaks
+        // Go also accepts line breaks, so a decoding failure isn't necessarily an error in
+        // Terraform.
         let bytes = BASE64_STANDARD.decode(text(&args[0])?).ok();
         let decoded = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
         Ok(decoded.map_or_else(Value::unknown, |decoded| Value::text(&decoded)))
@@ -78,8 +83,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
-/// The characters as Terraform counts them: grapheme clusters. `None` for Indic scripts, where the
-/// versions of Unicode differ.
+/// Splits `text` into grapheme clusters, which is how Terraform counts characters. Returns `None`
+/// if a limit is exceeded, or for Indic scripts, whose segmentation differs between Unicode
+/// versions.
 pub(super) fn graphemes<'a>(evaluator: &Evaluator<'_>, text: &'a str) -> Option<Vec<&'a str>> {
     let is_indic = |c: char| {
         matches!(c, '\u{900}'..='\u{dff}' | '\u{1000}'..='\u{109f}' | '\u{1700}'..='\u{1cff}'
@@ -89,8 +95,8 @@ pub(super) fn graphemes<'a>(evaluator: &Evaluator<'_>, text: &'a str) -> Option<
         .then(|| text.graphemes(true).collect())
 }
 
-/// Returns the result of a case conversion if it is one character. Go converts the case of one
-/// character to one character, Rust to up to three.
+/// Returns the result of a case conversion if it is a single character. Go always maps one
+/// character to one, whereas Rust may produce up to three.
 fn single_char(mut converted: impl Iterator<Item = char>) -> Option<char> {
     let first = converted.next()?;
     converted.next().is_none().then_some(first)
@@ -108,7 +114,7 @@ fn map_chars(
     changed.map_or_else(Value::unknown, |changed| Value::text(&changed))
 }
 
-/// Capitalizes each word, see <https://pkg.go.dev/strings#Title>.
+/// Capitalizes the first letter of each word. See <https://pkg.go.dev/strings#Title>.
 fn title(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let mut previous = ' ';
     Ok(map_chars(evaluator, text(&args[0])?, |c| {
@@ -120,7 +126,7 @@ fn title(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         previous = c;
         match c {
             c if !starts_word => Some(c),
-            // the title case of these characters is not their upper case
+            // For these characters, title case differs from uppercase.
             '\u{1c4}'..='\u{1cc}' | '\u{1f1}'..='\u{1f3}' | '\u{10d0}'..='\u{10ff}' => None,
             c => single_char(c.to_uppercase()),
         }

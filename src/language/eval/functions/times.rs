@@ -1,4 +1,7 @@
-//! Timestamps in whole seconds.
+//! Terraform's date and time functions: `formatdate`, `timeadd` and `timecmp`.
+//!
+//! We only support RFC 3339 timestamps and durations in whole seconds. For anything else, the
+//! helpers return `None` and the result is unknown.
 
 use chrono::{DateTime, Datelike, FixedOffset, SecondsFormat, TimeDelta};
 
@@ -22,7 +25,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
-/// Accepts only the usual spelling, because chrono and Go allow different other ones.
+/// Parses an RFC 3339 timestamp in canonical form, without fractional seconds. Other forms are
+/// rejected because chrono and Go accept different variations.
 fn parse_time(value: &Value) -> Option<Timestamp> {
     let text = value.as_text()?;
     let time = Timestamp::parse_from_rfc3339(text).ok()?;
@@ -46,7 +50,7 @@ fn timeadd(args: &[Value]) -> Option<Value> {
             .as_integer()?;
         total = total.checked_add(&TimeDelta::try_seconds(sign * seconds)?)?;
     }
-    // Go counts a duration in nanoseconds.
+    // Go stores durations as 64-bit nanoseconds, so give up if this one would overflow.
     total.num_nanoseconds()?;
     time = time.checked_add_signed(total)?;
     (!parts.is_empty() && (0..=9999).contains(&time.year()))
@@ -78,7 +82,7 @@ fn formatdate(args: &[Value]) -> Option<Value> {
     (!is_quoted).then(|| Value::text(&result))
 }
 
-/// The format of chrono for a verb of `formatdate`.
+/// Translates a `formatdate` sequence such as `YYYY` into a chrono format string.
 fn translate_verb(verb: &str, time: Timestamp) -> Option<&'static str> {
     let is_utc = time.offset().local_minus_utc() == 0;
     Some(match verb {

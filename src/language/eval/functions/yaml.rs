@@ -1,8 +1,9 @@
-//! `yamldecode`.
+//! Terraform's `yamldecode` function, built on our own YAML parser so that decoded values can point
+//! to their location in the file.
 //!
-//! Terraform has its own rules for scalars without quotes:
-//! <https://github.com/zclconf/go-cty-yaml/blob/v1.1.0/resolve.go>. Times, rare forms of numbers
-//! and texts with YAML tags are unknown here.
+//! Terraform has its own rules for unquoted scalars:
+//! <https://github.com/zclconf/go-cty-yaml/blob/v1.1.0/resolve.go>. We treat timestamps with a time
+//! of day, unusual number formats and documents with YAML tags as unknown.
 
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -26,7 +27,8 @@ pub(super) const FUNCTIONS: &[Function] =
         Ok(decode(evaluator, &Source::new(text(&args[0])?), None))
     })];
 
-/// `yamldecode(file(PATH))` as one function, so that its values have locations in the file.
+/// Evaluates `yamldecode(file(PATH))` as a single function, so that the decoded values have
+/// locations in the YAML file.
 pub(in crate::eval) const DECODE_FILE: Function =
     fixed("yamldecode", &[TEXT], ANY, |evaluator, args| {
         let Some(bytes) = files::read_file(evaluator, &args[0])? else {
@@ -42,16 +44,16 @@ pub(in crate::eval) const DECODE_FILE: Function =
         })
     });
 
-/// The cost of parsing and converting one value.
+/// The number of budget steps charged for parsing and converting one value.
 const STEPS_PER_VALUE: usize = 3;
 
-/// Scalars that Terraform may read as a number or a date.
+/// Matches scalars that Terraform might interpret as a number or a date.
 static NUMBER_OR_DATE: LazyLock<Regex> = LazyLock::new(|| {
     let number = r"[-+]?([0-9_]*\.?[0-9_]*(e[-+]?[0-9]+)?|0[box][0-9a-f_]+|\.inf|\.nan)$";
     Regex::new(&format!("(?i)^({number}|[0-9]{{4}}-[0-9])")).expect("the pattern is valid")
 });
 
-/// A day that every year has. Terraform turns it into a timestamp.
+/// Matches valid `YYYY-MM-DD` dates other than February 29. Terraform converts dates to timestamps.
 static DATE: LazyLock<Regex> = LazyLock::new(|| {
     let days =
         "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
@@ -67,10 +69,11 @@ fn decode(evaluator: &Evaluator<'_>, source: &Source, path: Option<Arc<Path>>) -
     let (root, error) = parse_yaml_without_merging(source);
     if let Some(limit) = error.and_then(SyntaxError::limit) {
         evaluator.budget.refuse(limit);
-        // Aliases make even a short text expensive.
+        // Charge for the work done before hitting the limit, since aliases can make even a short
+        // document expensive.
         evaluator.spend_steps(Limit::ValueSize.maximum());
     }
-    // a text without a document is an error
+    // Terraform reports an error for input that contains no document.
     if error.is_some() || matches!(root.kind, ExpressionKind::Null) {
         return evaluator.unsupported();
     }
@@ -85,7 +88,7 @@ fn decode(evaluator: &Evaluator<'_>, source: &Source, path: Option<Arc<Path>>) -
 struct YamlDecoder<'a> {
     evaluator: &'a Evaluator<'a>,
     source: &'a Source,
-    /// `None` if the text is not that of a file.
+    /// The file being decoded, or `None` if the YAML didn't come directly from a file.
     path: Option<Arc<Path>>,
 }
 
@@ -110,10 +113,12 @@ impl YamlDecoder<'_> {
             ExpressionKind::Null => Value::null(Type::Any),
             ExpressionKind::Bool(value) => Value::bool(*value),
             ExpressionKind::Number(number) => unquoted_scalar(number)?,
-            // Terraform turns a block with `yes` into the text `true`
+            // Terraform also interprets block scalars, turning `yes` into the string `true`, so
+            // give up on any that doesn't look like a plain string.
             ExpressionKind::Template(template) if template.is_heredoc => {
                 unquoted_scalar(text.trim_end())?.as_text()?;
-                // at the end of the file, only our parser adds a line end
+                // If the block ends the file without a newline, our parser adds one but Terraform
+                // doesn't.
                 let is_cut = !self.source.text().get(span.range().end..)?.contains('\n')
                     && !self.source.text().ends_with('\n');
                 (!is_cut).then(|| Value::text(text))?
@@ -128,7 +133,8 @@ impl YamlDecoder<'_> {
         Some(Value { origin, ..value })
     }
 
-    /// Converts a YAML mapping to an object. Returns `None` if a key is unknown.
+    /// Converts a YAML mapping to an object, expanding `<<` merge keys. Returns `None` if a key is
+    /// unknown or a merged value isn't an object.
     fn object(&self, entries: &[EntryExpression]) -> Option<Value> {
         let mut found = Vec::new();
         for entry in entries {
@@ -161,8 +167,8 @@ impl YamlDecoder<'_> {
     }
 }
 
-/// Converts a scalar without quotes as `yamldecode` does: `yes` is `true`. Returns `None` if the
-/// value is unknown.
+/// Interprets an unquoted scalar as `yamldecode` does, so that `yes` becomes `true`, for example.
+/// Returns `None` if we can't tell what the value would be.
 fn unquoted_scalar(text: &str) -> Option<Value> {
     Some(match text {
         "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" | "true" | "True" | "TRUE" => {

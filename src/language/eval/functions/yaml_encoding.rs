@@ -1,11 +1,15 @@
-//! `yamlencode`. Names contain hashes of its result, so each byte must equal that of the tools.
+//! Terraform's `yamlencode` function.
+//!
+//! Resource names can include a hash of the encoded YAML, so our output must match Terraform's and
+//! OpenTofu's byte for byte, including line wrapping. For the rare formatting cases that we don't
+//! reproduce, the result is unknown.
 
 use super::*;
 
-/// The tools break a quoted text at the first space after this column.
+/// Terraform and OpenTofu wrap a quoted string at the first space after this column.
 const LINE_WIDTH: usize = 80;
 
-/// A longer key gets another syntax.
+/// The longest key that we support. Longer keys are written in a different YAML syntax.
 const MAX_KEY_LENGTH: usize = 128;
 
 pub(super) const FUNCTIONS: &[Function] =
@@ -28,7 +32,8 @@ pub(super) const FUNCTIONS: &[Function] =
         Ok(Value::text(&writer.text))
     })];
 
-/// Its methods return `None` for an unknown value, and for a text that needs a rare form.
+/// Builds the output of `yamlencode`. Its methods return `None` for an unknown value, a string that
+/// needs unsupported formatting, or output that exceeds the length limit.
 struct YamlWriter<'a> {
     evaluator: &'a Evaluator<'a>,
     text: String,
@@ -45,7 +50,8 @@ impl YamlWriter<'_> {
         };
     }
 
-    /// Stays in the current line if that has only dashes so far.
+    /// Moves to column `indent`, starting a new line unless the current one contains nothing but
+    /// list dashes so far.
     fn start_line(&mut self, indent: usize) -> Option<()> {
         if self.column > indent {
             self.push("\n");
@@ -73,7 +79,7 @@ impl YamlWriter<'_> {
             self.start_line(indent)?;
             self.write_quoted(&entry.key, None)?;
             self.push(":");
-            // The dashes of a list are in the column of its key.
+            // A list isn't indented: its dashes line up with the key.
             let step = if entry.value.elements().is_empty() {
                 2
             } else {
@@ -96,8 +102,8 @@ impl YamlWriter<'_> {
         Some(())
     }
 
-    /// Writes a text in double quotes, and folds long lines. Without an `indent`, the text stays in
-    /// one line.
+    /// Writes a double-quoted string, wrapping long lines at the given indentation. If `indent` is
+    /// `None`, the string stays on one line.
     fn write_quoted(&mut self, text: &str, indent: Option<usize>) -> Option<()> {
         self.push("\"");
         for (at, character) in text.char_indices() {
