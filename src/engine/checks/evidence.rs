@@ -1,7 +1,8 @@
-//! Who suffers from a finding, how certain is that, and which text causes it?
+//! Gathers the evidence behind a finding: who is affected, how certain that is, and which source
+//! line causes it. The checks use this to choose a finding's location, severity and notes.
 //!
-//! For a replaced VPC, that can be the data source of another stack, the age of that stack's state,
-//! and the line of a `.tfvars` file with the new range.
+//! For a VPC that is about to be replaced, the evidence might be a data source in another stack,
+//! the age of that stack's state, and the `.tfvars` line that sets the new CIDR range.
 
 pub(crate) mod anchors;
 pub(crate) mod calls;

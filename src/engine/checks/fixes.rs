@@ -1,7 +1,8 @@
-//! Which edit resolves a finding, and does its trial show no new harm?
+//! Builds the source edits that resolve findings, which become quick fixes in the editor.
 //!
-//! Each file whose name ends in `_fix` writes one kind of edit, such as a `moved` block or a realm
-//! tag.
+//! Each submodule whose name ends in `_fix` writes one kind of edit, such as a `moved` block or a
+//! realm tag. `validator` tries a fix on a copy of the analysis to make sure that it causes no new
+//! problem. The other submodules, and the functions here, are shared helpers.
 
 mod aligned_edits;
 pub(crate) mod allow_fix;
@@ -40,27 +41,31 @@ pub use ignore_comment_fix::ignore_comment_fix;
 pub(crate) use ignore_comment_fix::{describe_call, ignore_fixes, remove_comment_fix};
 pub use state_uncertainties::{UnsoundState, describe_old_state};
 
-/// The indentation before an offset. Returns `None` if other text stands before it on its line.
+/// Returns the indentation before `offset`, or `None` if anything other than whitespace precedes it
+/// on its line.
 pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
     let indent = source.slice(source.line_start(offset)..offset);
     indent.trim().is_empty().then_some(indent)
 }
 
-/// Whether a new ignore comment or gantrycd tag in a block can have an effect.
+/// Whether adding an ignore comment or a gantrycd tag to a block would have any effect. The block
+/// must be editable, outside an override file, and not already opted out.
 fn takes_declarations(block: &BlockRef) -> bool {
     let path = &block.file.path;
     let name = path.file_name().and_then(|it| it.to_str());
     !block.is_opted_out() && is_editable(path) && name.is_some_and(|it| !is_override(it))
 }
 
-/// The fixes of a conflict, besides the one that its check attaches to the finding.
+/// Returns the fixes that apply to any conflict, in addition to the one that its check attaches to
+/// the finding.
 pub(super) fn conflict_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     allow_fix(snapshot, finding, &finding.location)
         .into_iter()
         .collect()
 }
 
-/// The comment that hides a conflict for one caller of a module.
+/// Builds a fix that suppresses a conflict for one caller of a module, by adding a comment at
+/// `call`.
 pub(crate) fn call_fix(snapshot: &Snapshot, finding: &Finding, call: &Location) -> Option<Fix> {
     if finding.object().is_none() {
         return allow_fix(snapshot, finding, call);

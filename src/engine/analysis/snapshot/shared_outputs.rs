@@ -1,4 +1,6 @@
-//! What a snapshot knows about the outputs that its stacks read from each other.
+//! Holds what a snapshot knows about outputs that one stack reads from another's state, for example
+//! through `terraform_remote_state`. The output checks use this data to decide whether changing or
+//! removing an output breaks a downstream stack.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,15 +9,18 @@ use dashmap::DashMap;
 use gantrycd_inputs::project::{ReadableStates, StackId, StateAddress};
 use gantrycd_plan::ReadVerdicts;
 
-/// The outputs that the stacks of a snapshot read from each other.
+/// The states whose outputs can be read within a snapshot, plus data for checking their consumers.
 #[derive(Clone, Default)]
 pub(crate) struct SharedOutputs {
     pub(crate) states: ReadableStates,
 
-    /// With an older revision: the readers of each state, if they or its owner are edited.
+    /// The reads to check because either the consumer or the state's owner was edited since the
+    /// base revision. Empty if there is no base revision.
     pub(crate) reviewed: Arc<ReviewedReads>,
-    /// Caches the evaluation of each reader, which the check of every state that it reads needs.
+    /// Caches the result of evaluating each downstream stack against its upstream stacks' next
+    /// outputs. The result is needed once for every state that the stack reads.
     pub(crate) verdicts: Arc<DashMap<StackId, Arc<ReadVerdicts>>>,
 }
 
+/// Maps a state address to the downstream stacks whose reads of that state need checking.
 pub(crate) type ReviewedReads = BTreeMap<StateAddress, BTreeSet<StackId>>;

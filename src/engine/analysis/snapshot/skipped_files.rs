@@ -1,6 +1,8 @@
-//! Finds the files that every stack skips. OpenTofu skips `main.tf` beside `main.tofu`, and
-//! Terraform skips all `.tofu` files. In a directory that git ignores, only the files of a stack
-//! count.
+//! Finds the configuration files that no apply reads, so that no findings are reported in them.
+//!
+//! OpenTofu ignores `main.tf` if there is a `main.tofu` next to it, and Terraform ignores all
+//! `.tofu` files. Such a file is skipped if none of the stacks that use its module reads it. Files
+//! in Git-ignored directories are also skipped, unless a stack uses them.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -10,7 +12,7 @@ use gantrycd_inputs::config::Module;
 
 use crate::snapshot::Snapshot;
 
-/// Whether no apply reads a file, so that it gets no findings.
+/// Whether a file is exempt from findings because no apply reads it.
 pub fn is_skipped(snapshot: &Snapshot, path: &Path) -> bool {
     snapshot.skipped_files.contains(path)
 }
@@ -32,7 +34,8 @@ pub(crate) fn find_skipped_files<'a>(
             continue;
         };
         let nodes = snapshot.nodes_of_directory(&module.directory);
-        // Either tool may call a module that no stack here uses.
+        // No stack here uses the module, so its callers could be running either Terraform or
+        // OpenTofu.
         if nodes.is_empty() {
             continue;
         }

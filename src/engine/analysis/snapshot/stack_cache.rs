@@ -1,11 +1,13 @@
-//! Takes the facts of unchanged stacks from the cache, so that these stacks need no plan.
+//! Caches each stack's analysis between runs, so that an unchanged stack needn't be planned again.
+//! (Planning is our own prediction of the next apply, and doesn't run Terraform.)
 //!
-//! An entry fits while the code, the variables and the state of its stack stay the same, and so do
-//! the outputs that the stack reads with `terraform_remote_state`.
+//! An entry holds the stack's facts, which the cross-stack checks compare, but not the findings of
+//! those checks. It stays valid as long as the stack's code, variables and state are unchanged,
+//! along with the outputs it reads through `terraform_remote_state`.
 //!
-//! Only an evaluation shows which files a function such as `file` reads. So one entry lists them,
-//! and their contents lead to the result. A cached stack keeps these contents for its later plan.
-//! The findings between stacks are not cached.
+//! Only evaluation reveals which files a function such as `file` reads, so a lookup has two steps:
+//! one entry lists the files, and their contents form part of the result's key. A stack loaded from
+//! the cache keeps those contents in memory in case it has to be planned later.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -20,7 +22,8 @@ use super::file_entries::{FileEntries, Lookup};
 use super::pinned_files::FilePinner;
 use crate::snapshot::Snapshot;
 
-/// A stack with new inputs.
+/// A stack that was just planned or loaded from the cache, together with the facts that the
+/// cross-stack checks need.
 pub(crate) struct AnalysedStack {
     pub(crate) stack: LazyStack,
     pub(crate) facts: StackFacts,
@@ -42,11 +45,12 @@ pub(crate) struct StackCache<'a> {
     files: FilePinner<'a>,
 }
 
-/// The outline and the facts, and the files in which findings can be located.
+/// A cache entry: the stack's outline and facts, plus the paths of its data files, which findings
+/// can point into.
 type CachedStack = (StackOutline, StackFacts, Vec<PathBuf>);
 
-/// The states of other stacks that a stack reads. Only a plan shows which states a stack reads. So
-/// one entry lists them, and the key of the results includes them.
+/// The upstream states that a stack reads. Only planning reveals which these are, so they are
+/// listed in a cache entry of their own, and a digest of them goes into the result's key.
 struct StateList {
     key: Digest,
     listed: Box<[StateAddress]>,
@@ -60,7 +64,8 @@ impl StateList {
 }
 
 impl<'a> StackCache<'a> {
-    /// Opens the cache of a workspace for its stacks. Returns `None` if the workspace has no cache.
+    /// Opens a workspace's cache for looking up stacks. Returns `None` if the workspace has no
+    /// cache.
     pub(crate) fn new(workspace: &'a Workspace, snapshot: &'a Snapshot) -> Option<Self> {
         let cache = workspace.cache.as_deref()?;
         Some(Self {
@@ -71,15 +76,15 @@ impl<'a> StackCache<'a> {
         })
     }
 
-    /// Gives a stack its summary. That reads further files than a plan does, so it has its own
-    /// entry.
+    /// Sets a stack's summary, loading it from the cache if possible. The summary has a separate
+    /// entry because computing it can read files that planning doesn't.
     pub(crate) fn summarize(&self, stack: &mut LazyStack) {
         let lookup = stack
             .digest
             .map(|it| self.entries(stack).look_up(Digest::new(("summary", it))));
         let (summary, digest) = match lookup {
             Some(Lookup::Found { result, key, files }) => {
-                // An edit of these files must still reach the stack.
+                // Record these files as read, so that editing one still invalidates the stack.
                 stack.read_log.extend(&files);
                 (result, Some(key))
             }
@@ -94,8 +99,8 @@ impl<'a> StackCache<'a> {
         stack.set_digest(digest);
     }
 
-    /// Takes a stack and its facts from the cache. Calls `plan` only if the cache does not have the
-    /// stack.
+    /// Loads a stack and its facts from the cache. Calls `plan` on a cache miss, or if the files
+    /// that the stack read can't be pinned in memory for planning it later.
     pub(crate) fn analyse(
         &self,
         mut input: StackInput,
@@ -120,7 +125,8 @@ impl<'a> StackCache<'a> {
         };
         let (outline, facts, data_paths) = result;
         let Some(pinned) = self.files.pin(&input, &files, &data_paths) else {
-            // Its plan cannot wait, but the digest still finds its findings.
+            // Without pinned files, planning can't be deferred. If the files are unchanged, the
+            // digest can still be used to look up the stack's cached findings.
             let stack = plan(input);
             return AnalysedStack::new(stack, self.registry, files.is_unchanged().then_some(key));
         };
@@ -130,8 +136,8 @@ impl<'a> StackCache<'a> {
         AnalysedStack { stack, facts }
     }
 
-    /// Stores the outline and the facts of a planned stack. `free_key` is the key for a stack that
-    /// has read the listed states.
+    /// Caches the outline and facts of a freshly planned stack. `free_key` is the key that the
+    /// lookup missed, which is only used if the stack read exactly the states listed in `states`.
     fn store(&self, stack: Stack, states: &StateList, free_key: Option<Digest>) -> AnalysedStack {
         let read = stack.read_states.clone();
         let key = if *read == *states.listed {

@@ -1,5 +1,5 @@
-//! Finds out whether a tag written at the cursor would end up in a resource's `tags` or in
-//! `default_tags`. Used by completion.
+//! Determines whether a map entry typed at the cursor would end up in a resource's `tags` or a
+//! provider's `default_tags`, so that completion knows when to offer tag keys.
 //!
 //! ```hcl
 //! locals {
@@ -9,9 +9,9 @@
 //! resource "aws_s3_bucket" "logs" { tags = merge(local.common, { Name = "logs" }) }
 //! ```
 //!
-//! Completion inserts a test key into a copy of the text, and this module evaluates the stacks that
-//! use the file. So the answer follows references, modules and expressions exactly as the analysis
-//! does.
+//! Completion inserts a probe key into a copy of the file. This module then evaluates the stacks
+//! that use the file and looks for that key in their tags, so the answer follows references, module
+//! calls and expressions exactly as the analysis does.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -28,20 +28,21 @@ use gantrycd_plan::{BlockInstances, Evaluation, InstanceId, LazyStack, Repetitio
 
 use crate::snapshot::Snapshot;
 
-/// The number of stacks to evaluate for one file. Nearly always, the first one gives the answer.
+/// The maximum number of stacks to evaluate for one file. The first one is nearly always enough.
 const MAX_STACKS: usize = 8;
 
-/// The number of instances to evaluate for one resource.
+/// The maximum number of instances to evaluate for one resource or provider block.
 const MAX_INSTANCES: usize = 64;
 
-/// Where a tag ends up.
+/// The tag maps that a map entry ends up in.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct TagDestination {
-    /// In the `tags` of a resource whose type takes tags.
+    /// The entry reaches the `tags` of a resource whose type supports tags.
     pub own_tags: bool,
-    /// In the `default_tags` of a provider.
+    /// The entry reaches a provider's `default_tags`.
     pub(crate) default_tags: bool,
-    /// The spellings of the providers that get the tag. Their keys differ.
+    /// The tagging conventions of the providers that receive the entry, with one scheme for each
+    /// distinct set of tag keys.
     pub schemes: Vec<&'static TagScheme>,
 }
 
@@ -63,7 +64,7 @@ impl TagDestination {
     }
 }
 
-/// A stack with its modules and variables as after an edit.
+/// A stack with the module tree and variables it would have after an edit.
 struct EditedStack<'a> {
     stack: &'a LazyStack,
     tree: Arc<ModuleTree>,
@@ -82,8 +83,8 @@ impl<'a> EditedStack<'a> {
     }
 }
 
-/// Finds the destination of the map entry whose key is at `key` in `file`. `file` is an edited
-/// version of a file in the snapshot.
+/// Finds where the map entry whose key spans `key` ends up. `file` is an edited version of a file
+/// in the snapshot.
 pub fn find_tag_destination(
     snapshot: &Snapshot,
     file: &Arc<ConfigFile>,
@@ -117,8 +118,8 @@ pub fn find_tag_destination(
     destination
 }
 
-/// Whether the provider of a block has identity rules. `file` is an edited version of a file in
-/// the snapshot.
+/// Whether a block's provider has identity rules. `file` is an edited version of a file in the
+/// snapshot.
 pub fn supports_block(snapshot: &Snapshot, file: &Arc<ConfigFile>, block: &BlockHeader) -> bool {
     let directory = file.path.parent().unwrap_or(Path::new(""));
     let Some(first) = snapshot.nodes_of_directory(directory).first() else {
@@ -131,7 +132,8 @@ pub fn supports_block(snapshot: &Snapshot, file: &Arc<ConfigFile>, block: &Block
     snapshot.supports(source.as_deref())
 }
 
-/// The first stacks that use a file, with their module trees and variables as after the edit.
+/// Returns up to `MAX_STACKS` stacks that use `file`, with its edited contents applied to their
+/// module trees and variables.
 fn with_speculative_edit<'s>(
     snapshot: &'s Snapshot,
     file: &Arc<ConfigFile>,
@@ -167,7 +169,7 @@ fn with_speculative_edit<'s>(
         let at = nodes[0];
         let stack = snapshot.stacks.lazy(at.stack);
         let tree = stack.tree.as_ref()?;
-        // Each unit has its own root module.
+        // Each Terragrunt unit has its own root module, so it can't share the edited module.
         module.take_if(|_| stack.unit.is_some());
         let module =
             module.get_or_insert_with(|| Arc::new(snapshot.module_node(at).module.with_file(file)));
@@ -257,7 +259,7 @@ fn find_destination<'s>(
     }
 }
 
-/// The map of default tags in a provider block.
+/// Returns the expression that sets a provider block's default tags.
 fn default_tags<'a>(provider: &'a MergedBlock, scheme: &TagScheme) -> Option<Argument<'a>> {
     match scheme.defaults {
         DefaultTagsSyntax::None => None,
@@ -270,7 +272,8 @@ fn default_tags<'a>(provider: &'a MergedBlock, scheme: &TagScheme) -> Option<Arg
     }
 }
 
-/// The instances of a block, or one instance that represents them all.
+/// Returns up to `MAX_INSTANCES` known instances of a block. If none is known, returns a single
+/// generic instance that represents them all.
 fn sample_instances(
     evaluation: &Evaluation,
     node: NodeId,
@@ -294,8 +297,9 @@ fn sample_instances(
     }
 }
 
-/// Replaces unknown root variables that are maps by empty maps. The inserted key reaches the same
-/// destination.
+/// Assigns an empty map to each root variable of type `map` that has neither a value nor a default.
+/// This keeps an expression such as `merge(var.tags, {...})` known without changing where the probe
+/// key ends up.
 fn with_empty_maps(inputs: &InputVariables, root: &Module) -> InputVariables {
     let mut inputs = inputs.clone();
     let values = &mut inputs.values;

@@ -1,7 +1,9 @@
-//! The files of Terragrunt units that are not configuration files of the workspace.
+//! Indexes the files behind Terragrunt units (the directories that Terragrunt can apply, each of
+//! which is one stack), and answers queries about them.
 //!
-//! The `provider.tf` of a `generate` block exists only in memory, so its findings belong in that
-//! block. The index also knows which units read a file such as `root.hcl`.
+//! A `provider.tf` produced by a `generate` block exists only in memory, so its findings have to be
+//! mapped back to that block. The index also records which units read a shared file such as
+//! `root.hcl`, and which Terragrunt files are unreadable or have syntax errors.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -23,14 +25,15 @@ use crate::snapshot::{PathMap, Snapshot};
 
 type UnitsByPath = FxHashMap<Arc<Path>, Vec<StackId>>;
 
-/// Facts about all units. Empty if the workspace does not use Terragrunt.
+/// The generated, shared and broken files of all Terragrunt units. Empty if the workspace doesn't
+/// use Terragrunt.
 #[derive(Clone, Default)]
 pub(crate) struct UnitIndex {
     generated: PathMap<Arc<GeneratedFile>>,
     unread_stacks: Vec<Location>,
     broken_files: BTreeMap<Arc<Path>, BrokenFile>,
     files: Arc<UnitFiles>,
-    /// The sorted units that have looked at each path. Set when it is first needed.
+    /// For each path, the sorted units whose evaluation accessed it. Built on first use.
     readers: Arc<OnceLock<UnitsByPath>>,
 }
 
@@ -40,7 +43,8 @@ impl UnitIndex {
         Self::with_generated_files(workspace, generated.collect())
     }
 
-    /// The index after some stacks got new versions. `None` if one of them generates other paths.
+    /// Returns the index updated for new versions of the `changed` stacks. Returns `None` if one of
+    /// them generates a different list of paths, in which case the index must be rebuilt.
     pub(crate) fn updated(
         &self,
         workspace: &Workspace,
@@ -79,7 +83,7 @@ impl UnitIndex {
         }
     }
 
-    /// The index from which units are evaluated with other versions of some files.
+    /// Returns a copy of the index that evaluates units using the given versions of some files.
     pub(crate) fn with_files<'a>(&self, files: impl Iterator<Item = &'a Arc<ConfigFile>>) -> Self {
         Self {
             files: self.files.with_files(files).into(),
@@ -92,8 +96,8 @@ impl UnitIndex {
             .extend(stacks.iter().flat_map(|it| generated_files(it)));
     }
 
-    /// The files whose findings may differ from those of the `old` index. An edit of a unit can
-    /// start or end its use of a broken file.
+    /// Lists the broken files that differ from those in the `old` index, and whose findings may
+    /// therefore differ. Editing a unit can make it start or stop using a broken file.
     pub(crate) fn changed_broken_files(&self, old: &Self) -> Vec<Arc<Path>> {
         let paths = self.broken_files.keys().chain(old.broken_files.keys());
         let content = |index: &Self, path: &Path| {
@@ -104,14 +108,16 @@ impl UnitIndex {
         changed.cloned().collect()
     }
 
-    /// A generated file, or a broken one that the workspace may not list.
+    /// Looks up a generated file or a broken Terragrunt file, neither of which has to be among the
+    /// workspace's files.
     pub(crate) fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let generated = self.generated.get(path).map(|it| &it.file);
         generated.or_else(|| self.broken_files.get(path)?.content.as_ref())
     }
 }
 
-/// The generated files in the root module of a stack.
+/// Lists the files that Terragrunt generates in a stack's root module, except for those that only
+/// configure the backend.
 fn generated_files(stack: &LazyStack) -> impl Iterator<Item = (Arc<Path>, Arc<GeneratedFile>)> {
     let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
     generated
@@ -140,14 +146,16 @@ impl Snapshot {
         self.units.generated.contains_key(path)
     }
 
-    /// Maps a location in generated code to the text that the user wrote. Keeps other locations.
+    /// Maps a location in generated code to the source that the user wrote. Any other location is
+    /// returned unchanged.
     pub fn written_location(&self, location: Location) -> Location {
         let generated = self.units.generated.get(&location.path);
         let written = generated.and_then(|it| it.locate(location.span, &|path| self.source(path)));
         written.unwrap_or(location)
     }
 
-    /// Whether only Terragrunt reads a file.
+    /// Whether a file belongs to Terragrunt: its name fits, and it isn't `gantrycd.hcl`, a GitHub
+    /// settings file, or a file passed as a variable or backend file.
     pub fn is_terragrunt_file(&self, path: &Path) -> bool {
         may_be_terragrunt_file(file_name(path))
             && !path.ends_with(WORKSPACE_FILE)
@@ -155,7 +163,7 @@ impl Snapshot {
             && self.github().of_file(path).is_none()
     }
 
-    /// The units whose evaluation has looked at a path, sorted.
+    /// Lists the units whose evaluation accessed a path, sorted by stack ID.
     pub fn units_reading(&self, path: &Path) -> impl Iterator<Item = (StackId, &Arc<Unit>)> {
         let readers = self
             .units
@@ -165,9 +173,11 @@ impl Snapshot {
         stacks.filter_map(|&id| Some((id, self.stacks.get_lazy(id)?.unit.as_ref()?)))
     }
 
-    /// The units that a block of a Terragrunt file stands for, sorted. That is a `unit` block, or a
-    /// `terraform` block that sets their `source`. A unit without one in its own file has the block
-    /// at its location, or else its first block.
+    /// Lists the units that a block in a Terragrunt file represents, sorted by stack ID.
+    ///
+    /// A unit is represented by its `unit` block, or by the `terraform` block that sets its
+    /// `source`. If the unit's own file has no `terraform` block, the block at the unit's location
+    /// is used, or failing that, the file's first block.
     pub fn units_of_block(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<StackId> {
         let has_source =
             block.keyword == "terraform" && file.body(block.id).attribute("source").is_some();
@@ -190,13 +200,14 @@ impl Snapshot {
             .collect()
     }
 
-    /// The stack files, and the blocks in them, whose units are not known.
+    /// Returns the `terragrunt.stack.hcl` files, or blocks within them, whose units couldn't be
+    /// determined.
     pub fn unread_stack_files(&self) -> &[Location] {
         &self.units.unread_stacks
     }
 
-    /// Whether a path without a stack may still be a unit: outside of the workspace, excluded from
-    /// it, or generated by a stack file.
+    /// Whether a path with no known stack could still be a unit, because it is outside the
+    /// workspace, is excluded from it, or may be generated by a `terragrunt.stack.hcl` file.
     pub fn may_be_unit(&self, path: &Path) -> bool {
         !path.starts_with(&self.root)
             || path.iter().any(|part| part == STACK_DIRECTORY)
@@ -212,13 +223,14 @@ impl Snapshot {
             .any(|directory| path.starts_with(directory))
     }
 
-    /// The files that Terragrunt must parse, and cannot.
+    /// Returns the files that Terragrunt needs to parse but that are unreadable or have syntax
+    /// errors.
     pub fn broken_terragrunt_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
         &self.units.broken_files
     }
 
-    /// Asks the units among some stacks a question. Only those that evaluate the values in question
-    /// give an answer.
+    /// Evaluates `question`, which is an expression or the merged `inputs`, in each of `stacks`
+    /// that is a Terragrunt unit. Units that never evaluate the value are left out of the result.
     pub fn inspect_units(
         &self,
         stacks: &[StackId],
@@ -239,7 +251,7 @@ impl Snapshot {
             .collect()
     }
 
-    /// A unit as it would be after an edit of one file.
+    /// Reevaluates a unit using an edited version of one file.
     pub(crate) fn unit_with_file(&self, unit: &Unit, file: &Arc<ConfigFile>) -> Option<Arc<Unit>> {
         self.units
             .files
@@ -247,7 +259,7 @@ impl Snapshot {
             .evaluate(&self.root, unit)
     }
 
-    /// A unit of another snapshot, with the files of this one.
+    /// Reevaluates a unit from another snapshot using this snapshot's files.
     pub(crate) fn evaluate_unit(&self, unit: &Unit) -> Option<Arc<Unit>> {
         self.units.files.evaluate(&self.root, unit)
     }

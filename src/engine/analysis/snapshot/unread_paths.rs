@@ -1,7 +1,8 @@
-//! Keeps the lists of the files and directories that were not analysed.
+//! Tracks the files and directories that weren't analyzed, so that missing content isn't mistaken
+//! for empty content.
 //!
-//! A `secrets.tf` that git-crypt has encrypted may declare resources, so its stack must not look
-//! clean or deleted.
+//! For example, a `secrets.tf` encrypted by git-crypt may declare resources, so its stack must not
+//! appear to be clean or deleted.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
 
 impl Snapshot {
-    /// The configuration files that are unreadable or encrypted.
+    /// Lists the configuration files that are unreadable or encrypted.
     pub fn unread_files(&self) -> impl Iterator<Item = &Arc<Path>> {
         let unread = self
             .unread_paths
@@ -23,7 +24,7 @@ impl Snapshot {
             .chain(&self.missing_content.encrypted_files)
     }
 
-    /// Whether something that was not read may declare a stack in a directory.
+    /// Whether a file or directory that couldn't be read might declare a stack in `directory`.
     pub(crate) fn may_hide_stack(&self, directory: &Path) -> bool {
         self.has_unread_stack_file_above(directory)
             || self
@@ -35,7 +36,8 @@ impl Snapshot {
                 .any(|path| path.parent() == Some(directory))
     }
 
-    /// The unused directories with a role, relative to the root.
+    /// Lists the directories that no stack uses and whose likely role is `role`, relative to the
+    /// workspace root.
     pub fn list_unused(&self, role: LikelyRole) -> Vec<Box<str>> {
         let unused = self
             .unused_directories
@@ -46,8 +48,8 @@ impl Snapshot {
             .collect()
     }
 
-    /// Updates the lists of unreadable and missing content. Adds a path to the diff if its problem
-    /// may have changed.
+    /// Refreshes the lists of unreadable and missing content. If the unreadable paths changed, adds
+    /// both the old and the new ones to `diff`, since their findings may differ.
     pub(crate) fn update_unread_paths(
         &mut self,
         workspace: &Workspace,

@@ -1,14 +1,16 @@
-//! Updates a snapshot after a change.
+//! Incrementally updates the snapshot (the immutable analysis of all stacks) after a change, so
+//! that an editor can reanalyze on every keystroke.
 //!
-//! An edit invalidates its file, the module of that file, the stacks that use the module, and the
-//! claims of these stacks. A new state also invalidates the stacks that read its outputs.
-//! Everything else is reused. Stacks are discovered again only if the edit could add or remove one,
-//! or if the files in the workspace changed.
+//! An edit invalidates its file, that file's module, the stacks that use the module, and those
+//! stacks' claims on cloud objects. A new state also invalidates the stacks that read its outputs.
+//! Everything else is reused. Stack discovery only runs again if the edit could add or remove a
+//! stack, or if the workspace's file listing or states changed.
 //!
-//! An edit plans its whole stack again: reusing the results of its unchanged modules costs as much
-//! time as it saves. A framework such as salsa would replace little code here, and attach
-//! bookkeeping to every value. The price is that tests compare each updated snapshot with a fresh
-//! one.
+//! An affected stack is planned again as a whole, meaning that we predict its next apply from
+//! scratch, because reusing the results of its unchanged modules costs as much time as it saves.
+//! Invalidation is written by hand, since a framework such as salsa would replace little code and
+//! add bookkeeping to every value. In return, tests have to compare each updated snapshot with a
+//! fresh one.
 
 mod discovery;
 mod draft;
@@ -45,16 +47,17 @@ use reviewed_plans::ReviewedPlans;
 pub use draft::Draft;
 pub use edited_copy::EditedFiles;
 
-/// If an update touches more stacks than this, it is a branch switch, not an edit: their rows are
-/// packed, and the parsed bodies of their blocks are dropped.
+/// An update that touches more stacks than this is treated as a branch switch instead of an edit.
+/// To save memory, the stacks' resource instances are then packed into a compact encoding and their
+/// parsed block bodies are dropped.
 pub const MAX_ACTIVE_STACKS: usize = 64;
 
-/// Analyses a workspace once.
+/// Analyzes a workspace once, without keeping anything for later updates.
 pub fn analyze(workspace: &mut Workspace) -> Snapshot {
     Analyzer::default().update(workspace).0
 }
 
-/// Analyses a workspace again after each change, and reuses what the change leaves valid.
+/// Reanalyzes a workspace after each change, reusing the results that are still valid.
 #[derive(Clone, Default)]
 pub struct Analyzer {
     cache: Option<AnalysisCache>,
@@ -62,20 +65,22 @@ pub struct Analyzer {
 }
 
 impl Analyzer {
-    /// Sets the stacks of other repositories for the next update.
+    /// Sets the stacks from other repositories that the next update will use.
     pub fn set_other_stacks(&mut self, workspace: &mut Workspace, new: &Arc<OtherStacks>) {
         workspace.pending_changes.other_stacks |= !Arc::ptr_eq(&self.other_stacks, new);
         self.other_stacks = new.clone();
     }
 
-    /// Sets the texts that changed files have in the base of an editor. It needs a first update.
+    /// Sets the base revision's contents of the files that have changed since then, for use in an
+    /// editor. Does nothing before the first update.
     pub fn set_base(&mut self, workspace: &mut Workspace, base: Option<&Overlay>) {
         if let Some(cache) = &mut self.cache {
             cache.snapshot.set_base(workspace, base);
         }
     }
 
-    /// A copy for another thread. It never drops the parsed bodies that the next key press needs.
+    /// Returns a copy for use on another thread. The copy forgets which stacks are being edited, so
+    /// that it doesn't drop the shared parsed bodies that the next keystroke needs.
     pub fn fork(&self) -> Self {
         let mut copy = self.clone();
         if let Some(cache) = &mut copy.cache {
@@ -84,23 +89,25 @@ impl Analyzer {
         copy
     }
 
-    /// Makes the following updates keep their plans for the next review, the comparison with an
-    /// older revision. The ids of labels stay as they are, so that an object has one id in all
-    /// revisions.
+    /// Starts a review, which is a comparison with the base revision. Subsequent updates keep their
+    /// plans for the next review. They also leave the IDs behind scope labels unchanged, so that an
+    /// object has the same ID in every revision.
     pub(crate) fn start_review(&mut self) {
         if let Some(cache) = &mut self.cache {
             cache.purpose = Purpose::Review;
         }
     }
 
-    /// Hands over a plan that a later update of the review would otherwise make again.
+    /// Stores a plan that was computed elsewhere, so that a later update in the review doesn't have
+    /// to repeat it.
     pub(crate) fn keep_reviewed_plan(&self, plan: Stack) {
         if let Some(cache) = &self.cache {
             cache.keep_reviewed_plan(plan);
         }
     }
 
-    /// Drops the kept plans that a review has not needed. A stopped review must not call it.
+    /// Drops the stored plans that the finished review didn't use. Must not be called after an
+    /// interrupted review.
     pub fn end_review(&self) {
         if let Some(cache) = &self.cache {
             cache.reviewed_plans.drop_unused();
@@ -111,7 +118,8 @@ impl Analyzer {
         Some(&self.cache.as_ref()?.snapshot)
     }
 
-    /// Analyses the merged files of a branch that is behind.
+    /// Analyzes a branch that is behind its base, using the files that merging the two would
+    /// produce.
     pub(crate) fn update_merge(
         &mut self,
         workspace: &mut Workspace,
@@ -127,8 +135,8 @@ impl Analyzer {
         self.update(workspace)
     }
 
-    /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
-    /// the last one.
+    /// Analyzes whatever changed since the last call. Returns the new snapshot and how it differs
+    /// from the previous one.
     pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
         if let Some(cache) = &mut self.cache {
             cache.snapshot.edits.drop_saved_files(workspace);
@@ -138,7 +146,7 @@ impl Analyzer {
         {
             return (cache.snapshot.clone(), SnapshotDiff::default());
         }
-        // If this update panics, the next one starts without a cache.
+        // Take the cache out, so that if this update panics, the next one starts from scratch.
         let mut cache = self
             .cache
             .take()
@@ -159,7 +167,8 @@ impl Analyzer {
             .snapshot
             .update_elsewhere(&self.other_stacks, &mut diff);
         if changes.file_dependencies {
-            // The comparison of two writers reads data files that their plans may not need.
+            // Comparing two stacks that write to the same state reads data files that their plans
+            // may not depend on, so recheck every shared state.
             let states = cache.snapshot.claims.states.shared_addresses();
             diff.shared.extend(states.cloned().map(SharedKey::State));
         }
@@ -179,21 +188,23 @@ impl Analyzer {
         (snapshot, diff)
     }
 
-    /// Lets an interrupt stop the following updates. The analyzer is then useless.
+    /// Allows `interrupt` to abort subsequent updates. An aborted update discards the analyzer's
+    /// cached results.
     pub fn set_interrupt(&mut self, interrupt: &Interrupt) {
         if let Some(cache) = &mut self.cache {
             cache.interrupt = interrupt.clone();
         }
     }
 
-    /// Runs an [`Self::update`] that an interrupt can stop, unless it is the first one. If it is
-    /// stopped, its changes stay pending.
+    /// Runs an [`Self::update`] that `interrupt` can abort, unless it is the first update. If
+    /// aborted, restores the analyzer, leaves the changes pending and returns `None`.
     pub fn try_update(
         &mut self,
         workspace: &mut Workspace,
         interrupt: &Interrupt,
     ) -> Option<(Snapshot, SnapshotDiff)> {
-        // The units report each of their changes only once.
+        // Terragrunt units report each change only once, so collect their changes before taking the
+        // backup.
         workspace.update_units();
         let before = (self.clone(), workspace.pending_changes.clone());
         self.set_interrupt(interrupt);
@@ -206,7 +217,8 @@ impl Analyzer {
     }
 }
 
-/// Why stacks are planned. The plans of an edit are not needed again.
+/// Why stacks are being planned, which determines whether the plans are stored for reuse. Plans for
+/// an ordinary edit aren't.
 #[derive(Clone, Copy, PartialEq)]
 enum Purpose {
     Edit,
@@ -214,31 +226,34 @@ enum Purpose {
     Review,
 }
 
-/// The last snapshot and its inputs.
+/// The latest snapshot, plus the intermediate results needed to update it incrementally.
 #[derive(Clone)]
 struct AnalysisCache {
     snapshot: Snapshot,
     modules: HashMap<Arc<Path>, Arc<Module>>,
-    /// The configuration files of each module.
+    /// Each module's configuration files, keyed by directory.
     files_by_module: FxHashMap<Arc<Path>, ModuleFiles>,
-    /// Modules to which Terragrunt may add files.
+    /// The directories of the modules that Terragrunt may add files to.
     terragrunt_modules: HashSet<Arc<Path>>,
-    /// No update has finished yet.
+    /// Whether everything must be built from scratch, because no update has finished yet or the set
+    /// of enabled providers changed.
     is_new: bool,
     interrupt: Interrupt,
-    /// The stacks of the last edit. Their parsed bodies are kept.
+    /// The stacks affected by the last edit, whose parsed bodies are kept in memory.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
     purpose: Purpose,
     merged_plans: ReviewedPlans,
     reviewed_plans: ReviewedPlans,
-    /// See `labels::has_imported_labels`.
+    /// Whether the ID behind some scope label is only known from `import` blocks, in which case
+    /// editing any stack may change it.
     has_imported_labels: bool,
-    /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
+    /// Whether any stack has contained `.tofu` files so far. Without them, Terraform and OpenTofu
+    /// read the same files.
     has_tofu_files: bool,
 }
 
-/// The files of one module, by path. `None` for an unreadable one.
+/// One module's files by path, with `None` for an unreadable file.
 type ModuleFiles = FxHashMap<Arc<Path>, Option<Arc<ConfigFile>>>;
 
 impl AnalysisCache {
@@ -284,19 +299,19 @@ impl AnalysisCache {
         }
     }
 
-    /// Takes the changes of the workspace, and updates the files and the modules. Also returns the
-    /// stacks that may need a new plan.
+    /// Takes the workspace's pending changes and updates the files, input sources and modules.
+    /// Returns the changes along with the stacks that may need to be planned again.
     fn read_changes(
         &mut self,
         workspace: &mut Workspace,
     ) -> (PendingChanges, InputChanges, StackUpdates<DiscoveredStack>) {
         workspace.update_units();
         let mut changes = std::mem::take(&mut workspace.pending_changes);
-        // At the first start, the changes have all files already.
+        // A fresh cache needs every file. On startup, the changes already list them all.
         if self.is_new && !changes.files.iter().eq(workspace.config_files.keys()) {
             changes.files = workspace.config_files.keys().cloned().collect();
         }
-        // A change in one settings file or workflow can change the findings in all of them.
+        // Changing one GitHub settings file or workflow can affect the findings in all of them.
         changes.github |= changes
             .files
             .iter()
@@ -347,9 +362,11 @@ impl AnalysisCache {
         }
     }
 
-    /// Turns providers on or off. After such a change, no stack can be reused.
+    /// Enables or disables providers according to the settings. If that changes the registry, no
+    /// stack can be reused.
     fn update_registry(&mut self, workspace: &Workspace) {
-        // One repository must not hide the findings of another.
+        // Disable a provider only if every repository does, so that one repository can't hide
+        // another's findings.
         let tops = workspace.tops();
         let files = tops.iter().map(|top| workspace.workspace_file.at(top));
         let registry = workspace.registry.without(|provider| {
@@ -365,8 +382,8 @@ impl AnalysisCache {
         }
     }
 
-    /// Updates the index of the Terragrunt units. Adds the broken files of Terragrunt whose
-    /// findings may differ to the changes.
+    /// Updates the index of Terragrunt units, and marks broken Terragrunt files as changed if their
+    /// findings may differ.
     fn update_unit_index(
         &mut self,
         workspace: &Workspace,
@@ -395,7 +412,7 @@ impl AnalysisCache {
         self.snapshot.units = Arc::new(units);
     }
 
-    /// Collects the data files of all stacks, and adds those with a new text to the diff.
+    /// Collects the data files of all stacks, and adds those with new contents to `diff`.
     fn update_data_files(&mut self, previous: &Stacks, diff: &mut SnapshotDiff) {
         let stacks = &self.snapshot.stacks;
         let has_same_files = |id: &StackId| {
@@ -423,7 +440,8 @@ impl AnalysisCache {
         self.snapshot.data_files = Arc::new(files);
     }
 
-    /// Finds the files that no stack reads. Adds those that join or leave this set to the diff.
+    /// Recomputes the set of files that no stack reads, and adds files that entered or left the set
+    /// to `diff`.
     fn update_skipped_files(&mut self, workspace: &Workspace, diff: &mut SnapshotDiff) {
         let stacks = diff
             .stacks
@@ -441,7 +459,8 @@ impl AnalysisCache {
         self.snapshot.skipped_files = Arc::new(skipped);
     }
 
-    /// Drops the parsed bodies and the unpacked rows of stacks that the user no longer edits.
+    /// Frees memory for stacks that are no longer being edited, by dropping their parsed bodies and
+    /// packing their resource instances.
     fn pack_inactive_stacks(&mut self, diff: &SnapshotDiff) {
         if diff.stacks.is_empty() {
             return;
@@ -461,7 +480,7 @@ impl AnalysisCache {
             inactive
         };
         inactive.iter().for_each(|it| it.drop_parsed_bodies());
-        // The stacks of this update are packed already.
+        // After a bulk update, the stacks it planned are already packed.
         let earlier = inactive.iter().filter(|it| !diff.stacks.contains(&it.id));
         let packed = earlier
             .filter_map(|it| stacks.get_lazy(it.id))

@@ -1,4 +1,9 @@
-//! The anchors of a finding: the texts at which it can be shown, and at which a comment accepts it.
+//! Defines a finding's anchors: the source locations where it can be shown, and where a comment can
+//! suppress it.
+//!
+//! The line that a user edited is often not the resource that a finding is about. So besides its
+//! own location, a finding can be anchored at a value that causes it, at a module call that leads
+//! to the resource, or at a recent edit:
 //!
 //! ```hcl
 //! locals {
@@ -16,6 +21,7 @@ use gantrycd_language::eval::Location;
 use crate::model::causes::{CallSite, CauseSite, DeletedBlock, Impact};
 use crate::model::{Finding, RelatedLocation, Text};
 
+/// One source location where a finding can be shown and suppressed.
 #[derive(Clone, Debug)]
 pub struct Anchor<'a> {
     pub finding: &'a Finding,
@@ -23,13 +29,14 @@ pub struct Anchor<'a> {
     pub(crate) role: Role<'a>,
 }
 
-/// The relation of a location to its finding.
+/// How an anchor's location relates to its finding.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Role<'a> {
     Own,
     Cause(&'a CauseSite),
     Call(&'a CallSite),
-    /// The edit that has added the finding, if no other location is edited.
+    /// The edit that introduced the finding. Only used if none of the finding's other locations was
+    /// edited.
     Edit,
 }
 
@@ -66,7 +73,8 @@ impl<'a> Anchor<'a> {
         matches!(self.role, Role::Own)
     }
 
-    /// The party about which the text of this location speaks.
+    /// Returns the party (a resource instance or stack in the conflict) that the message at this
+    /// anchor is about.
     pub fn party(&self) -> Option<RowOrStack> {
         match self.role {
             Role::Cause(site) => Some(site.party),
@@ -75,7 +83,7 @@ impl<'a> Anchor<'a> {
         }
     }
 
-    /// All parties for which the location stands.
+    /// Returns all the resource instances and stacks that this anchor represents.
     pub(crate) fn parties(&self) -> Vec<RowOrStack> {
         match self.role {
             Role::Cause(_) | Role::Call(_) => self.party().into_iter().collect(),
@@ -91,7 +99,7 @@ impl<'a> Anchor<'a> {
         }
     }
 
-    /// Whether its party is to blame for the conflict.
+    /// Whether this anchor's resource instance or stack is to blame for the conflict.
     pub fn is_to_blame(&self) -> bool {
         self.party().is_some_and(|party| self.finding.blames(party))
     }
@@ -103,7 +111,7 @@ impl<'a> Anchor<'a> {
         }
     }
 
-    /// The words of the finding for a reader of this location.
+    /// Returns the finding's message, with the title and related locations adapted to this anchor.
     pub fn text(&self) -> Text {
         let own = &self.finding.text;
         let title = match self.role {
@@ -146,14 +154,16 @@ impl<'a> Anchor<'a> {
         related
     }
 
-    /// Whether the location stands for the block with which the harm starts.
+    /// Whether this anchor is the finding's own location or the block whose change is the root
+    /// cause.
     fn is_changing_block(&self) -> bool {
         let impact = self.finding.causes.impact.as_ref();
         self.is_own()
             || impact.is_some_and(|it| it.first().location.as_ref() == Some(&self.location))
     }
 
-    /// The argument of its block that replaces the object.
+    /// Returns the argument that forces replacement, if this anchor represents the block that
+    /// changes.
     pub(crate) fn replacing_argument(&self) -> Option<&'a Location> {
         let argument = self
             .finding
@@ -166,19 +176,21 @@ impl<'a> Anchor<'a> {
         self.is_changing_block().then_some(argument)
     }
 
-    /// The block for which its location only stands in.
+    /// Returns the deleted block for which this anchor's location is a substitute, if any.
     pub(crate) fn deleted_block(&self) -> Option<&'a DeletedBlock> {
         let block = self.finding.causes.deleted.as_ref()?;
         self.is_changing_block().then_some(block)
     }
 
-    /// Finds the line at which the change has deleted the block for which this location stands.
+    /// Finds the line where the block that this anchor represents was deleted since the base
+    /// revision.
     pub(crate) fn locate_deletion(&self, snapshot: &Snapshot) -> Option<Location> {
         let block = self.deleted_block()?;
         locate_deletion(snapshot, &block.directory, &block.header)
     }
 
-    /// The edits in the block that starts at the location.
+    /// Lists the edits inside the block whose header is at this anchor. Empty if the anchor isn't a
+    /// block header.
     pub(crate) fn list_edits(&self, snapshot: &Snapshot) -> Vec<Location> {
         let Location { path, span } = &self.location;
         let block = snapshot
@@ -192,12 +204,14 @@ impl<'a> Anchor<'a> {
         edits
     }
 
-    /// Lists each text to which a report or an editor can narrow the location.
+    /// Lists the locations that a report or an editor can narrow this anchor to: edits in its
+    /// block, the anchor itself, the line of a deletion, and the argument that forces replacement.
     pub(crate) fn list_lines(&self, snapshot: &Snapshot) -> Vec<Location> {
         let mut lines = self.list_edits(snapshot);
         lines.push(self.location.clone());
         lines.extend(self.locate_deletion(snapshot));
-        // The argument is that of the first party. Others may have another reason.
+        // The argument only explains the first party's replacement. Others may be replaced for a
+        // different reason.
         if self.finding.parties.len() == 1 {
             lines.extend(self.replacing_argument().cloned());
         }

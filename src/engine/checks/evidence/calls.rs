@@ -1,4 +1,5 @@
-//! Shows a finding that no edit causes, such as an applied duplicate, in the code of each stack.
+//! Finds a location in each stack's own code for a finding that no edit caused, such as a duplicate
+//! that has already been applied.
 //!
 //! ```hcl
 //! # Both dev and prod have this call, so both manage one bucket.
@@ -8,8 +9,11 @@
 //! }
 //! ```
 //!
-//! The resource can be in a module that other stacks call correctly, or only in a state. So each
-//! stack shows the finding at its call. Baselines and the formats for programs keep one finding.
+//! The resource block is a poor place for this finding: it may be in a shared module that other
+//! stacks use correctly, or the resource may only exist in the state. Each stack therefore shows
+//! the finding at its *call site*, which is the module call, Terragrunt unit or `backend` block
+//! that leads to the resource. Baselines and machine-readable formats still contain a single
+//! finding.
 
 use std::collections::HashSet;
 
@@ -20,12 +24,14 @@ use gantrycd_language::eval::Location;
 use crate::model::causes::CallSite;
 use crate::model::{Finding, MAX_RELATED, RelatedLocation};
 
-/// If more calls than this have one problem, their common block shows it.
+/// A finding with more parties than this is shown at the block they share instead of at each call.
 const MAX_CALLS: usize = 64;
 
+/// Adds a call site for each of the finding's resource instances that has one, if no change caused
+/// the conflict or the finding has no location in the configuration.
 pub(crate) fn add_call_sites(snapshot: &Snapshot, finding: &mut Finding, conflict: &Conflict) {
     let is_in_state = snapshot.source(&finding.location.path).is_none();
-    // A change has cause sites instead.
+    // If a change caused the conflict, the finding is shown at its cause sites instead.
     let is_unchanged = conflict.is_mutual() && finding.causes.changing_parties.is_empty();
     if !(is_unchanged || is_in_state) || finding.parties.len() > MAX_CALLS {
         return;
@@ -52,9 +58,10 @@ pub(crate) fn add_call_sites(snapshot: &Snapshot, finding: &mut Finding, conflic
     }
 }
 
-/// Whether the calls stand for the block of a finding.
+/// Whether a finding is shown at its call sites instead of at its own block.
 pub(crate) fn is_shown_at_calls(finding: &Finding) -> bool {
-    // The first party gives the finding its location. Others may have only a state.
+    // The finding's location comes from its first party, so that party must have a call site. The
+    // others may only exist in a state.
     finding
         .causes
         .calls
@@ -62,7 +69,7 @@ pub(crate) fn is_shown_at_calls(finding: &Finding) -> bool {
         .is_some_and(|site| Some(site.row) == finding.parties[0].row())
 }
 
-/// The call of a module that is not downloaded, for one of its rows.
+/// Returns the module call that leads to a resource instance, if the module hasn't been downloaded.
 pub(crate) fn find_unread_call(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
     let stack = snapshot.stacks.get_lazy(row.stack)?;
     let address = snapshot.address(row);
@@ -72,7 +79,8 @@ pub(crate) fn find_unread_call(snapshot: &Snapshot, row: RowRef) -> Option<Locat
     Some(snapshot.written_location(stack.module_call_location(address)?))
 }
 
-/// The block of a row, or else the call of its unread module, or else its state.
+/// Locates a resource instance at its block, falling back to the call of its undownloaded module
+/// and then to its state file. Returns `None` for an instance in another repository.
 pub fn locate_claim(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
     if row.stack.is_elsewhere() {
         return None;
@@ -83,8 +91,8 @@ pub fn locate_claim(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
         .or_else(|| snapshot.state_location(row))
 }
 
-/// Finds the module call, unit or backend block at which a stack shows the finding of a row.
-/// Returns `None` if the block of the row is the better location.
+/// Finds the module call, Terragrunt unit or `backend` block where a stack should show the finding
+/// for a resource instance. Returns `None` if the instance's own block is the better location.
 fn find_call(
     snapshot: &Snapshot,
     conflict: &Conflict,
@@ -109,7 +117,7 @@ fn find_call(
     let duplicate = conflict
         .duplicate_key()
         .and_then(|key| snapshot.duplicate(key));
-    // Other notes require no action from the caller.
+    // Any other kind of finding needs no action from the module's caller.
     let needs_action =
         conflict.harm == Some(Harm::Overwrites) || duplicate.is_some_and(|it| it.is_tentative);
     if !needs_action || block.path.parent() == Some(&*stack.directory) {
@@ -118,7 +126,7 @@ fn find_call(
     if conflict.parties().any(|party| party.stack != row.stack) {
         return calls.into_iter().next().filter(|call| *call != block);
     }
-    // Within one stack, a call that leads to both resources does not cause their conflict.
+    // Within one stack, a call that leads to both resources isn't the cause of their conflict.
     let other = conflict
         .parties()
         .filter_map(|party| party.row())
@@ -129,7 +137,8 @@ fn find_call(
         .find(|call| !shared.contains(call) && *call != block)
 }
 
-/// The texts that lead from the directory of a stack to a row, the outermost first.
+/// Lists the Terragrunt unit and module calls that lead from a stack's directory to a resource
+/// instance, outermost first.
 fn list_calls(snapshot: &Snapshot, row: RowRef) -> Vec<Location> {
     let stack = snapshot.stacks.lazy(row.stack);
     let calls = stack.module_call_locations(snapshot.planned_address(row));

@@ -1,4 +1,5 @@
-//! Ranks the locations that may be the edit behind a finding.
+//! Ranks the source locations that may be the edit behind a finding, so that a report can point at
+//! the line the user changed.
 //!
 //! ```hcl
 //! locals {
@@ -8,8 +9,9 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "${local.team}-${local.env}" }
 //! ```
 //!
-//! If the bucket gets a new name, the user may have edited a local or the resource. A state only
-//! shows which texts may be the edit. An older revision shows which of them are edited.
+//! If this bucket's name changes, the user may have edited either local or the resource itself.
+//! Comparing with the state can only suggest which of them are likely. When a base revision is
+//! available, the diff shows which were actually edited.
 
 use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::Span;
@@ -21,29 +23,31 @@ use super::anchors::{Anchor, Role};
 use crate::model::Finding;
 use crate::model::causes::DeletedBlock;
 
-/// A location that may be the edit.
+/// A location that may be the edit that caused a finding.
 #[derive(Clone)]
 pub(crate) struct Candidate<'a> {
     pub(crate) anchor: Anchor<'a>,
-    /// The text to show: one of the [lines](Anchor::list_lines) of the location.
+    /// The location to show, which is one of the anchor's [lines](Anchor::list_lines).
     pub(crate) line: Location,
     pub(crate) key: CauseKey<'a>,
-    /// Whether the change since a revision has edited it.
+    /// Whether the location was edited since the base revision.
     pub(crate) is_edited: bool,
 }
 
-/// Equal for the findings of one edit.
+/// Identifies an edit, so that findings caused by the same edit can be grouped.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum CauseKey<'a> {
-    /// The start of a line. The elements of an edited list are one edit.
+    /// The start of a line. Using the whole line makes the elements of an edited list a single
+    /// edit.
     Line(Location),
-    /// The location is only a substitute for the block.
+    /// A deleted block, which is identified directly because its location is only a substitute.
     Deleted(&'a DeletedBlock),
 }
 
 impl CauseKey<'_> {
     pub(crate) fn for_line(snapshot: &Snapshot, Location { path, span }: &Location) -> Self {
-        // A finding between stacks can be older than the text.
+        // A cross-stack finding can be older than the current text, so its span may be out of
+        // bounds.
         let source = snapshot
             .source(path)
             .filter(|it| span.start as usize <= it.text().len());
@@ -53,16 +57,18 @@ impl CauseKey<'_> {
 }
 
 impl<'a> Candidate<'a> {
-    /// Lists the edited locations of a finding, or else the likely ones. The likeliest comes first.
+    /// Lists a finding's edited locations or, if none was edited, its likely ones. The most likely
+    /// comes first.
     pub(crate) fn list(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Self> {
         if finding.causes.impact.is_none() && finding.causes.sites.is_empty() {
-            // It blames no change.
+            // The finding isn't attributed to any change.
             return Vec::new();
         }
         let (mut likely, mut unlikely): (Vec<_>, Vec<_>) =
             Anchor::causes(finding).partition(is_likely);
         if !is_cascaded_change(finding, &likely) {
-            // A module that many stacks call can lose a block, although each call is confirmed.
+            // A deleted block remains a likely cause even if every call is confirmed, because it
+            // may have been deleted from a module that many stacks call.
             if finding.causes.deleted.is_some()
                 || !is_caused_elsewhere(
                     finding,
@@ -103,8 +109,8 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Returns the candidate at the edited line of a site, or `None` if the change since a revision
-    /// has not edited the site.
+    /// Returns a candidate at the anchor's edited line, or `None` if the anchor hasn't been edited
+    /// since the base revision.
     fn at_edit(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Option<Self> {
         let line = if anchor.deleted_block().is_some() {
             anchor.locate_deletion(snapshot)?
@@ -124,17 +130,18 @@ impl<'a> Candidate<'a> {
     }
 }
 
-/// Whether the state points at a cause.
+/// Whether an anchor is a cause site that the state suggests may be responsible.
 pub(crate) fn is_likely(anchor: &Anchor) -> bool {
     matches!(anchor.role, Role::Cause(site) if site.is_likely())
 }
 
-/// Whether the state points only at this cause.
+/// Whether an anchor is a cause site that the state confirms as responsible.
 pub(crate) fn is_confirmed(anchor: &Anchor) -> bool {
     matches!(anchor.role, Role::Cause(site) if site.likelihood == Likelihood::Confirmed)
 }
 
-/// Whether a resource only changes because another one does, as a subnet does with its VPC.
+/// Whether the finding's resource only changes because another one does, as when a subnet is
+/// replaced along with its VPC.
 pub(crate) fn is_cascaded_change(finding: &Finding, causes: &[Anchor]) -> bool {
     finding
         .causes
@@ -148,8 +155,8 @@ pub(crate) fn is_cascaded_change(finding: &Finding, causes: &[Anchor]) -> bool {
             .all(|cause| cause.location != finding.location)
 }
 
-/// Whether the `confirmed` causes explain everything, so that the block of the resource is not to
-/// blame.
+/// Whether the `confirmed` causes fully explain the finding, so that the resource's own block isn't
+/// to blame.
 pub(crate) fn is_caused_elsewhere<'a>(
     finding: &Finding,
     confirmed: impl Iterator<Item = &'a Anchor<'a>>,
@@ -168,7 +175,8 @@ pub(crate) fn is_caused_elsewhere<'a>(
         .collect();
     match others[..] {
         [] => true,
-        // A single owner has no problem without the others.
+        // A single remaining party that didn't cause the conflict would have no problem without the
+        // others.
         [owner] => finding
             .conflict
             .as_ref()

@@ -1,6 +1,8 @@
-//! Joins a finding and its conflict. Everything that a finding says about harm comes from here.
+//! Completes a cross-stack finding from its `Conflict`, adjusting the severity and adding notes
+//! according to how strong the evidence is. Every check that reports a conflict goes through here.
 //!
-//! In a conflict, some stacks (the causes) harm others (the victims). Both are its parties.
+//! In a conflict, some stacks or resources (the *causes*) affect others (the *consumers*). Both
+//! sides are called its *parties*.
 //!
 //! ```hcl
 //! # app: another stack destroys this queue, and the value of the variable is unknown.
@@ -10,8 +12,8 @@
 //! }
 //! ```
 //!
-//! `app` may not need the queue any more. Such a doubt lowers an error to a warning, and a note
-//! gives the reason.
+//! Here `app` may no longer need the queue. That uncertainty lowers the error to a warning, and a
+//! note explains why.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -37,9 +39,10 @@ use crate::model::{
 };
 
 impl Finding {
-    /// Completes the finding of a conflict. `parties` have their code at the location of the
-    /// finding, and the texts speak about the first. Call this last, because it adds the last
-    /// notes.
+    /// Attaches a conflict to the finding, and adjusts the severity, notes and call sites to match.
+    ///
+    /// `parties` are those whose code is at the finding's location, and the messages are about the
+    /// first one. Call this last, because its notes belong at the end.
     pub(crate) fn with_conflict(
         mut self,
         snapshot: &Snapshot,
@@ -63,8 +66,8 @@ impl Finding {
         self
     }
 
-    /// Gives each further party its own title. Parties that harm each other need that, because each
-    /// must name the others.
+    /// Sets a separate title for each party after the first. Parties that affect each other need
+    /// this, because each title has to name the others.
     pub(crate) fn with_site_titles(mut self, title: impl Fn(RowRef) -> Option<String>) -> Self {
         for changing in &mut self.causes.changing_parties {
             if changing.party != self.parties[0] {
@@ -79,8 +82,9 @@ impl Finding {
         self
     }
 
-    /// Limits the severity by the doubts of the victims. The finding is an error only if the harm
-    /// is proven for a victim. Notes give the reasons.
+    /// Caps the severity according to how certain the effect on the consumers is, and adds notes
+    /// with the reasons. The finding only stays an error if the effect on at least one consumer is
+    /// certain.
     fn with_uncertainties(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if conflict
             .consumers
@@ -111,7 +115,7 @@ impl Finding {
         let is_lowered = limit < self.severity;
         self.severity = self.severity.min(limit);
         let cause = conflict.causes[0].stack;
-        // A weak use says nothing about a stack that is harmed in another way.
+        // Don't mention a weak use in a stack that is seriously affected in some other way.
         let harmed = consumers.clone().filter(|consumer| consumer.is_harmed());
         let harmed: BTreeSet<_> = harmed.map(|consumer| consumer.party.stack).collect();
         let consumers = consumers.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
@@ -119,11 +123,12 @@ impl Finding {
         let mut needless = BTreeSet::new();
         for consumer in consumers {
             let is_needless = match &snapshot.revision {
-                // The finding rests on the harm of another stack.
+                // The finding is justified by another stack that is seriously affected.
                 _ if !consumer.is_harmed() && !harmed.is_empty() => true,
                 _ if !has_recorded_use(snapshot, consumer) => false,
                 Some(revision) => !revision.edits(consumer.party.stack),
-                // The stack may have changed, which only matters if it decides the severity.
+                // Without a base revision, the stack may have been edited. That is only worth
+                // mentioning if it lowered the severity.
                 None => !is_lowered,
             };
             let notes = if is_needless {
@@ -140,12 +145,15 @@ impl Finding {
             )
     }
 
-    /// Lowers an error to a warning if only a replacement from the table of a provider leads to it.
+    /// Lowers an error to a warning if it depends on a replacement that was only predicted from our
+    /// table of arguments that force replacement.
     fn with_table_evidence(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
-        // Two stacks with one object or one slot have a problem without any replacement.
+        // Two stacks that share an object or a slot (such as a bucket's only policy) conflict even
+        // if nothing is replaced.
         let needs_removal = conflict.harm == Some(Harm::Breaks)
             || conflict.relation() == Some(OverlapRelation::Parent);
-        // The rule of a slot knows for itself that a new key empties the old one.
+        // If the changed argument is part of the slot's key, the slot's rule already proves that
+        // the old slot is vacated.
         let slot = conflict
             .overlap_use()
             .filter(|it| it.role() == OverlapRole::Slot);
@@ -165,8 +173,8 @@ impl Finding {
         self
     }
 
-    /// Lowers an error to a warning if it rests on a recorded output that the owner's next apply
-    /// may change.
+    /// Lowers an error to a warning if it depends on an output value in an upstream state that the
+    /// upstream stack's next apply may change.
     fn with_unstable_outputs(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if self.severity != Severity::Error {
             return self;
@@ -193,7 +201,7 @@ impl Finding {
         self.with_caveats(note)
     }
 
-    /// Adds the victims as related locations.
+    /// Sets the finding's related locations to the affected consumers.
     pub(crate) fn with_consumers(
         mut self,
         conflict: &Conflict,
@@ -209,9 +217,11 @@ impl Finding {
         self
     }
 
-    /// Adds the parties in other repositories, and limits the severity. A finding that rests on
-    /// what other repositories have published is no error. If the states have the problem already,
-    /// another repository's pipeline must not fail this one.
+    /// Records the parties that are in other repositories, and caps the severity.
+    ///
+    /// A finding based on data that other repositories published is at most a warning. If the
+    /// problem already exists in the states, it is only informational, so that another repository's
+    /// pipeline can't make this one fail.
     fn with_parties_elsewhere(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if snapshot.claims_elsewhere().is_none() {
             return self;
@@ -245,7 +255,8 @@ impl Finding {
     }
 }
 
-/// Whether the state of a victim proves its use, and only its configuration leaves a doubt.
+/// Whether a consumer's state proves that it uses the object, so that the only uncertainty is
+/// whether its configuration still does.
 fn has_recorded_use(snapshot: &Snapshot, consumer: &AffectedConsumer) -> bool {
     let stack = snapshot.stacks.get_lazy(consumer.party.stack);
     matches!(consumer.uncertainty, Some(HarmUncertainty::Use(_)))
@@ -254,7 +265,8 @@ fn has_recorded_use(snapshot: &Snapshot, consumer: &AffectedConsumer) -> bool {
         && stack.is_some_and(|stack| stack.state.is_some() && stack.assumed.is_none())
 }
 
-/// The note for a cause with an ignore comment, which then has no effect.
+/// Returns a note explaining that the ignore comment on the causing resource has no effect, if it
+/// has one.
 fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
     let cause = conflict.causing_row()?;
     let stack = snapshot.stacks.try_plan(cause.stack)?;
@@ -269,7 +281,8 @@ fn describe_ignored_consumer(snapshot: &Snapshot, consumer: &AffectedConsumer) -
         .row(row)
         .resource_id
         .map(|id| snapshot.stack(row).resource(id).base());
-    // The inventory of a stack without configuration only records that there is a comment.
+    // For a stack without configuration, the cached state records that there is a comment but not
+    // where.
     let whereabouts = match block.and_then(|block| block.ignore_comments().next()) {
         Some(comment) => format!("at {}", snapshot.describe_line(&comment)),
         None => format!("in {}", row.stack),
@@ -280,7 +293,7 @@ fn describe_ignored_consumer(snapshot: &Snapshot, consumer: &AffectedConsumer) -
     ))
 }
 
-/// The reason why a victim may suffer no harm, and the step that decides it.
+/// Builds a note explaining why a consumer may be unaffected and, where possible, how to find out.
 fn describe_uncertainty(
     snapshot: &Snapshot,
     consumer: &AffectedConsumer,
@@ -295,7 +308,7 @@ fn describe_uncertainty(
         }
     };
     Some(match consumer.uncertainty.as_ref()? {
-        // Other resources in the stack may certainly be affected, so name the one in doubt.
+        // Other resources in the stack may be affected for certain, so name the uncertain one.
         HarmUncertainty::Use(uncertainty @ Uncertainty::UnknownName(address)) => explain(
             format!(
                 "couldn't determine whether {} in {stack} still refers to it",
@@ -332,8 +345,8 @@ fn describe_uncertainty(
     })
 }
 
-/// Says why a use may do no harm. Returns `None` for a stack without a directory, which has its own
-/// note.
+/// Explains why a weak use may be harmless. Returns `None` for a stack without a directory, which
+/// is covered by a separate note.
 fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
     Some(match weak {
         WeakUse::Permission => {
@@ -404,8 +417,8 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
     })
 }
 
-/// Says where a row of another repository comes from:
-/// `live/a in github.com/acme/a was published 3 days ago (ask #team): <https://…>`
+/// Describes where a resource instance from another repository comes from, for example `live/a in
+/// github.com/acme/a was published 3 days ago (ask #team): <https://…>`.
 fn describe_source(row: &IndexRow) -> FindingNote {
     let age = format_age(published_age(row));
     let mut note = format!("{} was published {age} ago", row.stack.describe());
@@ -413,7 +426,7 @@ fn describe_source(row: &IndexRow) -> FindingNote {
         note += &format!(" (ask {person})");
     }
     let note = FindingNote::from(note);
-    // The brackets keep the full stop of a message out of the link.
+    // The angle brackets keep the message's final period out of the link.
     match (row.url(), row.position()) {
         (Some(url), _) => note.because(format!("<{url}>")),
         (None, Some(position)) => note.because(position),

@@ -1,4 +1,5 @@
-//! Finds the change behind a finding, and the words for it.
+//! Builds a finding's `Impact`: the change that causes it, along with the words that messages use
+//! to describe that change.
 //!
 //! ```hcl
 //! # The new range replaces the VPC, and with it the subnet that another stack reads.
@@ -6,8 +7,8 @@
 //! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
 //! ```
 //!
-//! The impact of the finding has the verb "replace" and the noun "subnet". It also names the VPC as
-//! the leader: the first object in the chain of removals.
+//! For the subnet's finding, the impact has the verb "replace" and the noun "subnet". It also names
+//! the VPC as the root cause, meaning the first object in the chain of removals.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::quote;
@@ -97,8 +98,9 @@ impl NamedChange {
     }
 }
 
-/// The deleted block of the stack that is to blame. The readers of an output and the new stack of a
-/// move have it too.
+/// Finds the deleted block, if any, in the stack that is to blame for a finding. This also works
+/// for findings located on the other side: at an output's consumers, or in the destination stack of
+/// a move.
 pub(super) fn find_deleted_block(snapshot: &Snapshot, finding: &Finding) -> Option<DeletedBlock> {
     if let Some(impact) = &finding.causes.impact {
         return impact.first().deleted.clone();
@@ -145,7 +147,8 @@ impl DeletedBlock {
         })
     }
 
-    /// The first call on the way to an address that is gone, or else the resource.
+    /// Identifies the deleted block behind an address: the outermost module call that is missing
+    /// from the module tree, or otherwise the resource itself.
     fn find(stack: &Stack, address: &Address) -> Option<Self> {
         let tree = stack.tree.as_ref()?;
         let mut node = NodeId::ROOT;

@@ -1,4 +1,5 @@
-//! Finds the edit that adds a problem which no cause site explains, such as a default tag.
+//! Finds the edit that introduced a problem when following references from the resource doesn't
+//! lead to it, as with a changed default tag.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -9,8 +10,9 @@
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```
 //!
-//! The finding is at the VPC, and no reference leads from there to the tag. So the search looks at
-//! the edits of the stack since the older revision, and blames the only one that fits.
+//! The finding is located at the VPC, which doesn't refer to the tag. As a fallback, this module
+//! looks at the stack's edits since the base revision, and blames one if it is the only plausible
+//! candidate.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -23,13 +25,13 @@ use super::candidates::Candidate;
 use super::sides::FindingGroup;
 use crate::model::{Finding, codes};
 
-/// Finds the edits that may have added a new problem, as locations of one of its sides. The list is
-/// empty if a side is at an edit already.
+/// Finds the edits that may have introduced a new problem, as anchors of one of the findings in
+/// `sides`. Returns nothing if one of those findings already points at an edit.
 pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> Vec<Anchor<'a>> {
     if sides.findings().any(|side| is_at_edit(snapshot, side)) {
         return Vec::new();
     }
-    // The side that the user has edited comes first.
+    // Prefer the finding on the side that the user edited.
     let (side, edits) = sides
         .findings()
         .map(|side| (side, find_own_edits(snapshot, side)))
@@ -41,7 +43,8 @@ pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> V
         .collect()
 }
 
-/// Whether the change has edited the text of a finding, or one of its causes.
+/// Whether a finding's location, or one of its call sites or causes, was edited since the base
+/// revision.
 fn is_at_edit(snapshot: &Snapshot, finding: &Finding) -> bool {
     let is_at_deletion =
         finding.location.span.is_empty() && snapshot.file(&finding.location.path).is_some();
@@ -66,8 +69,8 @@ fn list_edited_parties(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> 
         .collect()
 }
 
-/// The edits in the stacks of a finding. The list is empty if they have several that may be to
-/// blame.
+/// Finds the edit to blame in the stacks responsible for a finding, preferring edits to its related
+/// locations. Otherwise, returns nothing unless exactly one edited block is plausible.
 fn find_own_edits(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
     let stacks: BTreeSet<_> = finding.responsible_stacks().collect();
     let is_used = |path: &Path| {
@@ -95,7 +98,7 @@ fn find_own_edits(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
     if edits.len() > 1
         && let Some(conflict) = &finding.conflict
     {
-        // No cause site leads to these blocks.
+        // Narrow the edits down to the kind of block that the search for cause sites can't reach.
         let is_output = conflict.output_name().is_some();
         let keyword = if is_output { "output" } else { "provider" };
         edits.retain(|edit| find_block(edit).is_some_and(|it| it.keyword == keyword));

@@ -1,8 +1,9 @@
-//! Extends a finding that depends on a stored state which may be outdated. The added text names the
-//! command to run.
+//! Adds notes to findings that rely on cached state that may be outdated, including the command
+//! that refreshes it.
 //!
-//! For example, `shop` seems to destroy a table of `orders`, but its state was fetched first. It
-//! may have given up the table since then, so a note advises a new fetch.
+//! For example, stack `shop` appears to destroy a table that belongs to `orders`, but the state of
+//! `shop` was fetched earlier. It may have handed the table over since then, so a note suggests
+//! fetching its state again.
 
 use std::collections::BTreeSet;
 
@@ -16,11 +17,11 @@ use crate::fixes::UnsoundState;
 use crate::model::{Command, Finding, FindingNote, Phrase};
 use crate::remedies::moves::advise_on_absorption;
 
-/// The maximum number of parties to search. In a large duplicate, each party has a finding that
-/// lists all others.
+/// The maximum number of stacks or consumers to examine per finding. When many resources duplicate
+/// one object, each has a finding that lists all the others.
 const MAX_PARTIES: usize = 16;
 
-/// Whether `refresh` knows where the state of a stack is, and has not asked for it yet.
+/// Whether a stack's remote state has a known address, but `refresh` hasn't fetched it yet.
 pub(crate) fn awaits_fetch(stack: &LazyStack) -> bool {
     let is_unknown = stack.assumed.is_some() || stack.state.is_none();
     is_unknown
@@ -30,7 +31,8 @@ pub(crate) fn awaits_fetch(stack: &LazyStack) -> bool {
 
 pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
     let sources: BTreeSet<_> = finding.source_stacks().take(MAX_PARTIES).collect();
-    // This explains why the fixes are missing. The finding of a move has it in its help.
+    // This note explains why no fixes are offered. An `unfinished-move` finding already says so in
+    // its help text.
     if finding.conflict.is_some() && finding.code != UNFINISHED_MOVE {
         for state in sources
             .iter()
@@ -54,7 +56,7 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
     if let Some(help) = advise_on_absorption(snapshot, finding) {
         finding.text.set_step(help);
-        // The cause is the deleted stack, not an edit of the name.
+        // The real cause is the deleted stack, not an edit to the object's name.
         finding.causes.changing_parties.clear();
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
@@ -65,8 +67,8 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
 }
 
-/// The stack that destroys an object of another stack, if its state was cached first. The object
-/// may have moved between the two fetches.
+/// Returns the stack that appears to destroy another stack's object, if its state was cached before
+/// the other stack's. The object may have moved between the two fetches.
 pub(crate) fn find_former_owner<'a>(
     snapshot: &'a Snapshot,
     finding: &Finding,

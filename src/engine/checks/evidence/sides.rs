@@ -1,7 +1,8 @@
-//! Groups the findings that show one conflict from several sides.
+//! Groups the findings that show the same conflict from different sides, so that a report presents
+//! it only once.
 //!
-//! If `dev` and `prod` both have `bucket = "acme-logs"`, each block gets a finding. A report shows
-//! the two as one group.
+//! For example, if stacks `dev` and `prod` both declare `bucket = "acme-logs"`, each block has its
+//! own finding. The two form one group, with the more severe as its main finding.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
@@ -16,13 +17,14 @@ use gantrycd_inputs::project::StackId;
 use super::candidates::{Candidate, CauseKey};
 use crate::model::{Finding, Severity};
 
-/// All findings about one duplicate object, cycle, move, missing output or shared state, or
-/// any other finding alone.
+/// All the findings about one duplicate object, cycle, move, missing output or shared state, or
+/// those with the same `problem_id`. Any other finding forms a group of its own.
 #[derive(Clone)]
 pub struct FindingGroup<'a> {
-    /// The first of its most severe findings. One in the stack that does the harm is preferred.
+    /// The most severe finding. Ties favor the worse effect, then the stack that causes the
+    /// conflict, then an edited location.
     pub main: &'a Finding,
-    /// Its findings at other blocks.
+    /// The group's remaining findings, at other blocks.
     pub others: Vec<&'a Finding>,
 }
 
@@ -45,7 +47,8 @@ impl<'a> FindingGroup<'a> {
         Self::by_subject_and_cause(snapshot, findings, |_| None)
     }
 
-    /// The groups of a report, which has chosen a cause for some findings.
+    /// Groups findings by subject for a report. `cause` returns the edit that the report blames for
+    /// a finding, if any.
     pub(crate) fn by_subject_and_cause<'c>(
         snapshot: &'a Snapshot,
         findings: impl IntoIterator<Item = &'a Finding>,
@@ -78,7 +81,7 @@ impl<'a> FindingGroup<'a> {
                 ConflictSubject::Move { from, to, .. } => {
                     Some(GroupKey::Move(from, to, conflict.harm))
                 }
-                // A state that another repository writes is a problem of its own.
+                // A state that another repository also writes to is a separate problem.
                 ConflictSubject::State if finding.elsewhere.is_empty() => conflict
                     .parties()
                     .map(|party| party.stack)
@@ -96,13 +99,13 @@ impl<'a> FindingGroup<'a> {
         std::iter::once(self.main).chain(self.others.iter().copied())
     }
 
-    /// The findings that say the same as the main one about another resource.
+    /// Iterates over the findings that repeat the main one for a different resource or stack.
     pub fn repetitions(&self) -> impl Iterator<Item = &'a Finding> {
         let others = self.others.iter().copied();
         others.filter(|it| it.problem_id.is_some())
     }
 
-    /// A note with the further resources or stacks that have the problem.
+    /// Builds a note listing the other resources or stacks that have the same problem.
     pub fn describe_others(&self) -> Option<String> {
         if self
             .main
@@ -133,7 +136,8 @@ impl<'a> FindingGroup<'a> {
             .then(|| format!("the same applies to the other stacks with this root module: {names}"))
     }
 
-    /// The findings about a missing output whose locations the main finding does not list.
+    /// Iterates over the other findings about a missing output, skipping those that the main
+    /// finding already lists as related locations.
     pub fn further_reads(&self) -> impl Iterator<Item = &Finding> {
         self.others.iter().copied().filter(|finding| {
             let conflict = finding.conflict.as_ref();
@@ -144,32 +148,35 @@ impl<'a> FindingGroup<'a> {
     }
 }
 
-/// The subject that the findings of a group share.
+/// The subject shared by the findings in a group.
 #[derive(PartialEq, Eq, Hash)]
 enum GroupKey<'a> {
     Object((&'a ObjectKey, bool)),
-    /// The first stack. A cycle that the next apply resolves has another severity, and stays apart.
+    /// A dependency cycle, identified by its first stack. A cycle that the next apply resolves has
+    /// a different severity, which keeps it separate.
     Cycle(StackId, Severity),
-    /// With the cause in its owner, because each owner may have its own edit.
+    /// An output, plus the edit blamed in the stack that owns it, since each owner may have its own
+    /// edit.
     Output(OutputBlockKey<'a>, Option<&'a CauseKey<'a>>),
-    /// The first of the stacks that write the state.
+    /// A shared state, identified by the first of the stacks that write to it.
     State(StackId),
-    /// The old and the new stack. Each reports its own worst harm.
+    /// A move from one stack to another. Each stack reports its own worst effect, so that is part
+    /// of the key.
     Move(StackId, StackId, Option<Harm>),
 
     Id(Digest),
 }
 
-/// An `output` block. All stacks with one root module share it.
+/// Identifies an `output` block, which is shared by all stacks with the same root module.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) enum OutputBlockKey<'a> {
     InModule(&'a Path, &'a str),
-    /// The configuration of the owner is unknown.
+    /// The owning stack's configuration is unknown, so the stack itself identifies the block.
     InStack(StackId, &'a str),
 }
 
-/// Groups findings by a key, and makes the worst of each group its main finding. The groups have
-/// the order of their first findings.
+/// Groups findings by key, making the most severe one in each group its main finding. Groups are
+/// ordered by first occurrence.
 fn group_by<'a, Key: Eq + Hash>(
     findings: impl IntoIterator<Item = &'a Finding>,
     key: impl Fn(&'a Finding) -> Option<Key>,
@@ -196,7 +203,7 @@ fn group_by<'a, Key: Eq + Hash>(
     problems.collect()
 }
 
-/// Groups items by key as `(first, others)`, in their original order. An item without a key
+/// Groups items by key into `(first, others)` pairs, preserving their order. An item without a key
 /// forms its own group.
 pub fn group_by_key<'a, Item, Key: Eq + Hash>(
     items: impl IntoIterator<Item = &'a Item>,
@@ -214,7 +221,7 @@ pub fn group_by_key<'a, Item, Key: Eq + Hash>(
     groups
 }
 
-/// The output that is missing or changes.
+/// Identifies the `output` block that a finding reports as missing or changed.
 pub(crate) fn output_block<'a>(
     snapshot: &'a Snapshot,
     finding: &'a Finding,

@@ -1,5 +1,6 @@
-//! Finds the texts that may cause a finding: a module call, a variable file, an input of a unit, a
-//! local, or the block of a resource that others follow.
+//! Finds a finding's *cause sites*: the source locations that may be responsible for a breaking
+//! change. A site can be a module call, a variable file, a Terragrunt input, a local value, or a
+//! resource whose replacement cascades to others.
 //!
 //! ```hcl
 //! # prod.tfvars: this line is the cause site.
@@ -9,8 +10,8 @@
 //! resource "aws_s3_bucket" "logs" { bucket = var.bucket_name }
 //! ```
 //!
-//! The finding itself stays at its resource, where baselines and the formats for programs expect
-//! it.
+//! Cause sites let reports and editors point at the line that the user edited. The finding's own
+//! location stays at the resource, where baselines and machine-readable formats expect it.
 
 use std::sync::Arc;
 
@@ -27,20 +28,21 @@ use super::impact::find_deleted_block;
 use crate::model::causes::{CauseSite, ChangingParty, Impact, NamedChange};
 use crate::model::{Finding, RelatedLocation, Severity};
 
-/// If more resources than this have one problem, their common block is the cause.
+/// If a finding has more parties than this, the block they share is taken to be the cause. Also
+/// limits how many other module calls a site lists.
 const MAX_PARTIES: usize = 8;
 
-/// Records the parties whose change may cause a finding, so that [`add_cause_sites`] plans no stack
-/// without a change.
+/// Records which parties (resource instances or stacks) have a change that may cause the finding,
+/// so that [`add_cause_sites`] doesn't have to plan unchanged stacks.
 pub(crate) fn add_changing_parties(
     snapshot: &Snapshot,
     finding: &mut Finding,
     conflict: &Conflict,
 ) {
     let has_cause = match conflict.subject {
-        // A move has one finding for all its resources, which chooses its own location.
+        // A move has a single finding for all its resources, which picks its own location.
         ConflictSubject::Move { .. } => false,
-        // If no order is safe, the advice is about the cycle.
+        // If no apply order is safe, the advice is about the cycle instead of one edit.
         ConflictSubject::Order(_) => finding.severity == Severity::Information,
         ConflictSubject::Duplicate(_) => conflict.harm.is_some(),
         _ => !conflict.is_resolved(),
@@ -64,9 +66,9 @@ pub(crate) fn add_changing_parties(
         .collect();
 }
 
-/// Finds the impact and the cause sites.
+/// Adds the impact, the cause sites and any deleted block to a finding.
 pub(crate) fn add_cause_sites(snapshot: &Snapshot, finding: &mut Finding) {
-    // A check whose findings are cached has added them already.
+    // Checks whose findings are cached have already added these.
     if finding.causes.impact.is_some() {
         return;
     }
@@ -115,7 +117,7 @@ fn find_sources(
     let impact = Impact::new(snapshot, finding, own, (stack.id, root_cause));
     let mut sources = find_change_sources(stack, first.row, &files).to_vec();
     if !changes_object(stack, first.row) {
-        // No search explains a new tag, but it may come from a call.
+        // Tracing the change doesn't explain a new tag, but a module call may have supplied it.
         let calls = stack
             .module_call_locations(stack.address(first.row))
             .into_iter();
@@ -125,7 +127,7 @@ fn find_sources(
         }));
     }
     if snapshot.deletion_location(first).is_some() {
-        // The user has just deleted the block, so no call is to blame.
+        // The user has just deleted the block, so the module calls aren't to blame.
         sources
             .iter_mut()
             .for_each(|it| it.likelihood = Likelihood::Unlikely);
@@ -173,7 +175,8 @@ fn to_site(
     })
 }
 
-/// Adds a cause site of the first party, for a check that knows the text.
+/// Adds a cause site for the finding's first party, for checks that already know the responsible
+/// location.
 pub(crate) fn add_known_site(finding: &mut Finding, location: Location, likelihood: Likelihood) {
     finding.causes.sites.push(CauseSite {
         location,
@@ -186,8 +189,8 @@ pub(crate) fn add_known_site(finding: &mut Finding, location: Location, likeliho
     });
 }
 
-/// Adds the block of the first resource in a chain of removals as a source. Unless a value is
-/// confirmed, the user may have edited that block.
+/// Adds the block of the first resource in a chain of removals to `sources`. The user may have
+/// edited that block, so it is considered likely unless another source is already confirmed.
 fn add_root_cause_block(sources: &mut Vec<ChangeSource>, location: Location) {
     let position = sources.partition_point(|it| it.likelihood != Likelihood::Unlikely);
     let likelihood = match sources[..position].first().map(|it| it.likelihood) {

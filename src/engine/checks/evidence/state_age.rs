@@ -1,6 +1,7 @@
-//! Adds the age of old stored states to the findings that depend on them.
+//! Adds a note to findings that rely on old state, since the infrastructure may have changed after
+//! that state was cached or published.
 //!
-//! With `states.max_age_days` set to 7, a finding can get the note "the cached state of stack
+//! With `states.max_age_days` set to 7, for example, a finding may say "the cached state of stack
 //! `live/shop` is 12 days old".
 
 use std::collections::BTreeSet;
@@ -13,7 +14,7 @@ use gantrycd_inputs::settings::StateSettings;
 
 use crate::model::Finding;
 
-/// Formats an age: `less than a minute`, `one hour`, `3 days`.
+/// Formats an age, such as `less than a minute`, `one hour` or `3 days`.
 pub fn format_age(age: Duration) -> String {
     let minutes = age.as_secs() / 60;
     let (count, unit) = match minutes {
@@ -28,7 +29,7 @@ pub fn format_age(age: Duration) -> String {
     }
 }
 
-/// Adds a note if states that prove the finding are older than the settings allow.
+/// Adds a note if any state that the finding relies on is older than `states.max_age_days`.
 pub(crate) fn append_state_age(
     snapshot: &Snapshot,
     settings: &StateSettings,
@@ -62,7 +63,8 @@ pub(crate) fn append_state_age(
     });
 }
 
-/// Adds a note if a stack of another repository was published longer ago than the settings allow.
+/// Adds a note if the finding involves a stack in another repository that was published more than
+/// `states.max_age_days` ago.
 pub(crate) fn append_published_age(settings: &StateSettings, finding: &mut Finding) {
     let oldest = finding.elsewhere.iter().map(|row| published_age(row)).max();
     if let Some(days) = oldest.and_then(|age| settings.exceeded_days(age)) {
@@ -73,7 +75,7 @@ pub(crate) fn append_published_age(settings: &StateSettings, finding: &mut Findi
     }
 }
 
-/// The time since a stack of another repository was published.
+/// Returns how long ago the stack containing `row` was published to the organization index.
 pub fn published_age(row: &IndexRow) -> Duration {
     let age = SystemTime::now().duration_since(row.stack.published_at);
     age.unwrap_or_default()

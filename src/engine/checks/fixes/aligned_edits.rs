@@ -1,4 +1,5 @@
-//! Completes the edits that a writer applies together, so that formatted files stay formatted.
+//! Adds whitespace edits to a batch of fixes, so that a file formatted with `terraform fmt` stays
+//! formatted after they are applied.
 //!
 //! ```hcl
 //! tags = {
@@ -17,8 +18,9 @@ use gantrycd_language::syntax::find_misaligned_gaps;
 
 use super::Edit;
 
-/// Returns the edits, with further ones for the `=` and the comments on the lines around them. A
-/// fix alone cannot know these, because another fix can change the same column.
+/// Returns `edits` plus the edits needed to realign `=` signs and comments on neighboring lines.
+/// Pass all the edits that will be applied together, because several fixes can affect the same
+/// column.
 pub fn align_edits<'a>(
     snapshot: &Snapshot,
     edits: impl IntoIterator<Item = &'a Edit>,
@@ -48,8 +50,8 @@ pub fn align_edits<'a>(
     edits
 }
 
-/// Corrects the gaps in the new texts of the edits, and returns the replacements for those between
-/// them. Returns `None` if the edits do not fit the text.
+/// Corrects the alignment inside each edit's new text, and returns replacements for misaligned
+/// whitespace outside the edits. Returns `None` if the edits overlap or are out of bounds.
 fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)>> {
     edits.sort_by_key(|edit| edit.location.span);
     let mut new = String::new();
@@ -65,7 +67,7 @@ fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)
     new += old.get(copied..)?;
 
     let mut further = Vec::new();
-    // From the end, so that a corrected gap moves no other one.
+    // Work backward, so that resizing one gap doesn't shift those still to be processed.
     for gap in find_misaligned_gaps(old, &new).iter().rev() {
         let Range { start, end } = gap.span.range();
         let spaces = " ".repeat(gap.spaces);
@@ -75,7 +77,7 @@ fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)
                 let inner = start - range.start..end - range.start;
                 edits[next].new_text.replace_range(inner, &spaces);
             }
-            // An edit has only a part of the gap, so a further edit would overlap it.
+            // An edit covers only part of this gap, so an additional edit would overlap it.
             Some(_) => {}
             None => {
                 let old_start = next.checked_sub(1).map_or(start, |last| {

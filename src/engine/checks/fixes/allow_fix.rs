@@ -1,4 +1,5 @@
-//! Writes a `gantrycd-ls: allow` comment, with which the user accepts a finding.
+//! Builds the quick fix that suppresses a finding with a `gantrycd-ls: allow` comment, for when the
+//! user has decided that the reported effect is acceptable.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" {
@@ -7,7 +8,8 @@
 //! }
 //! ```
 //!
-//! The comment changes no apply: Terraform still replaces the VPC that another stack reads.
+//! The comment has no effect on the apply: Terraform still replaces the VPC that another stack
+//! reads.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
@@ -18,22 +20,25 @@ use gantrycd_language::eval::Location;
 use super::indent_before;
 use crate::model::{Edit, Finding, Fix, FixKind};
 
-/// Adds the comment that accepts all harm of an edit. It is no repair, so only an editor offers it.
+/// Builds a fix that adds one comment suppressing all the `codes` caused by an edit. Since this
+/// resolves nothing, it is only offered in editors.
 pub(crate) fn acceptance_fix(snapshot: &Snapshot, location: &Location, codes: &str) -> Option<Fix> {
     let edit = insert_comment(snapshot, location, codes)?;
     let fix = Fix::new("Suppress this finding with a comment", vec![edit]);
     Some(fix.with_kind(FixKind::Comment).with_stack_count(snapshot))
 }
 
-/// Adds the comment that hides a finding. A check lists it after its real fixes. Returns `None` if
-/// the harm is worse than overwritten settings: `check` would pass, but the apply would still do
-/// the harm.
+/// Builds a fix that suppresses a finding with a comment. Checks list it after their real fixes.
+///
+/// Returns `None` if the effect is worse than overwritten settings, because `check` would then pass
+/// while the apply still did the damage.
 pub(crate) fn allow_fix(
     snapshot: &Snapshot,
     finding: &Finding,
     location: &Location,
 ) -> Option<Fix> {
-    // At the backend, the comment would also hide the findings of every deleted block.
+    // Without a block, the comment would go on the backend, where it would suppress the findings
+    // for every deleted block.
     let is_misplaced = finding.listed_consumers().is_some() && finding.lacks_block(snapshot);
     if is_misplaced || finding.harm() > Some(Harm::Overwrites) {
         return None;
@@ -46,8 +51,8 @@ pub(crate) fn allow_fix(
     )
 }
 
-/// Inserts the comment above the smallest argument or block that starts a line, so never in a
-/// heredoc.
+/// Inserts the comment above the innermost argument or block that starts its own line, which keeps
+/// it out of heredocs.
 fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Option<Edit> {
     let file = snapshot.file(&location.path)?;
     let source = file.syntax()?.source();

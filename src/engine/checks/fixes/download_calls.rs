@@ -1,5 +1,5 @@
-//! Finds the call of a downloaded module. It takes the ignore comment, because the user cannot edit
-//! the blocks of that module.
+//! Finds the calls to downloaded modules. Users can't edit the resources inside such a module, so
+//! the ignore comment that excludes them from identity checks goes on the call instead:
 //!
 //! ```hcl
 //! # gantrycd:resource-identity: ignore=true
@@ -9,7 +9,8 @@
 //! }
 //! ```
 //!
-//! The comment covers each row (resource instance) in `module.logs`.
+//! The comment covers every row (resource instance) in `module.logs`. For a Terragrunt unit with a
+//! remote `source`, the block that sets the source acts as the call.
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::{BlockRef, ConfigFile};
 use gantrycd_inputs::project::{StackId, is_editable, is_path};
 
-/// Whether a block is a `module` block with a remote source, or gives a unit such a source.
+/// Whether a block calls a downloaded module, either as a `module` block or as the block that
+/// represents a Terragrunt unit with a remote source.
 pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
     let file = &block.file;
     let header = block.block();
@@ -38,7 +40,7 @@ pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
     };
     let body = block.body();
     let source = body.attribute("source").and_then(|it| it.literal());
-    // The source can also be computed, or be a path into `.terraform`.
+    // The module can also be downloaded if the source is computed, or is a path into `.terraform`.
     source.is_some_and(|(source, _)| !is_path(source))
         || snapshot.nodes_of_file(file).iter().any(|at| {
             let tree = snapshot.stacks.lazy(at.stack).tree.as_ref();
@@ -47,8 +49,8 @@ pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
         })
 }
 
-/// The editable blocks that may download the block of a row: the module calls on its way, and the
-/// source of its unit.
+/// Lists the blocks that may download a resource instance's module: the module calls that lead to
+/// it, and its Terragrunt unit's source. Empty if the instance's own block is editable.
 fn find_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
     let stack = snapshot.stack(row);
     let block = snapshot.row(row).resource_id.map(|id| stack.resource(id));
@@ -62,7 +64,7 @@ fn find_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
         .filter_map(|it| snapshot.block_at(it))
         .collect();
     let includes = stack.unit.iter().flat_map(|unit| &unit.includes);
-    // An included `source` counts only if the unit has none of its own.
+    // A `source` from an included file only applies if the unit doesn't set its own.
     if calls
         .last()
         .is_some_and(|it| it.block().keyword == "include")
@@ -75,9 +77,9 @@ fn find_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
     calls
 }
 
-/// The calls with an ignore comment that cover a row.
+/// Finds the calls to downloaded modules whose ignore comment covers a resource instance.
 pub(crate) fn find_ignored_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
-    // A finding between stacks is updated after an edit, which may have removed its stack or row.
+    // Cross-stack findings lag behind edits, so the stack or resource instance may no longer exist.
     let may_be_covered = snapshot.stacks.get_lazy(row.stack).is_some()
         && has_comments(snapshot, row.stack)
         && snapshot.stack(row).rows.get(row.row).is_some();
@@ -89,7 +91,8 @@ pub(crate) fn find_ignored_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockR
     calls
 }
 
-/// Whether a stack may have an ignore comment at a call. It needs no plan.
+/// Whether a stack may have an ignore comment on a call. This is a cheap test that doesn't plan the
+/// stack.
 pub(crate) fn has_comments(snapshot: &Snapshot, stack: StackId) -> bool {
     let stack = snapshot.stacks.lazy(stack);
     let has_comment = |file: &Arc<ConfigFile>| !file.comments.is_empty();
@@ -103,13 +106,15 @@ pub(crate) fn has_comments(snapshot: &Snapshot, stack: StackId) -> bool {
             .any(has_comment)
 }
 
-/// Whether the finding of a row is at a call, because the user cannot edit its block.
+/// Whether a resource instance comes from a downloaded module, so that its findings belong on a
+/// call instead of its own block.
 pub(crate) fn is_downloaded(snapshot: &Snapshot, row: RowRef) -> bool {
     let calls = find_calls(snapshot, row);
     calls.iter().any(|call| calls_download(snapshot, call))
 }
 
-/// The rows that a comment at a call would cover, in the wanted stacks.
+/// Iterates over the resource instances that a comment on `call` would cover, in the stacks
+/// accepted by `is_wanted`.
 pub(crate) fn rows_of_call<'a>(
     snapshot: &'a Snapshot,
     call: &'a BlockRef,

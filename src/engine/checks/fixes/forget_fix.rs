@@ -1,4 +1,5 @@
-//! Writes the edits that make a stack forget an object instead of destroying it.
+//! Builds the edits that make a stack forget an object (drop it from the state) instead of
+//! destroying it, which is what's needed when another stack still manages that object.
 //!
 //! ```hcl
 //! # The user has deleted `aws_s3_bucket.logs`. The edits add:
@@ -10,8 +11,11 @@
 //! }
 //! ```
 //!
-//! If the whole module call is gone, the block names that call. An existing `removed` block gets
-//! `destroy = false`, and an unused block with `count = 0` is replaced.
+//! If the whole module call was deleted, the `removed` block names the call instead. An existing
+//! `removed` block is changed to `destroy = false`, and an unreferenced block with `count = 0` is
+//! replaced by one.
+//!
+//! This file also contains the helpers that other fixes use to insert and delete top-level blocks.
 
 use std::collections::{HashMap, HashSet};
 
@@ -31,15 +35,15 @@ use super::forget_obstacle::ForgetObstacle;
 use crate::fixes::tag_fix::append_to_body;
 use crate::model::Edit;
 
-/// The edits that make one stack forget some resources.
+/// Accumulates the edits that make one stack forget a set of resources.
 #[derive(Default)]
 pub(super) struct RemovalEdits {
-    /// The forgotten resources and module calls.
+    /// The addresses of the forgotten resources and module calls.
     pub(super) addresses: Vec<String>,
-    /// The forgotten module calls.
+    /// The module calls that are forgotten as a whole.
     calls: HashSet<ModulePath>,
     pub(super) edits: Vec<Edit>,
-    /// The `removed` blocks to add to the root module.
+    /// The `removed` blocks that still have to be added to the root module.
     pub(super) new_blocks: Vec<String>,
     known_addresses: HashSet<String>,
     known_edits: HashSet<Edit>,
@@ -47,7 +51,8 @@ pub(super) struct RemovalEdits {
 }
 
 impl RemovalEdits {
-    /// Forgets the resource of a row, or its whole module call if that is gone.
+    /// Adds the edits that forget the resource containing instance `at`, or its entire module call
+    /// if that call is gone.
     pub(super) fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Result<(), ForgetObstacle> {
         let stack = snapshot.stack(at);
         let row = snapshot.row(at);
@@ -55,7 +60,7 @@ impl RemovalEdits {
         if self.has_call_of(address) && row.extras.refactoring_block.is_none() {
             return Ok(());
         }
-        // A plan also lists a deletion if the provider only forgets the object.
+        // A saved plan also lists a deletion when the provider merely forgets the object.
         let is_deleted = matches!(row.change.action, Action::Destroy | Action::Forget);
         let is_gone = is_deleted && row.change.identity_after == IdentityAfter::Gone;
         if !is_gone && !row.has_open_removal() {
@@ -99,7 +104,8 @@ impl RemovalEdits {
         stack: &Stack,
         call: GoneCall,
     ) -> Result<(), ForgetObstacle> {
-        // The call may only have a new name, and then `init` has not installed its module yet.
+        // The call may just have been renamed, in which case `init` hasn't installed its module
+        // yet.
         if call.block.is_none()
             && stack.plan.is_none()
             && *self
@@ -124,8 +130,8 @@ impl RemovalEdits {
         Ok(())
     }
 
-    /// Records that an address is forgotten, and deletes its `import` blocks. Without an `edit`,
-    /// the address gets a new `removed` block.
+    /// Records `address` as forgotten and deletes the `import` blocks that target it. If `edit` is
+    /// `None`, a new `removed` block is added for the address.
     fn push(
         &mut self,
         snapshot: &Snapshot,
@@ -133,7 +139,7 @@ impl RemovalEdits {
         address: String,
         edit: Option<Edit>,
     ) -> Result<(), ForgetObstacle> {
-        // Terraform refuses an import into a resource that is not declared.
+        // Terraform rejects an `import` block whose target isn't declared.
         let query_cache = &snapshot.stacks.lazy(stack.id).query_cache;
         let ImportBlocks(imports) = query_cache.get_or_init(|| index_imports(stack));
         let imports = imports.get(&address).into_iter().flatten();
@@ -147,7 +153,8 @@ impl RemovalEdits {
         if edit.is_none() {
             self.new_blocks.push(removed_block(&address));
         }
-        // One `removed` block can name a whole module.
+        // One `removed` block can cover a whole module, so several resources may produce the same
+        // edit.
         if edit.is_none_or(|edit| self.add_edit(edit)) {
             self.addresses.push(address.clone());
         }
@@ -158,7 +165,7 @@ impl RemovalEdits {
         Ok(())
     }
 
-    /// Adds an edit once, and returns whether it is new.
+    /// Adds an edit unless it is already present. Returns whether it was added.
     pub(super) fn add_edit(&mut self, edit: Edit) -> bool {
         let is_new = self.known_edits.insert(edit.clone());
         if is_new {
@@ -171,13 +178,14 @@ impl RemovalEdits {
         !self.calls.is_empty()
     }
 
-    /// Whether a forgotten module call contains an address.
+    /// Whether an address is inside a module call that is already being forgotten.
     pub(super) fn has_call_of(&self, address: &Address) -> bool {
         enclosing_calls(address).any(|call| self.calls.contains(&call))
     }
 }
 
-/// Whether the block of a row stays, and only `count` or `for_each` leaves out its key.
+/// Whether a resource instance is removed because `count` or `for_each` no longer includes its key,
+/// even though its block still exists.
 pub(crate) fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
     let row = &stack.rows[row];
     row.resource_id.is_some()
@@ -186,7 +194,8 @@ pub(crate) fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
         && has_keys(&row.address)
 }
 
-/// Whether `count` or `for_each` repeats a resource, or a module call above it.
+/// Whether an address contains a `count` or `for_each` key, on either the resource or an enclosing
+/// module call.
 pub(crate) fn has_keys(address: &Address) -> bool {
     let mut calls = address.module.steps().iter();
     address.key.is_some() || calls.any(|(_, key)| key.is_some())
@@ -197,7 +206,7 @@ fn enclosing_calls(address: &Address) -> impl Iterator<Item = ModulePath> {
     (1..=steps.len()).map(|length| without_keys(&steps[..length]))
 }
 
-/// The address of all instances of a resource, in all instances of its module.
+/// Formats an address without any instance keys, so that it covers every instance of the resource.
 fn whole_resource(address: &Address) -> String {
     let module = without_keys(address.module.steps());
     Address {
@@ -208,8 +217,8 @@ fn whole_resource(address: &Address) -> String {
     .to_string()
 }
 
-/// The `import` blocks of a stack, by each address with which a `removed` block can cover their
-/// target.
+/// A stack's `import` blocks, indexed by each `removed` address that would cover their target: the
+/// resource and its enclosing module calls.
 struct ImportBlocks(HashMap<String, Vec<BlockRef>>);
 
 fn index_imports(stack: &Stack) -> ImportBlocks {
@@ -231,15 +240,15 @@ fn index_imports(stack: &Stack) -> ImportBlocks {
     ImportBlocks(imports)
 }
 
-/// A module call that is deleted, or whose `count` is 0 in all stacks.
+/// A module call that was deleted, or whose `count` is a constant 0.
 struct GoneCall<'a> {
     path: ModulePath,
-    /// The call with `count`, and the module that has it.
+    /// The calling module and its block with `count = 0`, or `None` if the call was deleted.
     block: Option<(&'a Module, &'a MergedBlock)>,
 }
 
 impl<'a> GoneCall<'a> {
-    /// Finds the outermost such call that contains an address.
+    /// Finds the outermost deleted or disabled call that contains `address`.
     fn find(stack: &'a Stack, address: &Address) -> Option<Self> {
         let tree = stack.tree.as_ref()?;
         let steps = address.module.steps();
@@ -259,7 +268,7 @@ impl<'a> GoneCall<'a> {
     }
 }
 
-/// Turns `module.app["a"]` into `module.app`, because a `removed` block cannot name single
+/// Turns `module.app["a"]` into `module.app`, because a `removed` block can't refer to individual
 /// instances.
 fn without_keys(steps: &[ModuleStep]) -> ModulePath {
     steps.iter().map(|(name, _)| (name.clone(), None)).collect()
@@ -270,7 +279,8 @@ fn has_zero_count(block: &MergedBlock) -> bool {
     count.is_some_and(|count| constant(&count.value, &count.file.path).as_integer() == Some(0))
 }
 
-/// Whether the tool of a stack accepts [`removed_block`], as far as is known.
+/// Whether the stack's Terraform or OpenTofu version supports the block written by
+/// [`removed_block`], as far as we know.
 pub(crate) fn can_forget(stack: &Stack) -> bool {
     let mut required = stack
         .module()
@@ -284,8 +294,11 @@ pub fn removed_block(from: &str) -> String {
     format!("removed {{\n  from = {from}\n  lifecycle {{\n    destroy = false\n  }}\n}}")
 }
 
-/// Whether a fix may write blocks into a file. A linked file also belongs to other modules. An
-/// apply in another checkout would lack the blocks of a file that git ignores.
+/// Whether a fix may write blocks into a file.
+///
+/// This rules out JSON, downloaded, generated and override files. It also rules out symlinked
+/// files, which belong to other modules too, and Git-ignored files, whose blocks would be missing
+/// when applying from another checkout.
 pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     let name = file.path.file_name().unwrap_or_default().to_string_lossy();
     file.syntax().is_some()
@@ -296,7 +309,7 @@ pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
         && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path)
 }
 
-/// Replaces a span with lines, which get the line ends of the file.
+/// Builds an edit that replaces `span` with `lines`, converted to the file's line endings.
 pub(crate) fn write_lines(file: &ConfigFile, span: Span, lines: &str) -> Edit {
     let text = lines
         .replace("\r\n", "\n")
@@ -304,8 +317,8 @@ pub(crate) fn write_lines(file: &ConfigFile, span: Span, lines: &str) -> Edit {
     Edit::in_file(file, span, text)
 }
 
-/// Replaces a resource block with a `removed` block, if its `count` is 0 in all stacks and nothing
-/// refers to it.
+/// Replaces a resource block with a `removed` block, provided that its `count` is 0 in every stack
+/// and nothing refers to it.
 fn replace_unused_block(
     snapshot: &Snapshot,
     at: RowRef,
@@ -324,8 +337,8 @@ fn replace_unused_block(
         return None;
     }
     let is_zero = has_zero_count(resource)
-        // In a called module, other callers may pass other values. So may a workspace without a
-        // state.
+        // A computed `count` is only trusted in a root module with one stack. Other callers, or a
+        // Terraform workspace whose state we lack, may use different values.
         || id.module_node == NodeId::ROOT
             && snapshot.nodes_of_file(&block.file).len() == 1
             && !stack.seems_to_use_workspaces()
@@ -336,8 +349,8 @@ fn replace_unused_block(
     replace_with_removed_block(snapshot, module, resource, from)
 }
 
-/// Replaces a resource or a module call with a `removed` block. Returns `None` if another block
-/// refers to it.
+/// Replaces a resource or module call with a `removed` block. Returns `None` if another block
+/// refers to it or overrides it, or if its file can't be edited.
 fn replace_with_removed_block(
     snapshot: &Snapshot,
     module: &Module,
@@ -350,7 +363,8 @@ fn replace_with_removed_block(
         .then(|| write_lines(&block.file, block.block().span, &removed_block(from)))
 }
 
-/// Sets `destroy = false` in a `removed` block. Returns `None` if the file takes no such edit.
+/// Sets `destroy = false` in a `removed` block. Returns `None` if the file can't be edited or the
+/// edit wouldn't last.
 fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     const LIFECYCLE: &str = "lifecycle {\n  destroy = false\n}";
     let file = &removed.file;
@@ -385,8 +399,8 @@ fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     ))
 }
 
-/// Adds lines to any block. One such as `removed { from = X }` is unfolded, because HCL allows only
-/// one argument on that line.
+/// Appends lines to a block's body. A single-line block such as `removed { from = X }` is expanded
+/// first, because HCL allows only one argument in that form.
 pub(super) fn append_lines(block: &BlockRef, text: &str) -> Option<Edit> {
     if let Some(edit) = append_to_body(block, text) {
         return Some(edit);
@@ -402,8 +416,8 @@ pub(super) fn append_lines(block: &BlockRef, text: &str) -> Option<Edit> {
     ))
 }
 
-/// Adds a block to the root module: where the user deleted the block of the row, or else at the end
-/// of a file. The file with the finding is the first choice.
+/// Adds a block to the root module, at the spot where the user deleted the block for `row` or
+/// otherwise at the end of a file. Prefers the file that contains the finding.
 pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Option<Edit> {
     let files = &snapshot.stack(row).module()?.files;
     let finding = snapshot.change_location(row)?;
@@ -418,11 +432,11 @@ pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Opt
     Some(inserted.unwrap_or_else(|| append_block(file, block)))
 }
 
-/// Inserts a block at the start of a line. Returns `None` inside of another block, and after the
-/// last one.
+/// Inserts a block at the start of a line. Returns `None` if that isn't safe, for example inside
+/// another block or after the last one.
 fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
     let next = file.blocks().find(|next| next.span.end > line.start)?;
-    // The same fix may delete the blank lines around this one.
+    // The same fix may delete a nearby block along with the blank lines around this position.
     if may_be_deleted(next.keyword) || may_be_deleted(file.blocks().next()?.keyword) {
         return None;
     }
@@ -435,19 +449,20 @@ fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
     } else {
         "\n\n"
     };
-    // The user may have turned the old block into a comment.
+    // The user may have commented out the old block, so avoid inserting inside `/* ... */`.
     (!before_next.contains("*/")).then(|| write_lines(file, line, &format!("{block}{end}")))
 }
 
-/// Deletes a block with the blank lines before it, so that [`append_block`] can edit the same file.
+/// Deletes a block together with the blank lines before it. Leaving those after it means that the
+/// edit doesn't overlap one from [`append_block`].
 pub(super) fn delete_block(snapshot: &Snapshot, block: &BlockRef) -> Option<Edit> {
     let file = &block.file;
     let span = block.block().span.range();
     let text = file.source().text();
     let start = text[..span.start].trim_end().len();
     let mut end = span.end;
-    // A file should not start with blank lines. But the deletion of the next block would take them
-    // too.
+    // Don't leave blank lines at the start of the file, unless the next block may be deleted too,
+    // since that edit would cover the same lines.
     if start == 0
         && file
             .blocks()
@@ -459,14 +474,15 @@ pub(super) fn delete_block(snapshot: &Snapshot, block: &BlockRef) -> Option<Edit
     takes_blocks(snapshot, file).then(|| Edit::in_file(file, Span::new(start, end), ""))
 }
 
-/// Whether fixes use [`delete_block`] for blocks with this keyword.
+/// Whether fixes may call [`delete_block`] on blocks with this keyword.
 fn may_be_deleted(keyword: &str) -> bool {
     matches!(keyword, "import" | "moved")
 }
 
 pub(super) fn append_block(file: &ConfigFile, block: &str) -> Edit {
     let text = file.source().text();
-    // The last line end stays, because Neovim adds an empty line after an edit behind it.
+    // Keep the final line ending, because Neovim adds an empty line after an edit that extends past
+    // it.
     let before_last = text.strip_suffix(file.source().line_ending());
     let blank = Span::new(text.trim_end().len(), before_last.unwrap_or(text).len());
     let separator = if blank.start == 0 { "" } else { "\n\n" };

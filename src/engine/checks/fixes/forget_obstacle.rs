@@ -1,14 +1,17 @@
-//! The reasons why no `removed` block can keep an object, each with a way out.
+//! Explains why a fix can't add a `removed` block to keep an object from being destroyed, and what
+//! the user can do instead.
 //!
-//! For example, the user drops the first name from the list behind a `count`. The second bucket
-//! then becomes `aws_s3_bucket.logs[0]`, so the address of the first one is still declared.
+//! For example, suppose the user drops the first name from the list behind a `count`. The second
+//! bucket then becomes `aws_s3_bucket.logs[0]`, so the first bucket's address is still declared and
+//! a `removed` block can't refer to it.
 
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::StackId;
 
 use crate::model::steps::Recipe;
 
-/// The reason why a stack cannot forget an object. Its text is about one resource.
+/// Why a stack can't forget an object, that is, drop it from the state without destroying it. Each
+/// message refers to a single resource.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum ForgetObstacle {
     #[error(
@@ -16,7 +19,8 @@ pub(super) enum ForgetObstacle {
          blocks. Allow Terraform 1.7 or OpenTofu 1.10"
     )]
     OldTool(StackId),
-    /// Terraform refuses a `moved` block from an instance that is still declared.
+    /// Another `count` instance takes over the index. A `moved` block doesn't help, because
+    /// Terraform rejects a move from an instance that is still declared.
     #[error(
         "another `count` instance takes over its index in {0}, and a `moved` block can't free an \
          index. Convert that block to `for_each`, and write a `moved` block for each instance \
@@ -38,7 +42,7 @@ pub(super) enum ForgetObstacle {
          name"
     )]
     UnreadCall(StackId),
-    /// Holds the path, and the edit that it needs.
+    /// The fix can't edit a file. Holds the path and a description of the edit to make by hand.
     #[error(
         "the fix can't edit `{0}`, because it is generated, ignored by Git, symlinked, downloaded \
          or JSON; {1} yourself"
@@ -47,7 +51,8 @@ pub(super) enum ForgetObstacle {
 }
 
 impl ForgetObstacle {
-    /// The obstacle of an address that a stack declares for another object.
+    /// Returns the obstacle for an address that the stack still declares, but for a different
+    /// object.
     pub(super) fn for_declared(stack: StackId, address: &Address) -> Self {
         let calls = address.module.steps().iter().map(|(_, key)| key);
         let mut keys = calls.chain([&address.key]);

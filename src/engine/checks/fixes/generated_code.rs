@@ -1,4 +1,4 @@
-//! Moves findings and fixes from code that Terragrunt generates to the text that a person wrote.
+//! Maps findings and fixes in Terragrunt-generated code back to the source that the user wrote.
 //!
 //! ```hcl
 //! generate "provider" {
@@ -9,8 +9,8 @@
 //! }
 //! ```
 //!
-//! A check sees `provider.tf`, but Terragrunt writes that file again. So the finding and its fix
-//! belong in the heredoc.
+//! Checks see the generated `provider.tf`, but Terragrunt overwrites that file on every run. The
+//! finding and its fix therefore belong in the heredoc.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_root_stack, quote};
@@ -31,7 +31,8 @@ pub(crate) fn move_to_written_text(snapshot: &Snapshot, finding: &mut Finding) {
     }
 }
 
-/// Names a unit whose finding lies in a Terragrunt file that other units may share.
+/// Adds a stack's Terragrunt unit as a related location if the finding is in a Terragrunt file that
+/// other units may share.
 pub(crate) fn add_related_unit(snapshot: &Snapshot, finding: &mut Finding, stack: StackId) {
     let unit = snapshot.stacks.lazy(stack).unit.as_ref();
     if let Some(unit) = unit.filter(|unit| unit.location.path != finding.location.path)
@@ -47,8 +48,9 @@ pub(crate) fn add_related_unit(snapshot: &Snapshot, finding: &mut Finding, stack
     }
 }
 
-/// Turns a fix into edits of written text. Returns `None` if an edit of generated code has no
-/// certain location there, or if its text could mean something else in a template.
+/// Rewrites a fix so that it edits the user's source instead of generated code. Returns `None` if
+/// an edit can't be mapped back exactly, or if its text could mean something different inside a
+/// template.
 pub(crate) fn into_written(snapshot: &Snapshot, mut fix: Fix) -> Option<Fix> {
     for edit in &mut fix.edits {
         if !snapshot.is_generated_in_memory(&edit.location.path) {
@@ -59,7 +61,7 @@ pub(crate) fn into_written(snapshot: &Snapshot, mut fix: Fix) -> Option<Fix> {
             .slice(edit.location.span);
         let written = snapshot.written_location(edit.location.clone());
         let source = snapshot.file(&written.path)?.source();
-        // In a quoted string, the line has the quote that opens it.
+        // If the template is a quoted string, its opening quote is earlier on the same line.
         let before = source.slice(source.line_start(written.span.start)..written.span.start);
         let is_quoted = before.matches('"').count() % 2 == 1;
         let is_plain = |text: &str| !text.contains(['\n', '\\', '$', '%']);

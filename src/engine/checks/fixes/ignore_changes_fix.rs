@@ -1,4 +1,5 @@
-//! Adds the arguments that an import cannot read to `ignore_changes`.
+//! Builds the fix that adds arguments to `ignore_changes` when an import can't read their values.
+//! Without it, the apply that imports the object would also replace it or overwrite a secret.
 //!
 //! ```hcl
 //! resource "aws_db_instance" "main" {
@@ -12,7 +13,7 @@
 //! }
 //! ```
 //!
-//! The fix writes the comment and the `lifecycle` block, or extends the block that exists.
+//! The fix writes the comment and the `lifecycle` block, or extends an existing block.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +30,7 @@ use super::forget_fix::{append_lines, takes_blocks, write_lines};
 use super::{Edit, indent_before};
 use crate::model::steps::Recipe;
 
-/// The reason why a block gets no `ignore_changes`.
+/// Why the fix can't add `ignore_changes` to a block.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(crate) enum IgnoreRefusal {
     #[error(
@@ -46,17 +47,20 @@ pub(crate) enum IgnoreRefusal {
     SharedSecret(String, StackId),
 }
 
-/// The arguments to ignore, by the header of their block. The instances of a block share it.
+/// The arguments to ignore, keyed by the location of their block's header, so that all instances of
+/// a block share one entry.
 #[derive(Default)]
 pub(crate) struct IgnoredArguments<'a> {
     blocks: BTreeMap<Location, (&'a MergedBlock, Vec<UnreadUse>)>,
 }
 
 impl<'a> IgnoredArguments<'a> {
-    /// Records the arguments that the block of an address must ignore.
+    /// Records that the block declaring `address` must ignore the `unread` arguments.
     ///
     /// # Errors
-    /// The block cannot take them.
+    ///
+    /// Fails if the block can't be edited, or if ignoring an argument would freeze a secret for
+    /// another stack that uses the same module.
     pub(crate) fn add(
         &mut self,
         snapshot: &Snapshot,
@@ -76,8 +80,8 @@ impl<'a> IgnoredArguments<'a> {
                 && write_entries(block, unread).is_some()
         });
         let block = block.ok_or_else(|| IgnoreRefusal::NotEditable(names()))?;
-        // Other callers lose nothing by an argument that only a new object reads. But they could
-        // no longer change their secret.
+        // Ignoring an argument that is only used at creation costs the module's other callers
+        // nothing. Ignoring a secret, however, would stop them from changing it.
         let mut users = snapshot.stacks_of(&block.base().file).into_iter();
         let is_other = |user: &StackId| snapshot.stacks.lazy(*user).directory != stack.directory;
         if has_effect(unread, ImportEffect::Overwrites)
@@ -101,13 +105,13 @@ impl<'a> IgnoredArguments<'a> {
     }
 }
 
-/// Names the arguments for a message: `` `a` and `b` ``.
+/// Formats the argument names for a message, such as `` `a` and `b` ``.
 pub(crate) fn describe_paths<'a>(unread: impl Iterator<Item = &'a UnreadUse>) -> String {
     let paths: BTreeSet<_> = unread.map(|used| used.argument.path).collect();
     join_with("and", paths.iter().map(|path| format!("`{path}`")))
 }
 
-/// Lists the arguments as entries of `ignore_changes`: `a, b[0].c`.
+/// Formats the arguments as `ignore_changes` entries, such as `a, b[0].c`.
 pub(crate) fn list_entries(unread: &[UnreadUse]) -> String {
     find_entries(unread)
         .into_iter()
@@ -131,7 +135,7 @@ fn find_block<'a>(stack: &'a Stack, address: &Address) -> Option<&'a MergedBlock
     module.resource(address.mode, &address.resource_type, &address.name)
 }
 
-/// The lines that say why the entries must stay.
+/// Builds the HCL comment that explains why the `ignore_changes` entries are needed.
 fn write_comment(unread: &[UnreadUse]) -> String {
     let mut comment = String::new();
     for (effect, harm) in [
@@ -153,8 +157,8 @@ fn write_comment(unread: &[UnreadUse]) -> String {
     comment + "# Edits of an ignored argument have no effect."
 }
 
-/// Adds the missing entries to `ignore_changes`, with a comment. The comment stands above
-/// `lifecycle`, where it cannot change how `fmt` aligns the arguments.
+/// Adds the missing entries to `ignore_changes`, along with a comment. The comment goes above
+/// `lifecycle`, where it can't affect how `fmt` aligns the arguments.
 fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>> {
     let file = &block.base().file;
     let body = block.base().body();
@@ -189,8 +193,8 @@ fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>>
     Some(edits)
 }
 
-/// Starts a `lifecycle` block with `ignore_changes`. The blank line keeps the alignment of the
-/// others.
+/// Inserts `ignore_changes` at the top of an existing `lifecycle` block. A blank line after it
+/// preserves the alignment of the other arguments.
 fn add_argument(
     file: &ConfigFile,
     lifecycle: &NestedBlock,
@@ -204,7 +208,7 @@ fn add_argument(
     let rest_of_line = rest.lines().next().unwrap_or_default();
     let first = lifecycle.body.attributes.first();
     if let Some(only) = first.filter(|it| indent_before(source, it.name.span.start).is_none()) {
-        // A block on one line takes only one argument.
+        // A single-line block can only hold one argument, so expand it.
         let before = Span::new(inside, only.name.span.start as usize);
         let close = find_after(source, only.value.span.end, '}')?;
         let after = Span::new(only.value.span.end as usize, close);
@@ -221,7 +225,7 @@ fn add_argument(
     Some(vec![write_lines(file, line_end, &line)])
 }
 
-/// The offset of a character, if only white space stands before it.
+/// Returns the offset of `wanted` if it is the first non-whitespace character at or after `offset`.
 fn find_after(source: &Source, offset: u32, wanted: char) -> Option<usize> {
     let text = source.text();
     let rest = text[offset as usize..].trim_start();

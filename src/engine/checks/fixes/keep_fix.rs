@@ -1,5 +1,5 @@
-//! The quick fix "Keep the object". It keeps an object that the next apply would destroy, together
-//! with its settings, its parts and its parents.
+//! Builds the "Keep the object" quick fix, which stops the next apply from destroying a cloud
+//! object. The fix also covers related objects: its settings, its parts and its parents.
 //!
 //! ```hcl
 //! # The user has changed the label from "logs" to "audit".
@@ -12,8 +12,9 @@
 //! }
 //! ```
 //!
-//! A deleted resource gets a `removed` block with `destroy = false`. That would be wrong for a
-//! resource that only has a new address: the apply would fail, or create a second object.
+//! A resource that was really deleted gets a `removed` block with `destroy = false` instead. The
+//! two cases must be told apart, because forgetting a resource that was only renamed would make the
+//! apply fail or create a second object.
 
 use crate::model::steps::TakeFix;
 use gantrycd_analysis::Snapshot;
@@ -27,19 +28,22 @@ use super::forget_fix::{RemovalEdits, add_to_stack};
 use super::outdated_blocks::prepare_move;
 use super::{Fix, UnsoundState};
 
-/// Each finding of a group repeats the fix, so larger groups get no fix.
+/// The largest group of related resource instances that the fix is offered for. The limit exists
+/// because every finding in a group repeats the fix.
 const MAX_RELATED_ROWS: usize = 1000;
 
 /// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
 
-/// Builds the fix that keeps the object of a row. Returns `None` if the apply would still destroy
-/// the object, or something that belongs to it.
+/// Builds the fix that keeps a resource instance's object from being destroyed. Returns `None` if
+/// the fix can't be written, or if the apply would still destroy the object or something that
+/// belongs to it.
 pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
 }
 
-/// The step that describes [`keep_fix`], if that fix is available.
+/// Returns the advice that describes [`keep_fix`], if that fix is available or the user can write
+/// its `moved` block by hand.
 pub(crate) fn keep_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     let kept = KeptObjects::find(snapshot, row)?;
     let step = kept.to_step(row);
@@ -47,7 +51,8 @@ pub(crate) fn keep_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     (kept.is_moved || kept.into_fix(snapshot, row).is_some()).then_some(step)
 }
 
-/// The step for an object that is only destroyed or replaced because a `moved` block is missing.
+/// Returns the advice for an object that is only destroyed or replaced because a `moved` block is
+/// missing.
 pub(crate) fn move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     own_move_step(snapshot, row).or_else(|| origin_move_step(snapshot, row))
 }
@@ -57,13 +62,13 @@ fn own_move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     kept.is_moved.then(|| kept.to_step(row))
 }
 
-/// Whether [`keep_fix`] keeps the object with a `moved` block.
+/// Whether [`keep_fix`] would keep the object with a `moved` block instead of a `removed` block.
 pub(crate) fn is_kept_by_move(snapshot: &Snapshot, row: RowRef) -> bool {
     KeptObjects::find(snapshot, row).is_some_and(|kept| kept.is_moved)
 }
 
-/// The step for an object that is replaced because another block lacks its `moved` block, as a
-/// subnet is if its VPC gets a new label.
+/// Returns the advice for an object that is replaced because another resource is missing its
+/// `moved` block, such as a subnet whose VPC resource was renamed.
 fn origin_move_step(snapshot: &Snapshot, replaced: RowRef) -> Option<TakeFix> {
     let origin = snapshot
         .row(replaced)
@@ -79,14 +84,15 @@ fn origin_move_step(snapshot: &Snapshot, replaced: RowRef) -> Option<TakeFix> {
             else {
                 return None;
             };
-            // The move of a module call or of a whole block covers the addresses below it.
+            // Moving a module call or a whole resource also moves every address inside it.
             let below = origin.strip_prefix(&to.to_string())?;
             let is_origin = below.is_empty() || below.starts_with(['.', '[']);
             is_origin.then(|| own_move_step(snapshot, RowRef { row, ..replaced }))?
         })
 }
 
-/// The changes that keep one object. The first move or removal is that of the object itself.
+/// The moves and removals that keep one object and its related objects. The object's own move or
+/// removal comes first.
 #[derive(Default)]
 struct KeptObjects<'a> {
     is_moved: bool,
@@ -95,7 +101,8 @@ struct KeptObjects<'a> {
 }
 
 impl<'a> KeptObjects<'a> {
-    /// Chooses a `moved` or a `removed` block for the row, and for each row that belongs to it.
+    /// Chooses a `moved` or `removed` block for the resource instance `at`, and for each related
+    /// instance.
     fn find(snapshot: &'a Snapshot, at: RowRef) -> Option<Self> {
         let stack = snapshot.stack(at);
         let is_destroyed = |row: &RowId| stack.rows[*row].change.action == Action::Destroy;
@@ -109,7 +116,8 @@ impl<'a> KeptObjects<'a> {
         }
         let is_moved = match new.get(&at.row) {
             Some(NewAddress::Evident(_)) => true,
-            // A new object without the settings of the old one is another object.
+            // Only trust a likely move if the related resources move too. Without the old object's
+            // settings, the new one is probably a different object.
             Some(NewAddress::Likely(_)) => related
                 .iter()
                 .copied()
@@ -124,7 +132,8 @@ impl<'a> KeptObjects<'a> {
         };
         for &row in [&at.row].into_iter().chain(related) {
             match new.get(&row) {
-                // After the move, it refers to the old object again.
+                // This instance isn't destroyed, and will refer to the old object again after the
+                // move.
                 _ if is_moved && !is_destroyed(&row) => {}
                 Some(NewAddress::Evident(moved)) => kept.add_move(moved),
                 Some(NewAddress::Likely(moved)) if is_moved => kept.add_move(moved),
@@ -139,8 +148,8 @@ impl<'a> KeptObjects<'a> {
         Some(kept)
     }
 
-    /// Adds a move for each further resource of a forgotten module call that only has a new
-    /// address.
+    /// Adds a move for every other resource that was in a forgotten module call but now has a new
+    /// address, so that it isn't forgotten along with the call.
     fn add_moves_out_of_calls(
         &mut self,
         snapshot: &Snapshot,
@@ -187,7 +196,7 @@ impl<'a> KeptObjects<'a> {
         } = self.removals;
         let moved = self.moves.iter().map(|it| it.to_block());
         let blocks: Vec<_> = moved.chain(new_blocks).collect();
-        // The blocks become one edit, because they go to one location.
+        // All the blocks go in the same place, so combine them into one edit.
         if !blocks.is_empty() {
             edits.push(add_to_stack(snapshot, at, &blocks.join("\n\n"))?);
         }

@@ -1,4 +1,4 @@
-//! Finds the code that selects a tag by its key.
+//! Detects code that reads a tag by its key, so that fixes can leave such tags alone.
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" {
@@ -6,9 +6,9 @@
 //! }
 //! ```
 //!
-//! A fix that corrects this tag would also change the bucket. The trial, which plans the stacks
-//! with the edits of a fix, sees only the arguments that it predicts. So a fix leaves a tag alone
-//! if other code reads it.
+//! A fix that corrects this tag would also rename the bucket. Validating the fix by planning the
+//! edited stacks isn't enough to catch that, because we only predict some arguments. This module
+//! therefore searches the source text for uses of the key.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,15 +20,16 @@ use gantrycd_plan::LazyStack;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
-/// Whether the files of a stack use a key. Each of its findings can ask that.
+/// Caches whether a stack's files use each key, since many findings may ask the same question.
 #[derive(Default)]
 struct SearchedKeys(Mutex<FxHashMap<Box<str>, bool>>);
 
-/// Whether a stack with the file has `tags["KEY"]`, `tags.KEY`, `lookup(tags, "KEY")` or
-/// `KEY = string`.
+/// Whether any stack affected by the file at `path`, or any GitHub settings file or workflow,
+/// appears to read `key`. Recognizes `tags["KEY"]`, `tags.KEY`, `lookup(tags, "KEY")` and type
+/// constraints such as `KEY = string`.
 pub(crate) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
     let has_key = |path: &Arc<Path>| {
-        // Removing the comments copies the text, so it comes second.
+        // Search the raw text first, because stripping comments makes a copy.
         let file = snapshot.file(path);
         file.is_some_and(|file| has_use(file.source().text(), key) && has_use(&file.code(), key))
     };
@@ -63,7 +64,8 @@ fn has_use(code: &str, key: &str) -> bool {
     })
 }
 
-/// The files of all stacks that use a file.
+/// Lists the configuration files of every stack affected by the file at `path`, plus the GitHub
+/// settings files and workflows.
 pub(super) fn configuration_paths<'a>(
     snapshot: &'a Snapshot,
     path: &Path,

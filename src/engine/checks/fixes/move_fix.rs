@@ -1,5 +1,5 @@
-//! The fix "Finish the move", for a resource that the user has cut from one stack and pasted into
-//! another. It writes these blocks:
+//! Builds the "Finish the move" fix, for a resource that the user has cut from one stack and pasted
+//! into another. It adds the blocks that transfer the existing object:
 //!
 //! ```hcl
 //! # The old stack would otherwise destroy the table.
@@ -15,8 +15,8 @@
 //! }
 //! ```
 //!
-//! The stacks of one directory share these blocks. So the fix finishes all moves between two
-//! directories, or none.
+//! All stacks in a directory, such as its workspaces, share these blocks. The fix therefore
+//! finishes either all the moves between two directories or none of them.
 
 mod batch;
 mod environments;
@@ -46,15 +46,16 @@ use refusal::{MoveObstacle, Obstacles};
 pub use batch::finish_together;
 pub use refusal::MoveRefusal;
 
-/// All moves from one directory to another.
+/// All the moves from stacks in one directory to stacks in another, which have to be finished
+/// together.
 pub struct DirectoryMove<'a> {
     snapshot: &'a Snapshot,
-    /// Never empty.
+    /// One entry per pair of stacks. Never empty.
     moves: Vec<&'a StackMove>,
 }
 
 impl<'a> DirectoryMove<'a> {
-    /// The moves that have the directories of `first`.
+    /// Collects all moves with the same source and destination directories as `first`.
     pub fn new(snapshot: &'a Snapshot, first: &'a StackMove) -> Self {
         let wanted = directories(snapshot, first);
         let moves = stack_moves(snapshot)
@@ -72,13 +73,13 @@ impl<'a> DirectoryMove<'a> {
         Some(Self::new(snapshot, &all[position.ok()?]))
     }
 
-    /// Whether the base has one of the moves too. See [`StackMove::is_in_base`].
+    /// Whether any of the moves also appears in the base revision. See [`StackMove::is_in_base`].
     pub(crate) fn is_in_base(&self) -> bool {
         self.moves.iter().any(|found| found.is_in_base)
     }
 
-    /// The kind of scope that both stacks must share for the imports to find their objects, if no
-    /// ID or setting proves that they do.
+    /// Returns the kind of scope, such as "account", that both stacks must share for the imports to
+    /// find their objects. Returns `None` unless that is still unproven for some object.
     pub(crate) fn find_unproven_scope(&self) -> Option<&'static str> {
         self.moves
             .iter()
@@ -93,12 +94,12 @@ impl<'a> DirectoryMove<'a> {
             .map(|provider| provider.behavior.scope_noun())
     }
 
-    /// The old and the new directory.
+    /// Returns the source and destination directories.
     pub(crate) fn directories(&self) -> [&'a Path; 2] {
         directories(self.snapshot, self.moves[0])
     }
 
-    /// The stacks of both directories. All of them get the blocks.
+    /// Iterates over the stacks in both directories, all of which are affected by the new blocks.
     pub fn stacks(&self) -> impl Iterator<Item = &'a LazyStack> {
         let all = self.snapshot.stacks.iter_lazy();
         let directories = self.directories();
@@ -106,7 +107,7 @@ impl<'a> DirectoryMove<'a> {
             .map(|it| &**it)
     }
 
-    /// Describes the moves: "3 resources from stack `shop` to stack `orders`".
+    /// Describes the moves, for example "3 resources from stack `shop` to stack `orders`".
     pub fn describe(&self) -> String {
         let list = |end: fn(&StackMove) -> StackId| {
             let stacks: BTreeSet<_> = self.moves.iter().map(|it| end(it)).collect();
@@ -121,10 +122,12 @@ impl<'a> DirectoryMove<'a> {
         )
     }
 
-    /// Builds the fix, without its trial.
+    /// Builds the fix without validating it.
     ///
     /// # Errors
-    /// The applies would still lose something, or no file can take the blocks.
+    ///
+    /// Fails if the move is too uncertain, if the applies would still lose something, or if there
+    /// is no file to write the blocks to.
     pub(crate) fn draft(&self) -> Result<Fix, MoveRefusal> {
         let kind = FixKind::Move([self.moves[0].from, self.moves[0].to]);
         let mut title = format!("Finish the move of {}", self.describe());
@@ -134,7 +137,8 @@ impl<'a> DirectoryMove<'a> {
         Ok(Fix::new(title, self.draft_edits()?).with_kind(kind))
     }
 
-    /// Writes the edits for both directories. It plans no stack again, so a check can call it.
+    /// Builds the edits for both directories. This doesn't replan any stack, so it is cheap enough
+    /// for a check to call.
     fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
         if let Some(state) = (self.stacks()).find_map(|it| UnsoundState::find(self.snapshot, it.id))
         {
@@ -187,8 +191,9 @@ impl<'a> DirectoryMove<'a> {
         Ok(edits)
     }
 
-    /// Adds an obstacle for each part of a moved object that the old stack destroys. A bucket that
-    /// moves without its versioning loses it, and a table becomes unreadable without its key.
+    /// Adds an obstacle for each part of a moved object that the old stack would destroy. For
+    /// example, a bucket moved without its versioning resource loses versioning, and a table
+    /// becomes unreadable without its encryption key.
     fn add_parts_left_behind(&self, found: &StackMove, obstacles: &mut Obstacles) {
         let old = self.snapshot.stacks.plan(found.from);
         let mut parts = old.destroyed_parts(&found.objects.iter().map(|it| it.old_row).collect());
@@ -200,7 +205,7 @@ impl<'a> DirectoryMove<'a> {
                 parts.remove(&object.old_row);
             }
         }
-        // A `removed` block shows that the user wants the destruction.
+        // An explicit `removed` block shows that the user intends to destroy the part.
         parts.retain(|row| old.rows[*row].extras.refactoring_block.is_none());
         for row in parts {
             obstacles.add(
@@ -210,10 +215,11 @@ impl<'a> DirectoryMove<'a> {
         }
     }
 
-    /// Whether [`Self::check_result`] accepts the snapshot after this fix alone.
+    /// Whether [`Self::check_result`] accepts `after`, the snapshot with only this fix applied.
     pub(super) fn is_finished_in(&self, after: &Snapshot) -> bool {
-        // Other moves only take objects away from these. Comparing all of them for each fix would
-        // be slow, because a stack can be split into hundreds.
+        // Try the candidates between these two directories first, since other moves can only take
+        // objects away from them. Finding all moves for every fix would be slow when a stack is
+        // split into hundreds.
         let candidates = find_move_candidates(after, |stacks| self.has_stacks(stacks));
         self.check_result(after, &candidates).is_ok()
             || self.check_result(after, stack_moves(after)).is_ok()
@@ -223,8 +229,9 @@ impl<'a> DirectoryMove<'a> {
         stacks.map(|id| &*self.snapshot.stacks.lazy(id).directory) == self.directories()
     }
 
-    /// Checks that the edits finish the moves, and that no stack forgets an object which does not
-    /// move. The trial only shows that they do no new harm. `moves` belong to `after`.
+    /// Verifies that the edits finish the moves, and that no stack forgets an object that isn't
+    /// moving. General fix validation only shows that they cause no new problems. `moves` must come
+    /// from `after`.
     pub(super) fn check_result(
         &self,
         after: &Snapshot,
@@ -233,7 +240,7 @@ impl<'a> DirectoryMove<'a> {
         let own = moves.iter().filter(|it| self.has_stacks([it.from, it.to]));
         let mut obstacles = find_unfinished(own);
         let moving = moving_rows(self.snapshot);
-        // The rows of a real plan have other positions than those of its prediction.
+        // Skip stacks with a saved plan, whose `RowId`s don't match those predicted in `after`.
         for old in self
             .stacks_in(self.directories()[0])
             .filter(|it| it.plan.is_none())
@@ -266,7 +273,7 @@ fn directories<'a>(snapshot: &'a Snapshot, found: &StackMove) -> [&'a Path; 2] {
     [found.from, found.to].map(|stack| &*snapshot.stacks.lazy(stack).directory)
 }
 
-/// The objects that would not arrive intact.
+/// Collects an obstacle for each object that would be destroyed, replaced or not fully imported.
 fn find_unfinished<'a>(moves: impl Iterator<Item = &'a StackMove>) -> Obstacles {
     let mut obstacles = Obstacles::default();
     for found in moves {
@@ -285,7 +292,7 @@ fn find_unfinished<'a>(moves: impl Iterator<Item = &'a StackMove>) -> Obstacles 
     obstacles
 }
 
-/// The old rows of all moves.
+/// Returns every moving resource instance, as it appears in its old stack.
 fn moving_rows(snapshot: &Snapshot) -> BTreeSet<RowRef> {
     stack_moves(snapshot)
         .iter()
@@ -293,16 +300,17 @@ fn moving_rows(snapshot: &Snapshot) -> BTreeSet<RowRef> {
         .collect()
 }
 
-/// The file that takes new blocks for the root module of a stack.
+/// The file to which new blocks for a stack's root module are added.
 enum BlockTarget<'a> {
     Module(&'a ConfigFile),
-    /// Other units can have the same module, so the blocks go into a `generate` block of this one.
+    /// A Terragrunt unit's configuration file. Other units may share the module, so the blocks go
+    /// into a `generate` block in this unit.
     Unit(&'a ConfigFile),
 }
 
 impl<'a> BlockTarget<'a> {
-    /// Finds an editable file that only the stacks of this directory use. The file at `preferred`
-    /// is the first choice.
+    /// Finds an editable file that is only used by stacks in this stack's directory, choosing
+    /// `preferred` if possible.
     fn find(
         snapshot: &'a Snapshot,
         stack: &'a Stack,
@@ -336,8 +344,8 @@ impl<'a> BlockTarget<'a> {
         }
     }
 
-    /// Adds blocks at the end of the file. For a unit, they go into a `generate` block, and `name`
-    /// names the generated file.
+    /// Appends blocks to the file. For a Terragrunt unit, they are wrapped in a `generate` block
+    /// whose label and file name are based on `name`.
     fn append(&self, name: &str, blocks: &str) -> Edit {
         let file = match self {
             Self::Module(file) => return append_block(file, blocks),

@@ -1,10 +1,10 @@
-//! Edits entries of an HCL object and keeps the layout of `terraform fmt`.
+//! Inserts, renames and removes the entries of an HCL object while preserving `terraform fmt`
+//! layout. Fixes use it to add a gantrycd tag to `tags = { Name = "logs" }`, for example, or to
+//! correct a key.
 //!
-//! For example, it adds a gantrycd tag to `tags = { Name = "logs" }`, or corrects a key there.
-//!
-//! `terraform fmt` aligns the `=` of entries on successive lines:
-//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>. If the entries next to
-//! an edited one were aligned before, they are aligned again.
+//! `terraform fmt` aligns the `=` signs of entries on consecutive lines:
+//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>. If the entries around
+//! an edited one were aligned before the edit, they are realigned.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use super::Edit;
 use super::indent_before;
 
-/// An object in a file.
+/// Builds text edits for one object expression in an HCL file.
 pub(crate) struct ObjectEditor<'a> {
     file: &'a Arc<ConfigFile>,
     source: &'a Source,
@@ -24,11 +24,11 @@ pub(crate) struct ObjectEditor<'a> {
     entries: &'a [EntryExpression],
 }
 
-/// The layout of an entry that has its own lines.
+/// The layout of an entry that starts its own line and takes part in `=` alignment.
 #[derive(Clone, Copy)]
 struct EntryLayout {
     line: u32,
-    /// Differs from `line` only if the value is a heredoc.
+    /// The entry's last line, which only differs from `line` if the value is a heredoc.
     last_line: u32,
     key: Span,
     /// The spaces between the key and the `=`.
@@ -38,8 +38,8 @@ struct EntryLayout {
 }
 
 impl<'a> ObjectEditor<'a> {
-    /// Creates an editor for an object. Returns `None` if the expression is not an object, or if
-    /// the file is JSON.
+    /// Creates an editor for an object expression. Returns `None` if the expression isn't an object
+    /// or the file is JSON.
     pub(crate) fn new(file: &'a Arc<ConfigFile>, expression: &'a Expression) -> Option<Self> {
         file.syntax()?;
         let ExpressionKind::Object(entries) = &expression.kind else {
@@ -61,7 +61,7 @@ impl<'a> ObjectEditor<'a> {
         Edit::in_file(self.file, span, new_text)
     }
 
-    /// Replaces the key of an entry. `key` includes its quotes.
+    /// Replaces an entry's key. `key` must include any quotes.
     pub(crate) fn replace_key(&self, index: usize, key: &str) -> Vec<Edit> {
         let old_key = self.entries[index].key.span();
         let mut edits = vec![self.edit(old_key, key)];
@@ -75,7 +75,8 @@ impl<'a> ObjectEditor<'a> {
         edits
     }
 
-    /// Removes an entry. Returns `None` if other code is on its lines and the entry has no comma.
+    /// Removes an entry. Returns `None` if it shares a line with other code, unless a comma
+    /// delimits it or it is the object's only entry.
     pub(crate) fn remove(&self, index: usize) -> Option<Vec<Edit>> {
         let entry = &self.entries[index];
         let key = entry.key.span();
@@ -111,8 +112,8 @@ impl<'a> ObjectEditor<'a> {
         Some(edits)
     }
 
-    /// Adds an entry after the last one. `key` includes its quotes. Returns `None` if the object
-    /// has several lines and other code is before its closing brace.
+    /// Appends an entry. `key` must include any quotes. Returns `None` if the object spans several
+    /// lines and its closing brace doesn't start a line.
     pub(crate) fn insert(&self, key: &str, value: &str) -> Option<Vec<Edit>> {
         let text = self.source.text();
         let open = self.span.start as usize + 1;
@@ -150,8 +151,9 @@ impl<'a> ObjectEditor<'a> {
         Some(edits)
     }
 
-    /// Adds a comma after the last entry if the others have one. HCL also accepts a new line
-    /// instead, so nothing is added after a heredoc or before other text.
+    /// Builds the edit that adds a comma after the last entry, if the object separates its entries
+    /// with commas. A newline is a valid separator too, so the comma is omitted after a heredoc or
+    /// before other text.
     fn missing_comma(&self, close: usize) -> Option<Edit> {
         let text = self.source.text();
         let [first, second, ..] = self.entries else {
@@ -166,9 +168,10 @@ impl<'a> ObjectEditor<'a> {
         is_missing.then(|| self.edit(Span::empty_at(end), ","))
     }
 
-    /// Aligns the entries around a line with a new key. `old_key` is replaced or removed. Returns
-    /// the edits of the other entries, and the number of spaces after the new key. Returns `None`
-    /// if the entries were not aligned before.
+    /// Realigns the entries around `line` after `old_key` is removed, `new_key` is added, or both.
+    ///
+    /// Returns the edits to the other entries and the number of spaces to put after the new key, or
+    /// `None` if the entries weren't aligned to begin with.
     fn align(
         &self,
         layouts: &[EntryLayout],
@@ -193,7 +196,7 @@ impl<'a> ObjectEditor<'a> {
         (gap.len() != spaces).then(|| self.edit(gap, " ".repeat(spaces)))
     }
 
-    /// The entries that have their own lines, in order.
+    /// Returns the layouts of the entries that take part in alignment, in source order.
     fn entry_layouts(&self) -> Vec<EntryLayout> {
         let layouts = self.entries.iter().filter_map(|entry| {
             let key = entry.key.span();
@@ -216,13 +219,13 @@ impl<'a> ObjectEditor<'a> {
     }
 }
 
-/// Whether a key is written as in the file's own syntax. Inside a template of a JSON file, its
-/// quotes are escaped.
+/// Whether a key is written directly in the file's own syntax, as opposed to inside a JSON string
+/// template, where its quotes are escaped.
 pub(crate) fn is_unescaped(file: &ConfigFile, key: Span) -> bool {
     file.syntax().is_some() || file.source().slice(key).starts_with('"')
 }
 
-/// The entries on successive lines around `line`.
+/// Returns the run of entries on consecutive lines that includes `line`.
 fn adjacent_layouts(layouts: &[EntryLayout], line: u32) -> &[EntryLayout] {
     let mut groups = layouts.chunk_by(|a, b| a.last_line + 1 == b.line);
     let has_line = |layout: &EntryLayout| layout.line == line || layout.last_line == line;

@@ -1,5 +1,6 @@
-//! Decides whether a fix may opt a block out. An opt-out changes no apply, so it would only hide
-//! harm.
+//! Decides whether a fix may opt a resource out of identity checks, using a tag or comment that
+//! declares "this resource has no identity". Opting out doesn't change what an apply does, so it
+//! must not be offered where it would merely hide damage.
 //!
 //! ```hcl
 //! # legacy: the next apply destroys the bucket, which another stack manages too.
@@ -9,8 +10,7 @@
 //! }
 //! ```
 //!
-//! A tag or a comment that declares "this resource has no identity" would not save the bucket. So
-//! no fix offers one here.
+//! An opt-out would suppress this finding without saving the bucket, so no fix offers one here.
 
 use gantrycd_analysis::{Snapshot, may_have_harm};
 use gantrycd_claims::{Conflict, Harm, RowRef, is_broken, overlaps_with_keys_of};
@@ -22,12 +22,15 @@ use super::tag_reach::find_separating_declaration;
 use crate::fixes::download_calls::{calls_download, rows_of_call};
 use crate::model::Finding;
 
-/// Whether a gantrycd tag in a block hides nothing worse than overwritten settings.
+/// Whether adding a gantrycd tag to a block would hide nothing worse than stacks overwriting each
+/// other's settings.
 pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
     lacks_harm(snapshot, block, has_harm)
 }
 
-/// Whether an ignore comment hides no destruction. The identity of any duplicate can be wrong.
+/// Whether a fix may add an ignore comment to a block. This is more lenient than `may_opt_out` for
+/// duplicates, because their identity may simply be wrong: it is enough that the comment hides no
+/// destruction.
 pub(crate) fn may_ignore(snapshot: &Snapshot, block: &BlockRef) -> bool {
     lacks_harm(snapshot, block, |snapshot, row| {
         if is_duplicate(snapshot, row) {
@@ -55,23 +58,24 @@ fn lacks_harm(
     }
 }
 
-/// Whether a fix may opt out the block around a tag or a comment. That is true outside of a
-/// resource.
+/// Whether a fix may opt out the block that contains the tag or comment at `location`. Returns
+/// `true` if the location isn't in a resource.
 pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
     let block = snapshot.block_at(location);
     block.is_none_or(|block| may_opt_out(snapshot, &block))
 }
 
-/// Whether a finding rules out an opt-out at one of its locations, although the rows of that block
-/// show no harm: a move, or a lookup in another stack.
+/// Whether a finding rules out opting out at any of its locations, even if that block's own
+/// resource instances look unaffected. This applies to a move, for example, or to a data source
+/// lookup in another stack.
 pub fn forbids_opt_out(finding: &Finding) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
         || finding.is_loss_of_shared_object()
 }
 
-/// Whether the block of a duplicate also serves a caller without any. An edit of the block
-/// would end the comparison for that caller too.
+/// Whether the block that declares a duplicate is also used by a module call or stack that has no
+/// duplicates. Opting the block out would disable the comparison for that caller too.
 pub(crate) fn has_correct_caller(snapshot: &Snapshot, duplicate: &Location) -> bool {
     let Some(block) = snapshot.block_at(duplicate) else {
         return false;
@@ -106,7 +110,8 @@ fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {
         .any(|dependency| is_broken(&snapshot.claims, dependency))
 }
 
-/// Whether the next apply removes the object of a row, or the row does or suffers one-sided harm.
+/// Whether the next apply removes a resource instance's object, or the instance is on either side
+/// of a conflict in which one stack is to blame.
 fn has_harm(snapshot: &Snapshot, row: RowRef) -> bool {
     let may_be_separate = || {
         let mut duplicates = snapshot.claims.duplicates_of_row(row);
@@ -115,7 +120,8 @@ fn has_harm(snapshot: &Snapshot, row: RowRef) -> bool {
                 find_separating_declaration(snapshot, &group.claimants().rows).is_some()
             })
     };
-    // Two emulators can have one id. A realm or an opt-out is then the remedy.
+    // Separate objects can share an ID, for example in two emulators. A realm or an opt-out is then
+    // the right remedy.
     is_removed_or_in_conflict(snapshot, row, |conflict| {
         conflict.harm.is_some_and(Harm::is_loss) || !may_be_separate()
     })
@@ -148,7 +154,8 @@ fn is_removed_or_in_conflict(
         })
 }
 
-/// Whether a new resource wants an object whose own block was not read. Its stack may destroy it.
+/// Whether a new resource instance claims an object that is in the state of a stack where we found
+/// no block for it. That stack may destroy the object.
 fn has_unread_manager(snapshot: &Snapshot, row: RowRef) -> bool {
     snapshot.row(row).claim.is_none()
         && snapshot

@@ -1,5 +1,5 @@
-//! Corrects the older `moved` and `import` blocks that Terraform would refuse beside a new `moved`
-//! block.
+//! Corrects the existing `moved` and `import` blocks that Terraform would reject once a fix adds a
+//! new `moved` block.
 //!
 //! ```hcl
 //! # The state has `b`, and the user has replaced "b" with "c" everywhere.
@@ -9,7 +9,8 @@
 //! }
 //! ```
 //!
-//! The new block from `b` to `c` then continues the chain. An `import` block for `b` is deleted.
+//! The new block from `b` to `c` then continues the chain. An `import` block that targets `b` is
+//! deleted.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Source, Span};
@@ -22,8 +23,8 @@ use gantrycd_plan::moves::Move;
 use super::Edit;
 use super::forget_fix::{delete_block, takes_blocks};
 
-/// Returns the edits of older blocks that a new move needs, or `None` if such a block cannot be
-/// edited.
+/// Returns the edits to existing blocks that are needed before adding `moved`, or `None` if one of
+/// those blocks can't be edited.
 pub(super) fn prepare_move(
     snapshot: &Snapshot,
     tree: &ModuleTree,
@@ -40,7 +41,7 @@ pub(super) fn prepare_move(
         to: parse(&moved.to)?,
     };
     let mut edits = continue_chain(snapshot, tree, &new)?;
-    // The state has the object, so its import is done.
+    // The object is already in the state, so its `import` block is no longer needed.
     for (node, block) in tree.refactoring_blocks("import") {
         let root = ModulePath::default();
         let target = MoveEndpoint::from_target(block)?;
@@ -55,9 +56,10 @@ pub(super) fn prepare_move(
     Some(edits)
 }
 
-/// Corrects or deletes the older `moved` blocks that contradict a new one. Search and replace also
-/// changes the `to` of an earlier move. That move must lead to the recorded address again, because
-/// two moves cannot have one target.
+/// Corrects or deletes the existing `moved` blocks that conflict with a new one.
+///
+/// A search and replace also changes the `to` of an earlier move. Since two moves can't have the
+/// same destination, the earlier one has to point at the address in the state again.
 fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> Option<Vec<Edit>> {
     let mut edits = Vec::new();
     for (node, block) in tree.refactoring_blocks("moved") {
@@ -69,7 +71,7 @@ fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> O
         let is_reversed =
             to.as_ref() == Some(&old.from) && old.moves_instance() == new.moves_instance();
         if old.from == old.to || is_reversed {
-            // The user has returned to the earlier name.
+            // The user has gone back to the earlier name.
             edits.push(delete_block(snapshot, block)?);
         } else if to.as_ref() == Some(&old.to) && old.moves_instance() == new.moves_instance() {
             if !takes_blocks(snapshot, &block.file) {

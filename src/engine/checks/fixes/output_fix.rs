@@ -1,4 +1,5 @@
-//! Changes the name of an output in the stacks that read it.
+//! Detects that a missing output was renamed, and builds the fix that updates the references to it
+//! in downstream stacks. Also suggests the intended name when a reference is misspelled.
 //!
 //! ```hcl
 //! # network: the user has renamed the output "vpc".
@@ -21,18 +22,18 @@ use gantrycd_plan::Action;
 use super::{Edit, Fix, conflict_fixes};
 use crate::model::{Finding, FixData};
 
-/// A stack with more outputs gets no suggestion for a misspelt name, because each missing name
-/// would be compared with all of them.
+/// The most outputs that a stack can have and still get spelling suggestions, since each missing
+/// name is compared with all of them.
 const MAX_COMPARED_OUTPUTS: usize = 500;
 
-/// The line of an open file at which the user deleted or renamed the output.
+/// Finds the line in an open file where the user deleted or renamed the output.
 fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let root = snapshot.stacks.try_plan(output.owner)?.module()?;
     snapshot.deleted_block_location(&root.directory, &["output", &output.name])
 }
 
-/// The location of the user's edit in an open file: the header of the renamed output, or else the
-/// line of the deleted one.
+/// Locates the user's edit in an open file: the renamed output's header, or the line where the
+/// output was deleted.
 pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let line = deletion_location(snapshot, output)?;
     let renamed = find_new_name(snapshot, output).and_then(|name| {
@@ -43,8 +44,9 @@ pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Opti
     Some(renamed.map_or(line, |block| block.header_location()))
 }
 
-/// The new name of an output that was renamed. That the state lacks an output is no evidence: it
-/// may be null, or unrelated.
+/// Finds the new name of a renamed output, based on the user's edit, an equal value or a related
+/// name. An output's absence from the state isn't enough evidence, because it may be null or
+/// unrelated.
 pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
     let owner = snapshot.stacks.try_plan(output.owner)?;
     let mut names: Vec<_> = owner
@@ -56,7 +58,8 @@ pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) 
     if let Some(block) = deletion_location(snapshot, output).and_then(|it| snapshot.block_at(&it))
         && snapshot.is_relabelled(&block.file, &block.block(), ["output", &output.name])
         && let Some(name) = names.iter().find(|it| block.block().label() == Some(it))
-        // The next block also takes the place of a deleted one. If it has readers, it is not new.
+        // Deleting a block also moves the next one into its position. An output that already has
+        // consumers isn't new.
         && (output.is_recorded || !output_readers(&snapshot.claims, &output.state).contains_key(name))
     {
         return Some(name);
@@ -87,9 +90,9 @@ fn find_related_name<'a>(old: &str, names: &[&'a str]) -> Option<&'a str> {
     }
 }
 
-/// Whether two names differ only in their separators, their case, or a typing error. `zone_b` and
-/// `subnet2` are the neighbours of `zone_a` and `subnet1`, so one letter for another does not
-/// count.
+/// Whether two names differ only in separators, case or a single typo. Substituting one character
+/// or changing a digit isn't considered a typo, because `zone_b` and `subnet2` are siblings of
+/// `zone_a` and `subnet1`.
 fn is_respelling(old: &str, new: &str) -> bool {
     let [old, new] = [old, new].map(|name| name.to_lowercase().replace(['_', '-'], ""));
     let has_same_digits = old
@@ -100,8 +103,8 @@ fn is_respelling(old: &str, new: &str) -> bool {
         && strsim::hamming(&old, &new) != Ok(1)
 }
 
-/// Whether a name only makes another more precise, as `main_vpc` and `vpc_id` do for `vpc`. One
-/// common word is too little: `vpc_cidr` does not replace `vpc_id`.
+/// Whether `long` is just a more specific form of `short`, as `main_vpc` and `vpc_id` are of `vpc`.
+/// Sharing a word isn't enough: `vpc_cidr` doesn't replace `vpc_id`.
 fn extends(short: &str, long: &str) -> bool {
     let prefix = long.strip_suffix(short);
     let suffix = long.strip_prefix(short);
@@ -109,7 +112,8 @@ fn extends(short: &str, long: &str) -> bool {
         || matches!(suffix, Some("_id" | "_arn" | "_name"))
 }
 
-/// The output that the readers probably mean.
+/// Suggests the output that consumers of a missing output probably mean: its new name, or the
+/// closest spelling.
 pub(crate) fn suggest_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
     let owner = snapshot.stacks.try_plan(output.owner)?;
     find_new_name(snapshot, output).or_else(|| {
@@ -117,13 +121,13 @@ pub(crate) fn suggest_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -
             return None;
         }
         let name = nearest(&output.name, owner.outputs.planned())?.word;
-        // The deleted `subnet_a` is no misspelling of `subnet_b`.
+        // If `subnet_a` is in the state, it was deleted and isn't a misspelling of `subnet_b`.
         let is_replacement = || owner.has_output_value(&output.name, name) == Some(true);
         (!output.is_recorded || is_replacement()).then_some(name)
     })
 }
 
-/// The fixes of a finding about a broken reader.
+/// Returns the fixes for a finding about a broken downstream consumer.
 pub(crate) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     output_fix(snapshot, finding)
         .into_iter()
@@ -131,7 +135,8 @@ pub(crate) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         .collect()
 }
 
-/// The fix of a finding about an output, in its owner or in a reader.
+/// Builds the rename fix for a finding about a missing output, whether it is reported in the
+/// upstream stack or a consumer.
 fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let output = finding.conflict.as_ref()?.missing_output();
     let output = output.filter(|output| output.shape_change.is_none())?;
@@ -141,8 +146,8 @@ fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     rename_fix(snapshot, output)
 }
 
-/// The states that lose an output through the user's edit, each with its owner. Several stacks can
-/// have the edited module as their root.
+/// Lists the states that lose an output because of the user's edit, each with the stack that owns
+/// it. There can be several, because stacks can share the edited root module.
 fn edited_states<'a>(
     snapshot: &'a Snapshot,
     output: &'a MissingOutput,
@@ -161,7 +166,7 @@ fn edited_states<'a>(
     states
 }
 
-/// Builds the fix that gives all readers the new name of a renamed output.
+/// Builds the fix that updates consumers to use a renamed output's new name.
 fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let name = find_new_name(snapshot, output)?;
     let reads = edited_states(snapshot, output)
@@ -178,7 +183,7 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
                 .map(move |read| (owner, &read.location))
         });
     let (owners, locations): (BTreeSet<_>, BTreeSet<_>) = reads.unzip();
-    // Several readers may link to one file.
+    // Several consumers may share one file through symlinks.
     let edited: BTreeSet<_> = locations
         .into_iter()
         .filter(|location| can_rename(snapshot, location, name))
@@ -199,8 +204,8 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     (!edits.is_empty()).then(|| Fix::new(title, edits))
 }
 
-/// Whether a name is written at a location, and each state that is read there has the new name. A
-/// shared module can read another state in each stack.
+/// Whether the reference at `location` is a literal name, and every state read there will have an
+/// output called `name`. A shared module can read a different state in each stack.
 fn can_rename(snapshot: &Snapshot, location: &Location, name: &str) -> bool {
     let path = snapshot.resolve_symlink(&location.path);
     let links = snapshot

@@ -1,4 +1,5 @@
-//! The quick fix "Read it here, manage it in STACK": it turns a resource into a data source.
+//! Builds the "Read it here, manage it in STACK" quick fix. When two stacks manage the same object,
+//! it resolves the duplicate by turning one of the resources into a data source.
 //!
 //! ```hcl
 //! # Another stack manages the queue too. These blocks replace the `resource` block:
@@ -10,7 +11,8 @@
 //! }
 //! ```
 //!
-//! Each reference gets the prefix `data.`.
+//! The fix also prefixes each reference to the resource with `data.`, and deletes its `import`
+//! blocks.
 
 use super::opt_out::has_correct_caller;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,19 +33,21 @@ use super::forget_fix::{can_forget, delete_block, removed_block, takes_blocks, w
 use crate::fixes::tag_reach::unreached_tag;
 use crate::model::{Edit, Finding, Fix};
 
-/// If more stacks manage the object, only the first ones are offered.
+/// The maximum number of other stacks to offer as the object's owner.
 const MAX_OWNERS: usize = 5;
 
-/// Of the rows that manage one object, only this many are examined.
+/// The maximum number of resource instances to examine among those that manage one object.
 const MAX_EXAMINED_ROWS: usize = 64;
 
-/// The fix does not copy a `for_each` expression that has more bytes than this.
+/// A `for_each` expression longer than this many bytes is left in place instead of being copied
+/// into the edit.
 const LONG_FOR_EACH: usize = 200;
 
-/// The names of arguments, with their values as source text.
+/// Argument names paired with the source text of their values.
 type Arguments<'a> = Vec<(&'a str, String)>;
 
-/// Builds one fix for each other stack that manages all instances of the block with the finding.
+/// Builds one fix for each other stack that manages all the objects declared by the finding's
+/// block.
 pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     if has_correct_caller(snapshot, &finding.location) {
         return Vec::new();
@@ -59,13 +63,13 @@ pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     owners.into_iter().take(MAX_OWNERS).map(fix).collect()
 }
 
-/// A resource block whose type has a data source.
+/// A resource block whose type has a corresponding data source.
 struct ReadableResource<'a> {
     snapshot: &'a Snapshot,
     module: &'a Module,
     resource: &'a MergedBlock,
     data_source: &'static DataSourceType,
-    /// Its rows after the next apply, in all stacks.
+    /// The block's instances after the next apply, across all stacks.
     rows: Vec<RowRef>,
 }
 
@@ -88,7 +92,7 @@ impl<'a> ReadableResource<'a> {
         })
     }
 
-    /// The stacks that manage the objects of all rows, and that the fix does not change.
+    /// Finds the stacks that also manage every instance's object, and that the fix doesn't modify.
     fn owners(&self, claims: &ClaimIndex) -> BTreeSet<StackId> {
         let users = self.snapshot.stacks_of(&self.resource.base().file);
         let mut owners = self
@@ -99,7 +103,8 @@ impl<'a> ReadableResource<'a> {
                 owners = &owners & &self.owners_of(claims, *row, &users).unwrap_or_default();
             }
         }
-        // Such a stack may have given up the object, and then no stack would manage it.
+        // A stack with unreliable state may have given up the object, which would leave it
+        // unmanaged.
         owners.retain(|owner| UnsoundState::find(self.snapshot, *owner).is_none());
         owners
     }
@@ -117,7 +122,7 @@ impl<'a> ReadableResource<'a> {
             realm: claim.realm.clone(),
             resource_type: snapshot.address(at).resource_type.clone(),
         })?;
-        // No stack would manage an object that only shares its identity with another one.
+        // If distinct objects merely share an identity, the fix would leave this one unmanaged.
         if group.has_several_servers()
             || ClaimedObjects::find(snapshot, &group.key, &group.planned.rows)
                 != ClaimedObjects::One
@@ -125,7 +130,8 @@ impl<'a> ReadableResource<'a> {
             return None;
         }
         let rows = group.planned.rows.iter();
-        // The objects may differ if a realm misses this resource, or if an emulator has no realm.
+        // The objects may differ if a realm tag fails to reach a resource, or if a stack uses an
+        // emulator without a realm.
         let may_differ = |row: &RowRef| {
             unreached_tag(snapshot, *row).is_some()
                 || claim.realm.is_none() && snapshot.stack(*row).uses_emulator
@@ -135,8 +141,8 @@ impl<'a> ReadableResource<'a> {
         if own_rows.any(may_differ) {
             return None;
         }
-        // A stack that wants to create an existing object does not manage it, nor does a deleted
-        // one.
+        // A stack doesn't manage the object if it has been deleted, or if it is only about to
+        // create an object that already exists.
         let manages = |row: &&RowRef| {
             row.stack.is_elsewhere()
                 || snapshot.stacks.lazy(row.stack).orphaned_copy().is_none()
@@ -149,8 +155,8 @@ impl<'a> ReadableResource<'a> {
         Some(owners.map(|row| row.stack).collect())
     }
 
-    /// Replaces the block, updates its references and deletes its imports. Returns `None` if a data
-    /// source cannot safely replace the resource.
+    /// Builds the edits that replace the block, update references to it and delete its imports.
+    /// Returns `None` if a data source can't safely replace the resource.
     fn edits(&self) -> Option<Vec<Edit>> {
         let snapshot = self.snapshot;
         let module = self.module;
@@ -170,7 +176,8 @@ impl<'a> ReadableResource<'a> {
             return None;
         }
         let body = self.data_body()?;
-        // Even a resource that the state lacks may have been applied since the last fetch.
+        // Add the `removed` block even if the resource isn't in the cached state, since it may have
+        // been applied after the last fetch.
         let removed = removed_block(&format!("{resource_type}.{name}"));
         let text = format!("data {resource_type:?} {name:?} {{\n{body}}}\n\n{removed}");
         let mut edits = self.replace_block(&text);
@@ -182,15 +189,15 @@ impl<'a> ReadableResource<'a> {
             let start = Location::new(path, Span::empty_at(span.range().start));
             edits.push(Edit::new(start, "data."));
         }
-        // Terraform refuses an import into a resource that is not declared.
+        // Terraform rejects an `import` block whose target isn't declared.
         for import in self.imports().values() {
             edits.push(delete_block(snapshot, import)?);
         }
         Some(edits)
     }
 
-    /// Replaces the block with a text. A long `for_each` stays where it is, because the output
-    /// repeats the fix for each instance.
+    /// Builds the edits that replace the block with `text`. A long `for_each` expression is left in
+    /// place and edited around, because the output repeats the fix for every instance.
     fn replace_block(&self, text: &str) -> Vec<Edit> {
         let base = self.resource.base();
         let file = &base.file;
@@ -210,8 +217,8 @@ impl<'a> ReadableResource<'a> {
         around_keys.unwrap_or_else(|| vec![write_lines(file, block, text)])
     }
 
-    /// Whether the fix may delay the read of a data source until the apply. Its values are then
-    /// unknown in the plan, so Terraform may replace the resources that use them.
+    /// Whether the new data source might not be read until the apply. Its values would then be
+    /// unknown in the plan, so Terraform might replace the resources that use them.
     fn may_delay_data_sources(&self, nodes: &[ModuleNodeRef]) -> bool {
         let arguments = ["count", "for_each", "region"];
         arguments.iter().any(|it| self.waits_for_resource(it))
@@ -221,13 +228,14 @@ impl<'a> ReadableResource<'a> {
             })
     }
 
-    /// Whether a data source with this argument would wait for the changes of a managed resource.
+    /// Whether an argument refers to a managed resource, which would make a data source wait for
+    /// that resource's changes.
     fn waits_for_resource(&self, argument: &str) -> bool {
         let argument = self.resource.attribute(argument);
         argument.is_some_and(|it| self.module.refers_to_resource(&it.value))
     }
 
-    /// The `import` blocks of all rows.
+    /// Collects the `import` blocks that target any of the block's instances.
     fn imports(&self) -> BTreeMap<Location, BlockRef> {
         let mut imports = BTreeMap::new();
         for row in &self.rows {
@@ -265,10 +273,11 @@ impl<'a> ReadableResource<'a> {
         Some(text.trim_end().to_owned())
     }
 
-    /// Copies the arguments by which the data source finds the object, such as `name`.
+    /// Copies the arguments that the data source uses to look up the object, such as `name`.
+    /// Returns `None` if any of them is missing or unreliable.
     fn lookup_by_arguments(&self) -> Option<Arguments<'static>> {
         let copy = |(name, source): (&'static String, &String)| {
-            // If the block has `name_prefix`, an unknown `name` may be null.
+            // If the block sets `name_prefix`, an unknown `name` may turn out to be null.
             let prefix = self.resource.attribute(&format!("{source}_prefix"));
             let has_prefix = prefix.is_some();
             let may_be_null = |rows: &[RowRef]| {
@@ -278,7 +287,7 @@ impl<'a> ReadableResource<'a> {
                 })
             };
             let mut by_stack = self.rows.chunk_by(|a, b| a.stack == b.stack);
-            // With `ignore_changes`, the object may have another name than the argument says.
+            // With `ignore_changes`, the object's real name may differ from the argument.
             let is_ignored = self.resource.may_ignore_changes(&|it, _| it == source);
             let text = self.source_text(source)?;
             if self.waits_for_resource(source) {
@@ -291,8 +300,9 @@ impl<'a> ReadableResource<'a> {
         (!lookup.is_empty()).then_some(lookup)
     }
 
-    /// Finds the objects by literals. Returns `None` if an instance has different objects in two
-    /// modules.
+    /// Builds a lookup argument from the objects' literal ARNs, or their last segments. Returns
+    /// `None` if an ARN is unknown, or if one instance key refers to different objects in different
+    /// stacks or module instances.
     fn lookup_by_arn(&self) -> Option<Arguments<'static>> {
         let (name, part) = self.data_source.fallback.as_ref()?;
         let mut literals = BTreeMap::new();
@@ -341,7 +351,8 @@ fn has_part(data_source: &DataSourceType, part: &ReferencedPart) -> bool {
     }
 }
 
-/// Writes arguments like `terraform fmt`, which aligns neighbouring values of one line.
+/// Formats arguments like `terraform fmt`, aligning the `=` signs of consecutive single-line
+/// values.
 fn format_arguments(arguments: &Arguments) -> String {
     let mut text = String::new();
     for aligned in arguments.chunk_by(|(_, a), (_, b)| !a.contains('\n') && !b.contains('\n')) {

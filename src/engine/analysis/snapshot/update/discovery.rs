@@ -1,7 +1,8 @@
-//! Lists the stacks that a change may affect.
+//! Determines which stacks a change may affect, so that an incremental update can skip the rest.
 //!
-//! An edit of a resource in `modules/db` affects the callers of that module. A new `backend` block
-//! can turn a directory into a stack, so all stacks are then discovered again.
+//! Editing a resource in `modules/db` only affects the stacks that call that module. Adding a
+//! `backend` block, however, can turn a directory into a stack, so it causes all stacks to be
+//! discovered again.
 
 use gantrycd_inputs::project::discover::Discovery;
 use gantrycd_inputs::project::{
@@ -20,12 +21,12 @@ use super::modules::ModuleChanges;
 /// The stacks whose inputs may have changed.
 pub(super) struct StackUpdates<T> {
     pub(super) stacks: Vec<T>,
-    /// Whether these are all stacks, in order. Otherwise, the other stacks of the last snapshot
-    /// stay.
+    /// Whether `stacks` is the complete, ordered list. If not, the previous snapshot's other stacks
+    /// are kept.
     pub(super) are_all: bool,
 }
 
-/// A stack whose variables and backend are not resolved yet.
+/// A stack's definition and module tree, before its variables and backend have been resolved.
 pub(super) type DiscoveredStack = (Arc<StackDefinition>, Option<Arc<ModuleTree>>);
 
 impl<T: Send> StackUpdates<T> {
@@ -36,7 +37,7 @@ impl<T: Send> StackUpdates<T> {
         }
     }
 
-    /// Maps the stacks in parallel. For a single stack, rayon starts no thread.
+    /// Maps the stacks in parallel. Rayon handles a single stack on the calling thread.
     pub(super) fn map<U: Send>(self, update: impl Fn(T) -> U + Send + Sync) -> StackUpdates<U> {
         StackUpdates {
             stacks: self.stacks.into_par_iter().map(update).collect(),
@@ -46,7 +47,8 @@ impl<T: Send> StackUpdates<T> {
 }
 
 impl AnalysisCache {
-    /// Lists the stacks that may need a new plan.
+    /// Lists the stacks that may need to be planned again, rerunning discovery if the set of stacks
+    /// may have changed.
     pub(super) fn discover_stacks(
         &mut self,
         workspace: &Workspace,
@@ -66,8 +68,8 @@ impl AnalysisCache {
         self.find_changed_stacks(workspace, changes, &module_changes.directories, inputs)
     }
 
-    /// Gives the directories that no stack uses their edited modules. The list itself only changes
-    /// with the stacks.
+    /// Refreshes the edited modules in the list of directories that no stack uses. Entries are only
+    /// added or removed when stacks are rediscovered.
     fn update_unused_directories(&mut self, changed: &BTreeSet<Arc<Path>>) {
         let unused = &mut self.snapshot.unused_directories;
         for directory in changed {
@@ -79,8 +81,8 @@ impl AnalysisCache {
         }
     }
 
-    /// Selects the stacks of the last snapshot whose modules, inputs or unit may have changed.
-    /// `changed_modules` are directories.
+    /// Selects the stacks in the previous snapshot whose modules, inputs or Terragrunt unit may
+    /// have changed. `changed_modules` contains module directories.
     fn find_changed_stacks(
         &self,
         workspace: &Workspace,

@@ -1,7 +1,8 @@
-//! Follows the changes of a workspace without planning its stacks.
+//! Keeps a lightweight copy of the analysis in step with the files, without planning any stack
+//! (predicting its next apply) until a query needs it.
 //!
-//! After an edit of a module with hundreds of callers, a hover on `var.name` need not wait for all
-//! their plans.
+//! This keeps the editor responsive: after an edit to a module with hundreds of callers, hovering
+//! over `var.name` doesn't have to wait until they have all been planned.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,14 +19,15 @@ use crate::snapshot::diff::SnapshotDiff;
 use crate::snapshot::stack_cache::AnalysedStack;
 use crate::snapshot::units::UnitIndex;
 
-/// A copy of an analysis that has the latest files, but plans a stack only when a query needs it.
+/// A copy of the analysis that reflects the latest files, but only plans a stack when a query needs
+/// it.
 pub struct Draft {
     pub workspace: Workspace,
     analysis: AnalysisCache,
 }
 
 impl Draft {
-    /// Copies the last analysis. [`Self::update`] must follow.
+    /// Copies the analyzer's latest results. Call [`Self::update`] before using the draft.
     pub fn new(mut workspace: Workspace, analyzer: &Analyzer) -> Self {
         workspace.cache = None;
         let analysis = analyzer.cache.clone();
@@ -35,13 +37,14 @@ impl Draft {
         }
     }
 
-    /// The snapshot with the latest files. The outlines and the claims are still those of the last
-    /// analysis, or empty without one. So no check may read this snapshot.
+    /// Returns the snapshot with the latest files. Checks must not run on it, because its stack
+    /// outlines and claims still come from the last full analysis, or are empty if there was none.
     pub fn snapshot(&self) -> &Snapshot {
         &self.analysis.snapshot
     }
 
-    /// Gives new inputs to the stacks that the changes of the workspace concern.
+    /// Applies the workspace's pending changes, resolving new inputs for the affected stacks
+    /// without planning them.
     pub fn update(&mut self) {
         let workspace = &mut self.workspace;
         let analysis = &mut self.analysis;
@@ -79,7 +82,8 @@ impl Draft {
         analysis.is_new = false;
     }
 
-    /// A snapshot for checks, in which the other stacks do not exist.
+    /// Plans the given stacks and returns a snapshot that contains no others. Checks can run on the
+    /// result.
     pub fn plan_only(&self, ids: BTreeSet<StackId>) -> Snapshot {
         let all = self.snapshot();
         let planned = StackUpdates::some(ids).map(|id| {
@@ -102,7 +106,8 @@ impl Draft {
         snapshot
     }
 
-    /// Whether a stack of another directory may use the files of this one.
+    /// Whether a stack elsewhere may use the module in `directory`, through a module call or
+    /// Terragrunt.
     pub fn is_called(&self, directory: &Path) -> bool {
         self.analysis.terragrunt_modules.contains(directory)
             || discover::called_directories(&self.analysis.modules).contains(directory)
@@ -110,8 +115,7 @@ impl Draft {
 }
 
 impl Snapshot {
-    /// The [snapshot of a draft](Draft::snapshot), for a command that needs only the list of
-    /// stacks.
+    /// Builds a [draft snapshot](Draft::snapshot), for commands that only need the list of stacks.
     pub fn without_plans(workspace: Workspace) -> Self {
         let mut draft = Draft::new(workspace, &Analyzer::default());
         draft.update();

@@ -1,8 +1,8 @@
-//! Updates a copy of a snapshot with other texts of some files.
+//! Builds a copy of a snapshot in which some files have different contents.
 //!
-//! The copy shows the effect of a fix, such as a new `moved` block, before the fix is offered. This
-//! update needs no workspace, so it discovers no stacks and reads no further modules. It leaves the
-//! caches of the original alone.
+//! This is how a fix, such as a new `moved` block, is tried out before it is offered. Unlike a
+//! normal update, it works without a workspace, so it can't discover new stacks or load additional
+//! modules. The original snapshot's caches are left untouched.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -25,15 +25,18 @@ use crate::snapshot::stack_cache::AnalysedStack;
 /// New versions of files, by path.
 pub type EditedFiles = BTreeMap<Arc<Path>, Arc<ConfigFile>>;
 
-/// The new version of each module, by the address of the old one.
+/// The edited version of each module, keyed by a pointer to the original.
 type EditedModules = FxHashMap<*const Module, Arc<Module>>;
 
 impl Snapshot {
-    /// Returns a copy with other texts of some files, and its diff. Each stack that uses one of the
-    /// files is predicted, because its real plan is outdated.
+    /// Returns a copy of the snapshot with `files` replaced, and how it differs from the original.
+    /// Stacks that use one of the files are predicted from their configuration, because any saved
+    /// plan they have would be outdated.
     ///
     /// # Errors
-    /// The stack that gets another state, or calls a further module.
+    ///
+    /// Returns the ID of a stack that can't be updated this way, for example because the edit
+    /// changes its state address or makes it call an additional module.
     pub fn with_files(&self, files: &EditedFiles) -> Result<(Self, SnapshotDiff), StackId> {
         let mut copy = self.clone();
 
@@ -77,7 +80,8 @@ impl Snapshot {
         Ok((copy, diff))
     }
 
-    /// The outline of one stack with the `scopes` of other settings.
+    /// Plans one stack using the `scopes` from different settings, and returns the resulting
+    /// outline.
     pub fn plan_with_scopes(&self, stack: &LazyStack, settings: &Settings) -> StackOutline {
         let input = stack.pinned_input().with_scopes_of(settings);
         self.query(("scopes", input.scopes.clone()), stack, || {
@@ -86,7 +90,7 @@ impl Snapshot {
         })
     }
 
-    /// Puts a new version of a file into the snapshot. Returns the stacks that may read the file.
+    /// Replaces a file in the snapshot with a new version, and returns the stacks that may read it.
     fn replace_file(&mut self, file: &Arc<ConfigFile>) -> BTreeSet<StackId> {
         let path = &file.path;
         self.files.insert(path.clone(), file.clone());
@@ -121,8 +125,9 @@ impl Snapshot {
         stacks
     }
 
-    /// Builds the input of a stack with the edited files. Returns `None` if the stack gets another
-    /// state, or calls a further module. The snapshot must have the new files already.
+    /// Rebuilds a stack's input from the edited files, which must already be in the snapshot.
+    /// Returns `None` if the stack's state address changes, it calls an additional module, or its
+    /// Terragrunt unit can't be evaluated.
     fn edit_input(
         &self,
         old: &StackInput,
@@ -162,7 +167,7 @@ fn edit_module(module: &Arc<Module>, files: &EditedFiles) -> Arc<Module> {
     ))
 }
 
-/// The texts for functions such as `file`.
+/// Builds an overlay so that functions such as `file` see the edited contents.
 fn build_overlay(files: &EditedFiles) -> Overlay {
     let data_files = files.values().filter(|file| !is_module_file(&file.path));
     let versions = data_files.map(|file| {

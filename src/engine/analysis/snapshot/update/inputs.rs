@@ -1,7 +1,8 @@
-//! Updates the sources of variables and backends, and finds the stacks that may get other values.
+//! Updates the files and settings that supply variable values and backend configuration, and
+//! determines which stacks a change to them may affect.
 //!
-//! An edit of `prod.tfvars` concerns only the stacks that may read it. An edit of a GitHub
-//! workflow, which can set `TF_VAR_env`, concerns all stacks.
+//! Editing `prod.tfvars` only affects the stacks that may read it, whereas editing a GitHub
+//! workflow, which can set `TF_VAR_env`, affects all stacks.
 
 use gantrycd_inputs::project::{
     InputSources, PendingChanges, StackId, StackInput, WORKSPACE_FILE, Workspace, is_variables_file,
@@ -15,20 +16,21 @@ use std::sync::Arc;
 
 use super::AnalysisCache;
 
-/// The changes in the files and settings from which stacks get their inputs.
+/// How much has changed among the files and settings that supply stack inputs.
 pub(super) enum InputChanges {
     None,
-    /// One `.tfvars` file or backend file has another text.
+    /// The contents of a single `.tfvars` or backend file changed.
     File {
         path: Arc<Path>,
-        /// See [`InputSources::replace_file`].
+        /// The variables whose values may change in any stack that declares them. See
+        /// [`InputSources::replace_file`].
         names: Vec<Box<str>>,
     },
     All,
 }
 
 impl InputChanges {
-    /// The stacks whose variables or backend may have other values.
+    /// Finds the stacks whose variable values or backend configuration may have changed.
     pub(super) fn find_stacks(&self, snapshot: &Snapshot) -> FxHashSet<StackId> {
         let (path, names) = match self {
             Self::None => return FxHashSet::default(),
@@ -58,8 +60,8 @@ impl InputChanges {
 }
 
 impl AnalysisCache {
-    /// Updates the sources of variables and backends, and returns which of them have changed. The
-    /// snapshot must have the changed files already.
+    /// Updates the sources of variable values and backend configuration, and reports what changed.
+    /// The changed files must already be in the snapshot.
     pub(super) fn update_input_sources(
         &mut self,
         workspace: &Workspace,
@@ -107,7 +109,7 @@ impl AnalysisCache {
     }
 }
 
-/// Whether a file gives values to variables or to a backend.
+/// Whether a file can supply variable values or backend configuration.
 fn has_inputs(workspace: &Workspace, path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     name == WORKSPACE_FILE

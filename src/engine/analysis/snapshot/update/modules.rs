@@ -1,7 +1,8 @@
-//! Builds the modules of changed files again.
+//! Rebuilds the modules whose files changed, as part of an incremental snapshot update. A module
+//! consists of the `.tf` files in one directory.
 //!
-//! A module consists of the `.tf` files of one directory. Only a few edits, such as a new `backend`
-//! block or another local `source`, can change which directories are stacks.
+//! It also detects whether stack discovery has to run again. Only a few edits, such as adding a
+//! `backend` block or changing a local `source`, can affect which directories are stacks.
 
 use gantrycd_inputs::config::{MissingFiles, Module};
 use gantrycd_inputs::project::{
@@ -15,22 +16,24 @@ use std::sync::Arc;
 
 use super::AnalysisCache;
 
-/// The changes in the modules of a workspace.
+/// How a workspace's modules changed in one update.
 pub(super) struct ModuleChanges {
-    /// The directories of modules with a changed file.
+    /// The directories of the modules that contain a changed file.
     pub(super) directories: BTreeSet<Arc<Path>>,
-    /// A module was added or removed.
+    /// Whether a module was added or removed.
     pub(super) is_set_changed: bool,
-    /// The change may add or remove stacks.
+    /// Whether the change may add or remove stacks.
     pub(super) affects_discovery: bool,
 }
 
-/// The facts about one module that decide which stacks exist.
+/// The properties of a module that stack discovery depends on. An edit that leaves them unchanged
+/// doesn't require rediscovery.
 #[derive(PartialEq)]
 struct DiscoveryKey {
     root_evidence: RootEvidence,
     backend_kind: Option<Box<str>>,
-    /// Without an address, the stacks of backend files can replace that of the directory.
+    /// Whether the `backend` block specifies a complete state address. If it doesn't, stacks
+    /// defined by backend files can replace the directory's own stack.
     has_address: bool,
     has_one_workspace: bool,
     local_path: Option<Option<PathBuf>>,
@@ -59,7 +62,7 @@ impl DiscoveryKey {
 }
 
 impl AnalysisCache {
-    /// Builds the modules of changed files again.
+    /// Rebuilds the modules that contain a changed file.
     pub(super) fn update_modules(&mut self, changes: &PendingChanges) -> ModuleChanges {
         let files = changes.files.iter().filter(|it| is_module_file(it));
         let mut parents: Vec<_> = files.filter_map(|path| path.parent()).collect();
@@ -87,7 +90,8 @@ impl AnalysisCache {
         }
     }
 
-    /// The module of a directory. `None` without configuration.
+    /// Builds the module in a directory. Returns `None` if the directory has no configuration
+    /// files.
     fn build_module(&self, directory: &Arc<Path>) -> Option<Arc<Module>> {
         let paths = self.files_by_module.get(directory)?;
         let files: Vec<_> = paths.values().flatten().cloned().collect();
@@ -105,8 +109,8 @@ impl AnalysisCache {
         )))
     }
 
-    /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or
-    /// leaves this set.
+    /// Recomputes which modules Terragrunt may add files to, and rebuilds those that entered or
+    /// left the set.
     pub(super) fn update_terragrunt_modules(&mut self, workspace: &Workspace) {
         let found = workspace.find_terragrunt_modules(&self.modules);
         let previous = std::mem::replace(&mut self.terragrunt_modules, found);

@@ -1,7 +1,10 @@
-//! Plans the stacks whose inputs have changed.
+//! Plans the stacks whose inputs have changed, as part of an incremental snapshot update. A plan
+//! here is our own prediction of the next apply, made without running Terraform.
 //!
-//! A plan is a prediction of the next apply, and does not run Terraform. A new state of `network`
-//! is also a new input of each stack that reads it with `terraform_remote_state`.
+//! Planning is expensive, so a result is reused where possible: from the previous snapshot, from
+//! plans stored while analyzing another revision, or from the cache on disk. Upstream state is an
+//! input too, so a new state for stack `network` affects every stack that reads it with
+//! `terraform_remote_state`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,7 +46,10 @@ impl AnalysisCache {
         })
     }
 
-    /// Plans the stacks whose inputs changed. Returns their facts.
+    /// Plans the stacks whose inputs changed, and returns their new facts.
+    ///
+    /// Planning can reveal the account ID behind a scope label such as `prod`. Stacks whose labels
+    /// resolve differently as a result are planned a second time.
     pub(super) fn plan_stacks(
         &mut self,
         workspace: &Workspace,
@@ -176,14 +182,15 @@ fn analyse(
         Some(cache) => cache.analyse(input, plan),
         None => AnalysedStack::new(plan(input), registry, None),
     };
-    // After an edit, the next key press plans the stack again, and needs all its rows.
+    // Leave a stack that is being edited unpacked, because the next keystroke plans it again and
+    // needs all its resource instances.
     let is_packed = previous.is_none() || are_many;
     match cache {
         Some(cache) => cache.summarize(&mut stack),
         None if is_packed => stack.set_summary(StackSummary::new(&stack)),
         None => {}
     }
-    // The facts and the summary read bodies, so this must follow them.
+    // Computing the facts and the summary reads block bodies, so this has to come afterward.
     if are_many && stack.if_planned().is_some() {
         stack.drop_root_bodies();
     }
@@ -194,18 +201,20 @@ fn analyse(
 }
 
 impl Snapshot {
-    /// Takes the plan of a stack in a merge from the checkout. The checkout has planned the user's
-    /// edit already, unless the tip changes that stack too.
+    /// Reuses the checkout's plan for a stack while analyzing a merge with the base branch. The
+    /// checkout's plan already includes the user's edit, and is valid unless the base branch
+    /// changes the same stack.
     fn reuse_plan_of_checkout(&self, input: &StackInput) -> Option<Arc<LazyStack>> {
         self.merge.as_ref()?;
         let own = self.checkout().stacks.get_lazy(input.id)?;
-        // A later query may read a file that the plan has not needed.
+        // Matching the plan's inputs isn't enough, because a later query may read a file that the
+        // plan didn't need.
         let reused = reuse_plan(own, input)?;
         (!own.reads_from(&input.overlay)).then_some(reused)
     }
 
-    /// Lists the readable states again if a stack has a new state. Its readers then count as
-    /// changed.
+    /// Rebuilds the set of readable states if any stack's state changed, and adds the downstream
+    /// stacks that read a changed state to `updates`.
     pub(super) fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
         let previous = &self.stacks;
         let offers_other_state = |input: &StackInput| {

@@ -1,7 +1,9 @@
-//! Keeps the plans of the last review, so that a key press does not plan the older revision again.
+//! Stores the plans (predicted applies) made during the last review, so that the base revision
+//! isn't planned again on every keystroke.
 //!
-//! A review compares the user's files with a base such as `origin/main`, which stays the same while
-//! the user types.
+//! A review compares the user's files with a base such as `origin/main`, which doesn't change while
+//! the user types. A second instance of the same store holds the plans for a branch merged with its
+//! base.
 
 use std::sync::Arc;
 
@@ -11,7 +13,7 @@ use gantrycd_plan::LazyStack;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
-/// The kept plans of each stack. All copies of an analyzer share them.
+/// The stored plans for each stack, shared by all copies of an analyzer.
 #[derive(Clone, Default)]
 pub(super) struct ReviewedPlans(Arc<Mutex<FxHashMap<StackId, Vec<ReviewedPlan>>>>);
 
@@ -19,7 +21,7 @@ pub(super) struct ReviewedPlans(Arc<Mutex<FxHashMap<StackId, Vec<ReviewedPlan>>>
 pub(super) struct ReviewedPlan {
     pub stack: Arc<LazyStack>,
     pub facts: Arc<StackFacts>,
-    /// Whether the latest review has needed it.
+    /// Whether the plan was stored or reused since the last call to `drop_unused`.
     is_used: bool,
 }
 
@@ -42,15 +44,17 @@ impl ReviewedPlans {
             });
     }
 
-    /// Keeps only this plan of its stack, because each key press would add one.
+    /// Stores a plan and discards the stack's earlier ones, which would otherwise pile up with
+    /// every keystroke.
     pub(super) fn replace(&self, stack: &Arc<LazyStack>, facts: &Arc<StackFacts>) {
         self.0.lock().remove(&stack.id);
         self.insert(stack, facts);
     }
 
-    /// The plan that these inputs would give.
+    /// Finds a stored plan that matches what planning `input` would produce, and marks it as used.
     pub(super) fn find(&self, input: &StackInput) -> Option<ReviewedPlan> {
-        // The comparison reads the disk, so it must not hold the lock.
+        // Take the plans out of the map, because comparing them reads from disk and must not hold
+        // the lock.
         let mut plans = self.0.lock().remove(&input.id)?;
         let found = plans.iter_mut().find_map(|plan| {
             (plan.stack, plan.is_used) = (reuse_plan(&plan.stack, input)?, true);
@@ -61,8 +65,8 @@ impl ReviewedPlans {
     }
 }
 
-/// Gives a planned stack other inputs, if these give the same plan. `input` has all readable
-/// states.
+/// Returns a copy of a planned stack with `input` attached, provided that `input` would produce the
+/// same plan. `input` must contain all readable states, not just those that the stack reads.
 pub(super) fn reuse_plan(stack: &LazyStack, input: &StackInput) -> Option<Arc<LazyStack>> {
     let mut input = input.clone();
     input.readable_states = input.readable_states.select(&stack.outline.read_states);

@@ -1,7 +1,9 @@
-//! Finishes several moves with one trial, because a stack can be split into many.
+//! Finishes several moves between stacks at once and validates them together, which is much faster
+//! when one stack is split into many.
 //!
-//! If `shop` gives a table to `orders` and a queue to `events`, both fixes add `removed` blocks to
-//! `shop`. The trial then plans the three stacks once, with all edits.
+//! If stack `shop` hands a table to `orders` and a queue to `events`, both fixes add `removed`
+//! blocks to `shop`. Their edits are merged, and the three stacks are planned just once to check
+//! the result.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,12 +14,15 @@ use super::{DirectoryMove, MoveRefusal};
 use crate::fixes::validator::try_edits;
 use crate::model::{Edit, Fix};
 
-/// Builds the fix of each move, and the snapshot after all of them. Returns `None` if two fixes get
-/// in each other's way, so that one must be written first. That needs at least two moves, and all
-/// have one snapshot.
+/// Builds the fix for each move, and the snapshot that results from applying them all. All `moves`
+/// must come from `snapshot`.
+///
+/// Returns `None` if two fixes would write the same block, in which case one of them has to be
+/// applied first. This can't happen with a single move.
 ///
 /// # Errors
-/// One of the moves cannot be finished, or not together with the others.
+///
+/// Fails if a move can't be finished, either on its own or in combination with the others.
 pub fn finish_together(
     snapshot: &Snapshot,
     moves: &[DirectoryMove],
@@ -36,7 +41,8 @@ pub fn finish_together(
     Ok(Some((fixes, after)))
 }
 
-/// Whether two fixes forget one module call, or choose one label.
+/// Whether two fixes write the same text or `generate` label to one file, for example because both
+/// forget the same module call.
 fn repeat_a_block(fixes: &[Fix]) -> bool {
     let mut writers = HashMap::new();
     for (position, fix) in fixes.iter().enumerate() {
@@ -54,7 +60,7 @@ fn repeat_a_block(fixes: &[Fix]) -> bool {
     false
 }
 
-/// Joins the edits of several fixes. Blocks that go to one location become one edit.
+/// Merges the edits of several fixes, combining blocks inserted at the same location into one edit.
 fn merge_edits(snapshot: &Snapshot, fixes: &[Fix]) -> Vec<Edit> {
     let mut merged = Vec::<Edit>::new();
     let mut earlier = BTreeMap::new();

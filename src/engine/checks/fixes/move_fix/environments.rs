@@ -1,7 +1,9 @@
-//! Detects a move between workspaces on one side and a directory per environment on the other.
+//! Detects moves that can't be finished automatically because one side uses workspaces for its
+//! environments and the other uses a directory for each.
 //!
-//! `logs@dev` and `logs@prod` share their files. If they pair with the directories `dev` and
-//! `prod`, finishing one pair would also import or forget the resource in the other workspace.
+//! For example, the workspaces `logs@dev` and `logs@prod` share their files. If their resources
+//! move to or from separate `dev` and `prod` directories, the `import` or `removed` blocks written
+//! for one environment would also take effect in the other.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +13,8 @@ use gantrycd_plan::LazyStack;
 
 use super::{DirectoryMove, directories};
 
-/// The stack of a move whose directory also pairs with a third one, or may do so.
+/// Returns the stack in `found` whose directory also moves the same addresses to or from a third
+/// directory, or may need to.
 pub(super) fn find_split(all: &DirectoryMove, found: &StackMove) -> Option<StackId> {
     let snapshot = all.snapshot;
     let [from, to] = all.directories();
@@ -42,7 +45,8 @@ pub(super) fn find_split(all: &DirectoryMove, found: &StackMove) -> Option<Stack
     may_strand_environment(all, found).then_some(found.from)
 }
 
-/// Whether an environment whose state wasn't fetched may forget an object that nobody imports.
+/// Whether another environment in the old directory, whose state we don't have, might forget an
+/// object that no stack imports.
 fn may_strand_environment(all: &DirectoryMove, found: &StackMove) -> bool {
     let [old, new] = [found.from, found.to].map(|id| all.snapshot.stacks.lazy(id));
     if old.origin.suffix().is_none() || new.origin.suffix().is_some() {

@@ -1,7 +1,8 @@
-//! Writes the `import` blocks of a move, and the `ignore_changes` that they need.
+//! Writes the destination side of a move between stacks: the `import` blocks that adopt the
+//! existing objects, and any `ignore_changes` entries they need.
 //!
-//! A single stack gets a plain `to` and `id`. The workspaces of one directory share the block, but
-//! each must import its own object:
+//! A directory with a single stack gets a plain `to` and `id`. Several workspaces in one directory
+//! share the block, but each has to import its own object:
 //!
 //! ```hcl
 //! import {
@@ -30,14 +31,16 @@ use super::{BlockTarget, DirectoryMove};
 use crate::fixes::ignore_changes_fix::IgnoredArguments;
 use crate::model::Edit;
 
-/// The first versions of both tools with `import` blocks, and with `for_each` in them.
+/// The first Terraform versions that support `import` blocks, and `for_each` inside them. OpenTofu
+/// is checked against the same numbers.
 const FIRST_IMPORTING_VERSION: (u32, u32) = (1, 5);
 const FIRST_REPEATING_VERSION: (u32, u32) = (1, 7);
 
-/// The id that each new stack imports at an address.
+/// For each address, the ID that each destination stack imports there.
 pub(super) type ImportIds<'a> = BTreeMap<&'a Address, BTreeMap<StackId, String>>;
 
-/// The ids of the objects that have no `import` block yet.
+/// Finds the import IDs of the objects that don't have an `import` block yet, and adds an obstacle
+/// for each one that can't be imported safely.
 pub(super) fn find_ids<'a>(all: &DirectoryMove<'a>, obstacles: &mut Obstacles) -> ImportIds<'a> {
     let mut ids = ImportIds::new();
     for found in &all.moves {
@@ -69,7 +72,7 @@ fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
         None => {}
     }
     match &object.uncertainty {
-        // At worst the apply replaces the object, as it would without the import.
+        // At worst the apply replaces the object, which would also happen without the import.
         Some(Uncertainty::UnknownName(_)) if !object.is_irreplaceable() => {}
         Some(Uncertainty::UnknownName(_)) => return Err(MoveObstacle::UnknownName(new)),
         Some(uncertainty) => return Err(MoveObstacle::Unknown(uncertainty.clone(), new)),
@@ -78,7 +81,8 @@ fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
     object.import_id.clone().map_err(MoveObstacle::NoImportId)
 }
 
-/// The arguments of the moved blocks that an import does not read.
+/// Collects the moved resources' arguments that an import can't read, and that therefore need
+/// `ignore_changes`.
 pub(super) fn find_ignored_arguments<'a>(
     all: &DirectoryMove<'a>,
     obstacles: &mut Obstacles,
@@ -96,7 +100,8 @@ pub(super) fn find_ignored_arguments<'a>(
     ignored
 }
 
-/// The comment above each import whose block has arguments that no real import has confirmed.
+/// Builds a warning comment for each import whose resource sets arguments that no real import has
+/// been confirmed to read.
 fn describe_unconfirmed<'a>(all: &DirectoryMove<'a>) -> BTreeMap<&'a Address, String> {
     let mut paths = BTreeMap::<_, BTreeSet<_>>::new();
     for object in all.moves.iter().flat_map(|found| &found.objects) {
@@ -113,7 +118,8 @@ fn describe_unconfirmed<'a>(all: &DirectoryMove<'a>) -> BTreeMap<&'a Address, St
     comments.collect()
 }
 
-/// Writes the `import` blocks into the new stack. Returns `None` if no block is missing.
+/// Builds the edit that adds the `import` blocks to the destination stack. Returns `None` if none
+/// are missing.
 pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>, MoveRefusal> {
     let snapshot = all.snapshot;
     let new = all.snapshot.stacks.plan(all.moves[0].to);
@@ -122,7 +128,8 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
     };
     let stacks: Vec<_> = all.stacks_in(&new.directory).collect();
     let (selector, version) = match stacks[..] {
-        // Beside a named workspace, there may be others whose states are not fetched.
+        // Only a lone default workspace gets a plain block. A named workspace may have siblings
+        // whose state hasn't been fetched.
         [only] if *only.workspace == *DEFAULT_WORKSPACE => (None, FIRST_IMPORTING_VERSION),
         _ => {
             let selector = StackSelector::find(&stacks).ok_or(MoveRefusal::NoSelector(new.id))?;
@@ -152,17 +159,19 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
     Ok(Some(target.append("moved_in", &blocks.join("\n\n"))))
 }
 
-/// An expression that has another value in each stack of a directory.
+/// An expression that has a different value in each of a directory's stacks, so that a shared
+/// `import` block can tell them apart.
 struct StackSelector {
     expression: String,
     values: BTreeMap<StackId, String>,
 }
 
 impl StackSelector {
-    /// Chooses `terraform.workspace`, or else a variable that tells the stacks apart.
+    /// Chooses `terraform.workspace` if it distinguishes the stacks, and otherwise a non-secret
+    /// variable that does.
     fn find(stacks: &[&Stack]) -> Option<Self> {
         let by_workspace = Self::new("terraform.workspace".to_owned(), stacks, |stack| {
-            // In HCP Terraform, the value depends on where the plan runs.
+            // In HCP Terraform, `terraform.workspace` depends on where the plan runs.
             let is_cloud = stack.backend.as_ref().is_some_and(|it| it.is_cloud());
             (!is_cloud).then(|| stack.workspace.to_string())
         });
@@ -181,14 +190,16 @@ impl StackSelector {
             let selectors = plain.filter_map(|(name, _)| {
                 Self::new(format!("var.{name}"), stacks, |stack| {
                     let value = inputs[&stack.id].input(name)?;
-                    // A number or a flag in quotes may be converted, and then equals no key.
+                    // A quoted number or Boolean may be converted to another type, and would then
+                    // match no key.
                     let text = value.as_text().filter(|it| {
                         it.starts_with(char::is_alphabetic) && it.parse::<bool>().is_err()
                     });
                     text.map(String::from)
                 })
             });
-            // The name of an environment changes less often than a size.
+            // Prefer a variable whose values appear in the stack names. An environment name changes
+            // less often than, say, an instance size.
             selectors.max_by_key(|it| {
                 it.values
                     .iter()
@@ -197,8 +208,8 @@ impl StackSelector {
         })
     }
 
-    /// Builds a selector from the value of an expression in each stack. Returns `None` unless the
-    /// values are known and different.
+    /// Builds a selector from an expression and its value in each stack. Returns `None` unless the
+    /// values are all known and distinct.
     fn new(
         expression: String,
         stacks: &[&Stack],
@@ -210,8 +221,8 @@ impl StackSelector {
         are_distinct.then_some(Self { expression, values })
     }
 
-    /// Writes an `import` block that selects the id of each stack. A stack without an id imports
-    /// nothing, also one that is added later.
+    /// Formats an `import` block that selects the right ID for each stack. A stack with no ID
+    /// imports nothing, including any stack added later.
     fn import_block(&self, address: &Address, ids: &BTreeMap<StackId, String>) -> String {
         let entries = ids
             .iter()

@@ -1,4 +1,5 @@
-//! Finds the blocks that an earlier move has left in the new stack.
+//! Handles the `removed` and `moved` blocks that an earlier move left behind in the stack that a
+//! resource is now moving to.
 //!
 //! ```hcl
 //! # The table once left this stack. The fix deletes this block.
@@ -11,7 +12,8 @@
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! Terraform refuses to plan if a resource returns to an address that such a block names.
+//! Terraform refuses to plan if a resource is declared at the `from` address of such a block, so
+//! the move can't be finished while the block is there.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +27,8 @@ use crate::fixes::forget_fix::delete_block;
 use crate::fixes::forget_obstacle::ForgetObstacle;
 use crate::model::Edit;
 
-/// Deletes the `removed` blocks. A `moved` block is an obstacle, because a state may still need it.
+/// Builds edits that delete the conflicting `removed` blocks. A conflicting `moved` block is
+/// reported as an obstacle instead, because some state may still need it.
 pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) -> Vec<Edit> {
     let snapshot = all.snapshot;
     let new = all.moves[0].to;
@@ -68,8 +71,8 @@ pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) 
     edits
 }
 
-/// The addresses by which a `removed` block can name a resource: each call on its way, and its
-/// block.
+/// Lists the addresses that a `removed` block could use to cover a resource: each enclosing module
+/// call, and the resource itself.
 fn list_names(address: &Address) -> Vec<String> {
     let mut names = Vec::new();
     let mut prefix = String::new();

@@ -1,4 +1,5 @@
-//! Finds the `provider` blocks that have left the old stack too early.
+//! Detects `provider` blocks that were deleted from the old stack too early when moving a resource
+//! to another stack.
 //!
 //! ```hcl
 //! # The user has cut both blocks from the old stack.
@@ -6,8 +7,9 @@
 //! resource "aws_s3_bucket" "logs" { provider = aws.us }
 //! ```
 //!
-//! To forget an object, Terraform and OpenTofu need the provider block that the state names for it.
-//! A `removed` block cannot name another one.
+//! To forget an object, Terraform and OpenTofu need the provider configuration that the state
+//! records for it, and a `removed` block can't specify a different one. The move can't be finished
+//! until that block is restored.
 
 use gantrycd_analysis::StackMove;
 use gantrycd_inputs::config::normalize_provider_source;
@@ -16,7 +18,7 @@ use gantrycd_plan::Stack;
 
 use super::refusal::{MoveObstacle, Obstacles};
 
-/// Adds an obstacle for each moved object whose `provider` block the old stack lacks.
+/// Adds an obstacle for each moved object whose `provider` block is missing from the old stack.
 pub(super) fn add_missing_providers(old: &Stack, found: &StackMove, obstacles: &mut Obstacles) {
     let Some(tree) = &old.tree else {
         return;
@@ -35,9 +37,10 @@ pub(super) fn add_missing_providers(old: &Stack, found: &StackMove, obstacles: &
     }
 }
 
-/// The parts of `module.m.provider["registry.terraform.io/hashicorp/aws"].us["key"]`.
+/// A parsed provider address from the state, such as
+/// `module.m.provider["registry.terraform.io/hashicorp/aws"].us["key"]`.
 struct ProviderBlock<'a> {
-    /// Empty for the root module.
+    /// The module path, which is empty for the root module.
     module: &'a str,
     source: &'a str,
     alias: Option<&'a str>,
@@ -54,14 +57,14 @@ impl<'a> ProviderBlock<'a> {
         })
     }
 
-    /// The name with its alias, such as `aws.us`.
+    /// Returns the provider's name and alias, such as `aws.us`.
     fn name(&self) -> String {
         let provider = self.source.rsplit('/').take(1);
         provider.chain(self.alias).collect::<Vec<_>>().join(".")
     }
 
-    /// Whether the configuration lacks this block. Returns `None` if a module was not read
-    /// completely.
+    /// Whether this block is missing from the configuration. Returns `None` if that can't be
+    /// determined because a module wasn't fully read.
     fn is_missing_in(&self, tree: &ModuleTree) -> Option<bool> {
         let mut node = NodeId::ROOT;
         for call in self.module.split('.').skip(1).step_by(2) {
@@ -71,7 +74,8 @@ impl<'a> ProviderBlock<'a> {
             }
             node = tree.child(node, call)?;
         }
-        // The state spells out a host and a namespace that the configuration can leave to the tool.
+        // The state always includes the registry host and namespace, but the configuration may omit
+        // them.
         let without_host = self.source.split_once('/')?.1;
         let name = self.source.rsplit_once('/')?.1;
         for source in [self.source, without_host, name].map(normalize_provider_source) {

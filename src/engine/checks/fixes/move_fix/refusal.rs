@@ -1,7 +1,9 @@
-//! The reasons why a move gets no fix. Each names its cause, and then a way out.
+//! Explains why the "Finish the move" fix can't transfer resources from one stack to another. Each
+//! message gives the cause, followed by what the user can do about it.
 //!
-//! For example, the user pastes a table into a stack of another region, where no `import` block can
-//! reach it.
+//! For example, a table pasted into a stack in a different region is out of reach of any `import`
+//! block. A `MoveRefusal` applies to the move as a whole, and a `MoveObstacle` to an individual
+//! resource.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,11 +19,11 @@ use crate::fixes::validator::ValidationFailure;
 use crate::model::steps::{Investigate, Recipe, Refusal};
 use crate::model::{Command, Phrase, advise_on_uncertainty};
 
-/// Where users learn to move a resource that the fix refuses.
+/// The section of the manual that explains how to move a resource when the fix refuses.
 const BY_HAND: Recipe = Recipe::MoveByHand;
 
-/// The reason why a whole move gets no fix. Show it with [`Self::describe`], which adds the steps
-/// of this tool.
+/// Why no fix is offered for a move as a whole. Display it with [`Self::describe`], which adds the
+/// gantrycd-ls commands to run.
 #[derive(Debug, thiserror::Error)]
 pub enum MoveRefusal {
     #[error("some resources can't be moved")]
@@ -45,7 +47,8 @@ pub enum MoveRefusal {
     NoWorkspace(StackId, String),
     #[error("{0} and {1} seem to be different environments")]
     OtherEnvironment(StackId, StackId),
-    /// Holds the blocks and the versions that have them.
+    /// The stack's Terraform or OpenTofu version is too old. The string names the blocks and the
+    /// versions that support them.
     #[error(
         "{0} requires a Terraform or OpenTofu version that doesn't support {1}. Allow such a \
          version, or see {BY_HAND}"
@@ -74,7 +77,8 @@ pub enum MoveRefusal {
     FixValidator(#[from] ValidationFailure),
 }
 
-/// The reason why one resource cannot move. Its text follows a list of addresses.
+/// Why an individual resource can't be moved. The message is shown after the addresses it applies
+/// to.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum MoveObstacle {
     #[error("{0}")]
@@ -127,7 +131,8 @@ pub(super) enum MoveObstacle {
          block that refers to it there"
     )]
     StillDestroyed(StackId),
-    /// Holds the name and the alias of the provider.
+    /// The old stack is missing a `provider` block. The string is the provider's name and alias,
+    /// such as `aws.us`.
     #[error(
         "{0} needs the `provider` block for `{1}` to forget it, so its plan would fail. Put that \
          block back, and keep it until {0} is applied"
@@ -203,7 +208,7 @@ fn describe_remedy(uncertainty: &Uncertainty, stack: StackId) -> Phrase {
     })
 }
 
-/// The resources that cannot move, by their reason.
+/// The resources that can't be moved, grouped by reason.
 #[derive(Default, Debug)]
 pub struct Obstacles(BTreeMap<MoveObstacle, BTreeSet<Address>>);
 
@@ -212,7 +217,7 @@ impl Obstacles {
         self.0.entry(obstacle).or_default().insert(address.clone());
     }
 
-    /// Describes the obstacles on one line, with a few addresses for each reason.
+    /// Describes the obstacles on a single line, listing a few addresses for each reason.
     fn describe(&self) -> Phrase {
         let parts = self.0.iter().map(|(obstacle, addresses)| {
             Phrase::from(quote_briefly(addresses.len(), addresses))
@@ -233,7 +238,7 @@ impl Obstacles {
 }
 
 impl MoveRefusal {
-    /// The cause and the way out, on one line.
+    /// Describes the cause and the remedy on a single line.
     pub fn describe(&self) -> Phrase {
         let cause = Phrase::from(self.to_string());
         match self {
@@ -259,7 +264,8 @@ impl MoveRefusal {
         Investigate::Refusal(Refusal::new(self.describe()))
     }
 
-    /// The whole cause, with one line for each resource.
+    /// Describes the refusal in full, with one line per resource if it concerns individual
+    /// resources.
     pub fn lines(&self) -> Vec<String> {
         let Self::Resources(Obstacles(all)) = self else {
             return vec![self.describe().to_string()];

@@ -1,6 +1,8 @@
-//! Writes the `removed` blocks of a move into the old stack.
+//! Writes the source side of a move between stacks: the `removed` blocks that make the old stack
+//! forget the moved objects instead of destroying them.
 //!
-//! If only one key of a `for_each` moves, that instance first needs an address of its own:
+//! A `removed` block can't refer to a single instance. So if only one key of a `for_each` moves,
+//! that instance is first given an address of its own:
 //!
 //! ```hcl
 //! moved {
@@ -28,7 +30,7 @@ use crate::fixes::forget_fix::{
 };
 use crate::model::Edit;
 
-/// Collects the edits and the new blocks with which the old stacks forget the moved objects.
+/// Collects the edits and new blocks that make the old stacks forget the moved objects.
 pub(super) fn find_removals(
     all: &DirectoryMove,
     obstacles: &mut Obstacles,
@@ -50,13 +52,14 @@ pub(super) fn find_removals(
             obstacles.add(&row.address, MoveObstacle::NotRemovable(obstacle));
         }
     }
-    // A `removed` block cannot name one instance, but it can name the address that the instance
-    // gets from a `moved` block.
+    // A `removed` block can't refer to a single instance, so first move each instance to a resource
+    // address of its own.
     let taken = LazyCell::new(|| list_taken_labels(all));
     let mut given = BTreeSet::new();
     let mut numbers = BTreeMap::new();
     for address in instances {
-        // The keys `a.b` and `a-b` have one spelling, and so have all keys without Latin letters.
+        // Names can collide: the keys `a.b` and `a-b` produce the same name, as do all keys written
+        // entirely in non-ASCII characters.
         let spelled = spell_as_label(address);
         let mut name = spelled.clone();
         let number = numbers.entry(spelled.clone()).or_insert(1);
@@ -78,7 +81,8 @@ pub(super) fn find_removals(
     Ok(removals)
 }
 
-/// The rows that a plan lists as deleted. That includes objects which the provider only forgets.
+/// Iterates over the moved resource instances that no `removed` block protects yet. This includes
+/// objects that the provider merely forgets, because a plan still lists them as deleted.
 fn unprotected_rows(all: &DirectoryMove) -> impl Iterator<Item = RowRef> {
     let rows = all
         .moves
@@ -91,7 +95,8 @@ fn unprotected_rows(all: &DirectoryMove) -> impl Iterator<Item = RowRef> {
     })
 }
 
-/// The words of the old directory that a new label could equal. An earlier move has left some.
+/// Collects the `moved_*` names that earlier moves may have left in the old directory's files and
+/// states, so that a new name doesn't collide with them.
 fn list_taken_labels(all: &DirectoryMove) -> BTreeSet<String> {
     let mut words = BTreeSet::new();
     for stack in all.stacks_in(all.directories()[0]) {
@@ -107,7 +112,7 @@ fn list_taken_labels(all: &DirectoryMove) -> BTreeSet<String> {
     words
 }
 
-/// Makes a label from an address: `moved_db_this_orders` for
+/// Derives a resource name from an address, such as `moved_db_this_orders` for
 /// `module.db.aws_dynamodb_table.this["orders"]`.
 fn spell_as_label(address: &Address) -> String {
     let text = address.to_string();
