@@ -1,6 +1,8 @@
-//! What is a finding? These types have its check, its words, its causes and its fixes.
+//! The data model for findings: what a check reports about a Terraform configuration, including the
+//! message, the changes that caused it, the advice and the quick fixes.
 //!
-//! They are only data: no type here knows where or how a user reads it.
+//! Start with `Finding`. Grouping findings and choosing where to show them is left to the
+//! `problems` module.
 
 pub(crate) mod causes;
 mod check;

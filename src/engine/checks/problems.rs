@@ -1,10 +1,15 @@
-//! Where does a user read about a finding, and in which words?
+//! Groups findings into [`Problem`]s, and decides where and in what words to show them.
 //!
-//! Each check reports its findings at their resources. Baselines and the formats for programs keep
-//! these. People read [`Problem`]s: all harm of one edit, at that edit, with one help.
+//! Checks report findings at the resources concerned, which is how baselines and machine-readable
+//! formats list them. But one edit, such as changing a VPC's CIDR block, can cause dozens of
+//! findings. People are better served by a single problem at the edited line, with one help
+//! message.
+//!
+//! Terminal reports and editors choose locations differently, but share the code that words a
+//! problem:
 //!
 //! ```text
-//! findings ─► report ───────────────────► problem ─► story, joined
+//! findings ─► report ───────────────────► problem ─► summary, joined
 //!          └► editor ─► file ─► marks ──┘
 //! ```
 

@@ -1,15 +1,18 @@
-//! Which step is safe to suggest? Anything that changes a state needs evidence:
+//! Decides which advice and fixes are safe to suggest. Changing Terraform state on a wrong
+//! assumption can destroy or orphan objects, so each such *remedy* requires evidence. To *forget*
+//! an object means to remove it from the state without destroying it.
 //!
-//! | remedy | needs | module |
+//! | Remedy | Required evidence | Module |
 //! |---|---|---|
-//! | copy a state | one old and one new address of the same deployment | [`state_copy`] |
-//! | give a stack another key | a new stack, or a state that shows the owner | [`own_state`] |
-//! | forget a shared object | another state that has it and keeps it | [`shared_object`] |
-//! | forget any other object | a change that removes its block | [`kept_object`] |
-//! | import an object | the same, and a block that awaits it | [`moves`] |
+//! | Copy a state | Exactly one old and one new address for the same deployment | [`state_copy`] |
+//! | Give a stack its own backend key | The stack is new or edited, or the state shows its owner | [`own_state`] |
+//! | Forget a shared object | Another stack has it in its state and keeps it | [`shared_object`] |
+//! | Forget any other object | The user's change removes its block | [`kept_object`] |
+//! | Import an object | The same, and another stack has a block for it | [`moves`] |
 //!
-//! An assumed state proves nothing here. Only a review knows the change and all other findings, so
-//! [`confirm_advice`] runs after the rules.
+//! State that is merely assumed from the base revision doesn't count as evidence. An individual
+//! check sees neither the user's change nor the other findings, so [`confirm_advice`] runs
+//! afterward to withdraw advice that turns out to be unsafe.
 
 pub(crate) mod kept_object;
 pub(crate) mod moves;
@@ -32,8 +35,8 @@ pub use own_edit::advise_on_stale_state;
 pub(crate) use readiness::UnreadyStacks;
 pub(crate) use target::is_one_of_instances;
 
-/// Replaces each step whose precondition fails. Every finding comes with whether the change under
-/// review introduces it.
+/// Replaces any advice whose preconditions don't hold. Each finding is paired with whether the
+/// change under review introduces it.
 pub(crate) fn confirm_advice(snapshot: &Snapshot, findings: Vec<(&mut Finding, bool)>) {
     let unready = UnreadyStacks::find(findings.iter().map(|(finding, _)| &**finding));
     let evidence = own_edit::EditEvidence::new(snapshot);
@@ -43,7 +46,7 @@ pub(crate) fn confirm_advice(snapshot: &Snapshot, findings: Vec<(&mut Finding, b
     }
 }
 
-/// The fixes of a finding that change a state.
+/// Builds the state-changing fixes that a finding's remedy allows.
 pub(crate) fn list_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     match &finding.remedy {
         Remedy::Plain | Remedy::Unproven => Vec::new(),

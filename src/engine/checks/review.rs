@@ -1,5 +1,6 @@
-//! Is a finding new, or does the base have it too? The base is an older revision, such as
-//! `origin/main`. One review serves `check --since` and the editors.
+//! Compares the workspace with a base revision such as `origin/main`, to work out which findings
+//! the user's change introduces. This comparison is called a *review*, and is used by both
+//! `check --since` and the editor.
 //!
 //! ```hcl
 //! # The base has this duplicate of another stack's bucket too, so that finding is old.
@@ -9,7 +10,9 @@
 //! resource "aws_sqs_queue" "jobs" { name = "tasks" }
 //! ```
 //!
-//! The base counts as applied, so the review also finds harm in stacks without a state.
+//! A review assumes that the base revision has been applied. That lets it substitute the base's
+//! configuration for missing state, and so find breaking changes even in stacks whose state isn't
+//! available.
 
 pub(crate) mod assumptions;
 pub(crate) mod baseline;
@@ -43,30 +46,32 @@ use proofs::compare_with_proofs;
 pub use gaps::ComparisonGap;
 pub use unversioned_files::UnversionedFiles;
 
-/// The inputs of a review. It leaves its assumptions in the workspace and in the analyzer.
+/// The inputs to a review. Running the review leaves its assumptions behind in `workspace` and
+/// `analyzer`.
 pub struct Reviewer<'a> {
     pub workspace: &'a mut Workspace,
     pub analyzer: &'a mut Analyzer,
-    /// The settings of an editor.
+    /// The editor's settings.
     pub editor: &'a Settings,
     pub bases: &'a BaseRevisions,
-    /// The older version of each file that differs.
+    /// The base revision's version of each file that differs.
     pub files: &'a FileVersions,
-    /// The further files that may differ, but whose other version only a filter of git can restore.
+    /// Additional files that may differ, but whose base version can't be restored without running a
+    /// Git filter.
     pub filtered: &'a BTreeSet<PathBuf>,
-    /// The findings of the files as the user has them. The workspace can have their merge with the
-    /// tip.
+    /// The findings for the files as they are in the user's checkout. `workspace` may instead
+    /// contain those files merged with the tip of the base branch.
     pub checkout: &'a FindingsByFile,
 }
 
-/// The findings of a workspace whose older revision counts as applied.
+/// The result of checking a workspace under the assumption that its base revision has been applied.
 pub struct Review {
-    /// The workspace with its assumptions. The findings refer to it, but it must never be asked
-    /// which stacks have a state.
+    /// The snapshot that the findings refer to. It includes assumed state, so don't use it to
+    /// determine which stacks really have state.
     pub snapshot: Snapshot,
     pub findings: Vec<ReviewedFinding>,
     pub gaps: Vec<ComparisonGap>,
-    /// The stacks of the base that call a module which is not downloaded.
+    /// The stacks in the base revision that call a module which hasn't been downloaded.
     pub(crate) older_callers: Vec<Arc<LazyStack>>,
     /// See [`Reviewer::checkout`].
     pub(crate) checkout: FindingsByFile,
@@ -75,15 +80,18 @@ pub struct Review {
 #[derive(PartialEq, Eq)]
 pub struct ReviewedFinding {
     pub finding: Finding,
-    /// Whether the change adds it. Otherwise the base has it too.
+    /// Whether the user's change introduces the finding, as opposed to it already existing in the
+    /// base revision.
     pub is_new: bool,
-    /// Whether `check` also has it without a base.
+    /// Whether `check` also reports the finding without a base revision, and so without any
+    /// assumptions.
     pub(crate) is_proven: bool,
 }
 
 impl Reviewer<'_> {
-    /// Checks the workspace as if the base was applied, and marks each finding as new or old. `all`
-    /// are today's findings. `prepare` can change the severity of a finding before it is compared.
+    /// Checks the workspace as if the base revision had been applied, and marks each finding as new
+    /// or existing. `all` holds the current findings. `prepare` can adjust a finding's severity
+    /// before it is compared with the base.
     pub fn review(
         self,
         all: &CheckRunner,
@@ -102,7 +110,8 @@ impl Reviewer<'_> {
         let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, older);
 
         let mut found = self.update_findings(all, &snapshot, &diff);
-        // Only the revision shows which comments are at edited lines.
+        // Apply `allow` comments again, since it takes the base revision to know which of them are
+        // on edited lines.
         found.retain(|finding| !is_accepted(&snapshot, finding));
         let (mut found, is_proven): (Vec<_>, Vec<_>) = compare_with_proofs(&snapshot, found, all)
             .into_iter()
@@ -112,7 +121,8 @@ impl Reviewer<'_> {
             prepare(finding);
         }
 
-        // Assumed scopes add findings to the base, and hide others.
+        // Assuming scopes (accounts) adds some findings to the base and hides others, so compare
+        // with both versions of it.
         let mut is_known = vec![false; found.len()];
         for base in scoped
             .iter()
@@ -173,8 +183,9 @@ impl Reviewer<'_> {
         OlderFindings::new(older, findings)
     }
 
-    /// Whether the older revision really had a finding. The older snapshot has today's states, and
-    /// mostly today's settings. So some of its findings come from the change.
+    /// Whether a finding in the older snapshot really existed in the base revision. That snapshot
+    /// combines the old files with current state and mostly current settings, so some of its
+    /// findings are actually caused by the change.
     fn is_from_revision(&self, older: &OlderSnapshot, finding: &Finding) -> bool {
         let path = &*finding.location.path;
         if path.ends_with(WORKSPACE_FILE) {
@@ -199,16 +210,17 @@ impl Reviewer<'_> {
     }
 }
 
-/// Whether a finding counts as older than the change. `is_known` says whether the older revision
-/// has an equal finding.
+/// Whether a finding should be treated as predating the change. `is_known` says whether the base
+/// revision has an equivalent finding.
 fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_known: bool) -> bool {
     let was_shared = |conflict| older.was_shared(snapshot, conflict);
     let mut conflict = finding.conflict.iter();
-    // Only the change can give such a finding. An older one at its block is another problem.
+    // This kind of conflict can only arise from the change, so an older finding at the same block
+    // is a different problem.
     if conflict.any(|it| it.subject == ConflictSubject::FormerObject) {
         return false;
     }
-    // With stale state, the base can seem to abandon a state too, but that was at another address.
+    // With stale state, the base can appear to abandon a state too, but at a different address.
     let edits_address = |id| {
         snapshot
             .stacks
@@ -223,7 +235,8 @@ fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_know
         && !is_harm_of_plan(snapshot, finding)
 }
 
-/// Whether a real plan does the harm. Stacks that already overwrite each other do so without it.
+/// Whether the data loss or breaking change comes from a stack with a saved plan. This excludes
+/// stacks that already overwrite each other, since they do so regardless of the plan.
 fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
     if finding.is_data_loss() {
         return finding

@@ -1,4 +1,5 @@
-//! The quick fix that corrects the text of a realm, the name that separates objects with equal ids.
+//! Quick fixes that correct a malformed or misspelled realm. A realm is a tag value that tells
+//! apart cloud objects with the same ID.
 //!
 //! ```hcl
 //! locals { team = "team a" }
@@ -11,9 +12,10 @@
 //! }
 //! ```
 //!
-//! A local or a variable with the realm can also be part of a name, a policy or an output. The
-//! trial of a fix sees only the arguments that it predicts, so a value with any other use stays as
-//! it is. Without such a use, the fix corrects the local itself.
+//! If the realm comes from a local value or variable, that value may also feed a name, a policy or
+//! an output, and fix validation only covers the arguments we can predict. So we only edit the
+//! value itself when nothing but realms depends on it. Otherwise, as above, we write the corrected
+//! realm directly into the tag.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -29,12 +31,12 @@ use gantrycd_plan::Tag;
 use super::key_uses::{configuration_paths, is_key_used};
 use super::{Edit, Fix};
 
-/// Replaces the text of a literal. If more than realms depend on it, writes the realm into their
-/// tags.
+/// Builds a fix that replaces a string literal with `realm`. If anything other than realm tags
+/// depends on the literal, the fix overwrites the values of those tags instead.
 pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) -> Option<Fix> {
     let file = snapshot.file(&literal.path)?;
     let quoted = string_literal(realm);
-    // The location of an empty text includes its quotes.
+    // Unlike other literals, the span of an empty string includes its quotes.
     let is_empty = file.source().slice(literal.span) == "\"\"";
     let new_text = if is_empty { &quoted } else { realm };
     let in_literal = Fix::replacing(format!("Write {realm:?}"), literal.clone(), new_text);
@@ -53,8 +55,9 @@ pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) ->
     ))
 }
 
-/// Applies `edits` to the expression that computes a realm. Without them, or if more than realms
-/// depend on the expression, wraps the value of each tag in `replace`.
+/// Builds a fix that applies `edits` to the expression that computes a realm. If there are no
+/// edits, or anything other than realm tags depends on the expression, the fix wraps each tag's
+/// value in a `replace` call instead.
 pub(crate) fn computed_realm_fix(
     snapshot: &Snapshot,
     scheme: &TagScheme,
@@ -92,7 +95,7 @@ pub(crate) fn computed_realm_fix(
         } else {
             format!(r#"replace({text}, "/[^A-Za-z0-9._-]/", "-")"#)
         };
-        // A heredoc must end its line.
+        // A heredoc's closing marker must end its line, so we can't append arguments to it.
         (!text.starts_with("<<")).then(|| Edit::new(value, wrapped))
     };
     let edits = find_tag_values(snapshot, expression)?
@@ -105,7 +108,8 @@ pub(crate) fn computed_realm_fix(
     ))
 }
 
-/// Whether an expression reads the realm from a map of tags.
+/// Whether a stack that uses `origin`'s file reads the realm back out of a tag map, as in
+/// `tags["KEY"]`. Changing the realm could then have side effects.
 fn is_realm_read(snapshot: &Snapshot, origin: &Location) -> bool {
     let realm_keys: BTreeSet<_> = snapshot
         .registry
@@ -129,8 +133,8 @@ fn reaches_only_realms(snapshot: &Snapshot, file: &ConfigFile, origin: &Location
     !has_other_use(snapshot, origin, &tags.into_iter().collect::<Vec<_>>())
 }
 
-/// The values of the tags that get their realm from `origin`. Returns `None` unless each gets only
-/// this one.
+/// Locates the value expressions of the tags whose realm comes from `origin`. Returns `None` if
+/// there are none, or if one of them also receives a realm from somewhere else.
 fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Location>> {
     let tags: Vec<_> = realm_tags(snapshot, &origin.path)
         .filter(|it| has_origin(it, origin))
@@ -139,7 +143,7 @@ fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Locatio
         .iter()
         .map(|it| it.key.as_ref())
         .collect::<Option<_>>()?;
-    // A tag in a module can get another realm from each caller.
+    // A tag inside a module can receive a different realm from each caller.
     let paths: BTreeSet<_> = keys.iter().map(|key| &key.path).collect();
     let mut neighbours = paths
         .into_iter()
@@ -155,7 +159,7 @@ fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Locatio
         .collect()
 }
 
-/// The realm tags of all stacks that use a file.
+/// Lists the realm tags of all resources and providers in the stacks that use the file at `path`.
 pub(crate) fn realm_tags<'a>(
     snapshot: &'a Snapshot,
     path: &Path,
@@ -178,11 +182,11 @@ pub(crate) fn realm_tags<'a>(
 fn value_of_key(snapshot: &Snapshot, key: &Location) -> Option<Location> {
     let found = snapshot.file(&key.path)?.entry_at(key.span)?;
     let entry = found.entry();
-    // A key can also be the value of another entry.
+    // The expression at `key` might be the entry's value rather than its key.
     (entry.key.span() == key.span).then(|| Location::new(&key.path, entry.value.span))
 }
 
-/// Whether the value of a realm tag starts at an offset.
+/// Whether the text at `offset` directly follows a realm tag's key, making it that tag's value.
 fn is_realm_tag(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> bool {
     let before = file
         .source()
@@ -194,7 +198,8 @@ fn is_realm_tag(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> bool {
         .any(|it| before.ends_with(it.realm_key))
 }
 
-/// Whether a name that passes the literal on to a tag is also used in another way.
+/// Whether a local value or variable that passes `literal` on to one of `tags` is also used for
+/// something other than a realm.
 fn has_other_use(snapshot: &Snapshot, literal: &Location, tags: &[&Tag]) -> bool {
     let mut names = BTreeSet::new();
     let mut steps = BTreeSet::new();
@@ -208,7 +213,8 @@ fn has_other_use(snapshot: &Snapshot, literal: &Location, tags: &[&Tag]) -> bool
                 .as_ref()
                 .is_some_and(|it| it.path == step.path && it.span.contains(step.span))
         };
-        // Later references pass on the whole map of tags.
+        // Skip the references that come after the tag's own value, since they pass on the whole tag
+        // map.
         let later = origin.references().position(|it| is_in_tag(&it.location));
         for step in origin.references().skip(later.unwrap_or(0)) {
             names.extend(step.reference.split_once('.'));
@@ -233,7 +239,8 @@ fn has_other_use(snapshot: &Snapshot, literal: &Location, tags: &[&Tag]) -> bool
         })
 }
 
-/// Finds `ROOT.NAME` in the text, so also in JSON and in generated code.
+/// Finds occurrences of `ROOT.NAME`. This is a text search, so that it also covers JSON and
+/// generated code.
 fn find_uses(file: &ConfigFile, root: &str, name: &str) -> Vec<Span> {
     let name = name.split(['.', '[']).next().unwrap_or(name);
     if !file.source().text().contains(name) {
@@ -241,7 +248,7 @@ fn find_uses(file: &ConfigFile, root: &str, name: &str) -> Vec<Span> {
     }
     let code = file.code();
     let mut uses = Vec::new();
-    // Terragrunt reaches the values of another file through `locals` and `inputs`.
+    // Terragrunt accesses another file's values through `locals` and `inputs`.
     for root in [root, "locals", "inputs"] {
         for (start, found) in code.match_indices(&format!("{root}.{name}")) {
             let span = Span::new(start, start + found.len());

@@ -1,5 +1,6 @@
-//! Writes scopes into `gantrycd.hcl`. A scope names the account, project or subscription of a
-//! provider configuration.
+//! Generates the edits that declare scopes in `gantrycd.hcl`. A scope is the account, project or
+//! subscription that a provider configuration deploys to. We need it to tell whether two stacks
+//! refer to the same object, and users can declare it when we can't infer it:
 //!
 //! ```hcl
 //! stack "live/shop" {
@@ -7,8 +8,9 @@
 //! }
 //! ```
 //!
-//! A scope goes into the `stack` block with its label, or else into a new one. A block with only
-//! `scopes` hides no other block.
+//! Each scope is added to the `stack` block with the requested label, or to a new block if there
+//! isn't one. Adding a block is harmless, because one that only sets `scopes` doesn't shadow other
+//! blocks.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,11 +27,12 @@ use gantrycd_plan::ScopeKey;
 use super::Edit;
 use super::object_editor::ObjectEditor;
 
-/// The new scopes of the `stack` block with each label.
+/// The scopes to add, grouped by the label of their `stack` block.
 pub type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
 
-/// The edits that add the scopes. Returns `None` if the file has a mistake that an edit could make
-/// worse, or does not count for all stacks.
+/// Returns the edits that add `scopes` to the `gantrycd.hcl` in the directory `top`. Returns `None`
+/// if the file has an error that editing could make worse, or if it doesn't apply to all stacks
+/// below `top`.
 pub fn add_scopes(snapshot: &Snapshot, top: &Path, scopes: &NewScopes) -> Option<Vec<Edit>> {
     let settings = snapshot.settings_files().at(top);
     let file = settings.file.as_ref();
@@ -63,7 +66,7 @@ pub fn add_scopes(snapshot: &Snapshot, top: &Path, scopes: &NewScopes) -> Option
     Some(edits)
 }
 
-/// The text of a block with only `scopes`.
+/// Formats a `stack` block that only sets `scopes`.
 pub fn scope_block(label: &str, entries: &BTreeMap<&ScopeKey, &str>) -> String {
     let label = string_literal(label);
     let entries = format_entries(entries);
@@ -90,8 +93,8 @@ fn extend_block(
             Some(vec![Edit::in_file(file, old.span, attribute)])
         }
         Some(old) => {
-            // All entries but the last one become a part of its key, because two edits would
-            // overlap.
+            // Inserting the entries one by one would produce overlapping edits, so we insert just
+            // the last one and prepend the others to its key.
             let mut earlier = entries.clone();
             let (key, value) = earlier.pop_last()?;
             let separator = if earlier.is_empty() { "" } else { ", " };
@@ -123,7 +126,7 @@ fn format_entries(entries: &BTreeMap<&ScopeKey, &str>) -> String {
     entries.into_iter().collect::<Vec<_>>().join(", ")
 }
 
-/// Writes a key of `scopes`. A key with an alias needs quotes: `"aws.dns"`.
+/// Formats a key of the `scopes` map, quoting it if it includes a provider alias: `"aws.dns"`.
 pub fn format_key(key: &ScopeKey) -> String {
     if key.as_str() == key.provider() {
         key.as_str().to_owned()

@@ -1,8 +1,8 @@
-//! Decides whether a fix may rely on the state of a stack. The reasons are those of
-//! `check --require-states`.
+//! Decides whether a stack's state is reliable enough to generate a fix from. The possible reasons
+//! are a subset of those that `check --require-states` reports.
 //!
-//! For example, a partly unreadable state may show a bucket, but not its policy. A fix would write
-//! a `removed` block only for the bucket, and the apply would destroy the policy.
+//! For example, a partly unreadable state may list a bucket but not its policy. A fix would then
+//! write a `removed` block for the bucket alone, and the next apply would destroy the policy.
 
 use std::time::SystemTime;
 
@@ -14,8 +14,8 @@ use gantrycd_plan::LazyStack;
 
 use crate::model::{Command, FindingNote, Phrase};
 
-/// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object,
-/// which the apply then destroys.
+/// A state that is known to be wrong or incomplete. Blocks generated from it could miss an object,
+/// which the next apply would then destroy.
 #[derive(Debug, thiserror::Error)]
 #[error("{}; {}", .gap.describe(.stack.name()), self.remedy())]
 pub struct UnsoundState {
@@ -24,13 +24,14 @@ pub struct UnsoundState {
 }
 
 impl UnsoundState {
-    /// Finds the reason why no fix may rely on the state of a stack. Returns `None` for a sound
-    /// state, and for a stack of another repository.
+    /// Returns the reason why fixes can't rely on a stack's state, if there is one. Returns `None`
+    /// for stacks in other repositories.
     pub fn find(snapshot: &Snapshot, id: StackId) -> Option<Self> {
         let stack = snapshot.stacks.get_lazy(id)?;
-        // `state_gap` has only the first reason, and a harmless one can come before these.
+        // `find_state_gap` won't do here: it only returns the first reason, and a harmless one
+        // could mask these.
         let gap = match &stack.state {
-            // A real plan has the current state.
+            // A saved plan includes the current state.
             _ if stack.plan.is_some() => return None,
             _ if stack.has_outdated_copy() => StateGap::Outdated,
             Some(state) if state.file.malformed_rows > 0 => StateGap::PartlyUnreadable,
@@ -59,8 +60,8 @@ impl UnsoundState {
     }
 }
 
-/// A clause about a state that may lack the latest applies. Unlike an [`UnsoundState`], it stops no
-/// fix.
+/// Returns a clause explaining why a stack's state may not reflect its latest applies, if that's
+/// the case. Unlike an [`UnsoundState`], this doesn't block any fix.
 pub fn describe_old_state(
     snapshot: &Snapshot,
     stack: &LazyStack,

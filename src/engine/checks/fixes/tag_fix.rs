@@ -1,4 +1,6 @@
-//! Quick fixes that add a gantrycd tag: an opt-out or a realm.
+//! Quick fixes that resolve a false duplicate by adding a gantrycd tag. A realm tag tells apart
+//! objects that have the same ID, and an opt-out tag excludes a resource from duplicate detection
+//! by removing its identity.
 //!
 //! ```hcl
 //! # The stack `dev` uses an emulator. The fix adds `default_tags` with a realm.
@@ -13,8 +15,6 @@
 //!   tags = merge(var.tags, { "gantrycd:resource-identity" = "null" })
 //! }
 //! ```
-//!
-//! A realm separates objects that have equal ids. An opt-out takes away the identity of a resource.
 
 use super::opt_out::may_opt_out;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ use unicode_normalization::char::is_combining_mark;
 use super::object_editor::ObjectEditor;
 use super::{Edit, Finding, Fix, indent_before, takes_declarations};
 
-/// Opts out the resource with the finding by its own tags.
+/// Builds a fix that adds the opt-out tag to the resource that `finding` is about.
 pub(crate) fn opt_out_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let resource = TaggableResource::from_finding(snapshot, finding, |it| &it.identity)?;
     let title = format!("Opt out {} with a {}", resource.name, resource.scheme.noun);
@@ -41,9 +41,11 @@ pub(crate) fn opt_out_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix>
     Some(Fix::new(title, edits))
 }
 
-/// Gives the resource with the finding its own realm. Returns `None` in a module of several stacks,
-/// because they would all get the same realm. It also returns `None` in a real cloud, where a realm
-/// hides a real conflict.
+/// Builds a fix that tags the finding's resource with a realm named after its stack.
+///
+/// Returns `None` if several stacks share the file, because they would all end up with the same
+/// realm. Also returns `None` unless the stack uses an emulator, because in a real cloud the realm
+/// would hide a real conflict.
 pub(crate) fn own_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let resource = TaggableResource::from_finding(snapshot, finding, |it| &it.realm)?;
     let stack = single_stack(snapshot, &resource.block.file).filter(|it| it.uses_emulator)?;
@@ -53,7 +55,8 @@ pub(crate) fn own_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fi
     Some(Fix::new(title, edits))
 }
 
-/// Adds a realm to the default tags of the provider block with the finding, or related to it.
+/// Builds a fix that adds a realm to a provider's default tags. It edits the first `provider` block
+/// among the finding's related locations and its own location.
 pub(crate) fn default_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let related = finding.text.related.iter().map(|it| &it.location);
     let blocks = related.chain([&finding.location]);
@@ -93,8 +96,8 @@ pub(crate) fn default_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Optio
     Some(Fix::new(title, edits))
 }
 
-/// Makes a valid realm from a text: removes accents, replaces other characters by `-`, and shortens
-/// it.
+/// Turns a string into a valid realm by stripping accents, replacing other invalid characters with
+/// `-`, and applying the cloud's limits on tag values. Returns `None` if nothing valid remains.
 pub fn sanitize_realm(text: &str, scheme: &TagScheme) -> Option<Realm> {
     let mut realm = String::new();
     for c in text.trim().nfd().filter(|it| !is_combining_mark(*it)) {
@@ -108,7 +111,7 @@ pub fn sanitize_realm(text: &str, scheme: &TagScheme) -> Option<Realm> {
     Realm::parse(realm.trim_matches('-')).ok()
 }
 
-/// A realm with the name of a stack.
+/// Derives a valid realm from a stack's name, falling back to `realm`.
 pub(crate) fn realm_from_stack_name(stack: &Stack, scheme: &TagScheme) -> String {
     let directory = stack.directory.file_name().unwrap_or_default();
     let root_name = directory.to_string_lossy();
@@ -120,7 +123,7 @@ pub(crate) fn realm_from_stack_name(stack: &Stack, scheme: &TagScheme) -> String
     sanitize_realm(name, scheme).map_or_else(|| "realm".to_owned(), |it| it.to_string())
 }
 
-/// The stack that uses a file, if there is only one.
+/// Returns the stack that uses `file`, if there is exactly one.
 fn single_stack<'a>(snapshot: &'a Snapshot, file: &ConfigFile) -> Option<&'a Stack> {
     let stacks: Vec<_> = snapshot.stacks_of(file).into_iter().collect();
     let [stack] = stacks[..] else {
@@ -129,7 +132,7 @@ fn single_stack<'a>(snapshot: &'a Snapshot, file: &ConfigFile) -> Option<&'a Sta
     Some(snapshot.stacks.plan(stack))
 }
 
-/// A managed resource that can get another tag.
+/// A managed resource to which a gantrycd tag can be added.
 struct TaggableResource<'a> {
     block: BlockRef,
     resource: &'a MergedBlock,
@@ -138,8 +141,9 @@ struct TaggableResource<'a> {
 }
 
 impl<'a> TaggableResource<'a> {
-    /// The resource whose block has the finding. Returns `None` if the new tag would have no
-    /// effect, if `tag` is set already, or if an edit has resolved the duplicate.
+    /// Finds the resource whose block contains `finding`. Returns `None` if a new tag would have no
+    /// effect or would hide a destructive change, if `tag` is already set, or if the next apply
+    /// resolves the duplicate anyway.
     fn from_finding(
         snapshot: &'a Snapshot,
         finding: &Finding,
@@ -194,14 +198,15 @@ impl<'a> TaggableResource<'a> {
     }
 }
 
-/// Adds the argument `name` to a block: a map with one entry.
+/// Appends the argument `name` to a block, set to a map with a single entry.
 fn append_map(block: &BlockRef, name: &str, key: &str, value: &str) -> Option<Vec<Edit>> {
     let text = format!("{name} = {{\n  {key} = {value}\n}}");
     Some(vec![append_to_body(block, &text)?])
 }
 
-/// Adds an entry to a map of tags so that it overrides the others. Returns `None` if that is not
-/// possible, and for JSON.
+/// Adds an entry to a tag map so that it takes precedence over the existing ones, wrapping the
+/// expression in `merge` if necessary. Returns `None` if the expression can't be edited, as in a
+/// JSON file.
 fn add_entry(
     file: &Arc<ConfigFile>,
     tags: &Expression,
@@ -232,8 +237,8 @@ fn add_entry(
     }
 }
 
-/// Adds lines at the end of a block's body, after a blank line. Returns `None` if the closing brace
-/// is not on its own line.
+/// Appends `text` to a block's body, indented and separated from any existing content by a blank
+/// line. Returns `None` if the body isn't empty and its closing brace isn't on a line of its own.
 pub(crate) fn append_to_body(block: &BlockRef, text: &str) -> Option<Edit> {
     let file = &block.file;
     let block = block.block();

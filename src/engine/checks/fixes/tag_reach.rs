@@ -1,5 +1,7 @@
-//! Finds the resources that a gantrycd tag reaches. For the others, only the ignore comment is a
-//! fix.
+//! Works out which resources a gantrycd tag actually reaches. Users set such tags to avoid false
+//! duplicates: a realm tells apart objects with the same ID, and an opt-out excludes a resource
+//! altogether. Neither works on a resource type without tags, where the only fix is an ignore
+//! comment.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -11,8 +13,8 @@
 //! resource "aws_kms_alias" "main" { name = "alias/main" }
 //! ```
 //!
-//! The realm reaches the key, but not its alias, which takes no tags. So the alias can still be a
-//! duplicate of one in a stack with another realm.
+//! Here the realm reaches the key but not the alias, which doesn't support tags. The alias can
+//! therefore still be reported as a duplicate of one in a stack with a different realm.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,28 +28,30 @@ use gantrycd_inputs::project::{StackId, TagSupport};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Evidence, ResourceConfig, SectionTags, Stack, gets_identity, missing_support};
 
-/// The [declaration](UnreachedTag::declaration) that is no realm.
+/// The [declaration](UnreachedTag::declaration) for an opt-out, as opposed to a realm.
 pub(crate) const OPT_OUT: &str = "opt-out";
 
-/// A realm or an opt-out in `default_tags` or a shared map that has no effect on a resource.
+/// A realm or opt-out that has no effect on a particular resource. It is set either in the
+/// provider's default tags or in a shared map, meaning a tag map defined outside the resource's
+/// block.
 pub struct UnreachedTag {
-    /// `realm NAME` or `opt-out`.
+    /// What the tag declares: `realm NAME` or `opt-out`.
     pub declaration: String,
     pub(crate) scheme: &'static TagScheme,
-    /// The value in the configuration.
+    /// The location of the tag's value, or of a block header if that is unknown.
     pub location: Location,
-    /// How the resource type supports tags.
+    /// The resource type's level of tag support.
     pub(crate) tagging: TagSupport,
-    /// The evidence for that.
+    /// How we know the level in `tagging`.
     pub(crate) evidence: Evidence,
-    /// The name of the provider with these default tags. `None` for a shared map.
+    /// The name of the provider whose default tags contain the tag. `None` for a shared map.
     pub(crate) provider: Option<Box<str>>,
-    /// The key in the shared map. `None` for default tags.
+    /// The location of the tag's key in the shared map. `None` for default tags.
     pub(crate) shared_key: Option<Location>,
 }
 
 impl UnreachedTag {
-    /// Names the origin of the tag: `default_tags`, `default_labels` or `a shared map`.
+    /// Describes where the tag is set: `default_tags`, `default_labels` or `a shared map`.
     pub fn section(&self) -> &'static str {
         match self.provider {
             Some(_) => self.scheme.defaults_name(),
@@ -56,16 +60,18 @@ impl UnreachedTag {
     }
 }
 
-/// The realm or the opt-out that a row would get from `default_tags` or a shared map if its type
-/// had tags. Returns `None` if the row has no identity, or one that does not come from its id
-/// alone.
+/// Returns the realm or opt-out that a resource instance would receive from default tags or a
+/// shared map if its type supported tags.
+///
+/// Returns `None` unless the instance has, or will have, an identity derived from its ID alone. A
+/// shared map that has no effect on any resource is ignored.
 pub fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
     let stack = snapshot.stack(row);
     let tag = find_unreached_tag(snapshot, stack, stack.row_config(row.row)?);
     tag.filter(|tag| is_effective(snapshot, row.stack, tag))
 }
 
-/// Whether the tag reaches any resource or provider.
+/// Whether `tag` takes effect on at least one resource or provider. Default tags are assumed to.
 pub(crate) fn is_effective(snapshot: &Snapshot, stack: StackId, tag: &UnreachedTag) -> bool {
     tag.shared_key.as_ref().is_none_or(|key| {
         let stacks = [stack]
@@ -77,8 +83,9 @@ pub(crate) fn is_effective(snapshot: &Snapshot, stack: StackId, tag: &UnreachedT
     })
 }
 
-/// The [declaration](UnreachedTag::declaration) that a row misses. If the realm in `default_tags`
-/// is unknown, the other resources of the stack show it.
+/// Returns the [declaration](UnreachedTag::declaration) that fails to reach a resource instance. If
+/// the realm in the default tags can't be evaluated but the stack has exactly one realm, we assume
+/// it is that one.
 pub(crate) fn find_missed_declaration(snapshot: &Snapshot, row: RowRef) -> Option<String> {
     let stack = snapshot.stack(row);
     let configured = stack.row_config(row.row)?;
@@ -98,7 +105,8 @@ pub(crate) fn find_missed_declaration(snapshot: &Snapshot, row: RowRef) -> Optio
     find_missing_support(snapshot, stack, configured).map(|_| format!("realm {realm}"))
 }
 
-/// The recorded identity of a resource, or the planned one of a new resource.
+/// Returns a resource's identity according to the state, falling back to the one it will have after
+/// the next apply.
 pub(crate) fn find_identity<'a>(
     stack: &'a Stack,
     configured: &ResourceConfig,
@@ -107,8 +115,9 @@ pub(crate) fn find_identity<'a>(
     row.recorded_claim().or(row.planned_claim())
 }
 
-/// Finds out why the type of a resource cannot take a gantrycd tag. Returns `None` if the type
-/// takes tags, or if the resource neither has nor gets an identity without a realm.
+/// Explains why a resource's type can't carry a gantrycd tag. Returns `None` if it can, or if the
+/// tag wouldn't matter because the resource is ignored or has no current or future identity that
+/// lacks a realm.
 fn find_missing_support(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -133,8 +142,8 @@ fn find_missing_support(
     (needs_realm && !block.is_opted_out()).then_some(support)
 }
 
-/// Finds the realm or the opt-out that misses a resource. Unlike [`unreached_tag`], it also counts
-/// a shared map that has no effect anywhere.
+/// Finds the realm or opt-out that fails to reach a resource. Unlike [`unreached_tag`], this
+/// includes shared maps that have no effect anywhere.
 pub(crate) fn find_unreached_tag(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -176,7 +185,8 @@ pub(crate) fn find_unreached_tag(
     })
 }
 
-/// Describes a tag as `realm NAME` or `opt-out`. Returns `None` for an id or a malformed realm.
+/// Describes a tag as `realm NAME` or `opt-out`. Returns `None` if it declares an explicit ID or a
+/// malformed realm.
 fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<String> {
     if key == scheme.identity_key {
         opts_out(value).then(|| OPT_OUT.to_owned())
@@ -185,7 +195,8 @@ fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<St
     }
 }
 
-/// Quotes the name in `realm NAME`. The declaration itself stays plain, because JSON output has it.
+/// Quotes the name in `realm NAME` for use in a message. Declarations are stored unquoted because
+/// they also appear in JSON output.
 pub(crate) fn quote_declaration(declaration: &str) -> String {
     match declaration.split_once(' ') {
         Some((kind, name)) => format!("{kind} {}", quote(name)),
@@ -193,8 +204,8 @@ pub(crate) fn quote_declaration(declaration: &str) -> String {
     }
 }
 
-/// The first realm or opt-out that misses one of the rows. Returns `None` if two of them would also
-/// be duplicates with a type that takes tags.
+/// Returns the first realm or opt-out that fails to reach one of the duplicates in `rows`. Returns
+/// `None` if two of them would still be duplicates even if their type supported tags.
 pub(crate) fn find_separating_declaration(
     snapshot: &Snapshot,
     rows: &[RowRef],
@@ -211,18 +222,17 @@ pub(crate) fn find_separating_declaration(
     first
 }
 
-/// The keys of the two gantrycd tags in a section.
+/// Lists the locations of the identity and realm tag keys, where they are set.
 pub(crate) fn known_keys(tags: &SectionTags) -> impl Iterator<Item = &Location> {
     tags.identity.key.iter().chain(&tags.realm.key)
 }
 
-/// Whether a location is inside a block.
 pub(crate) fn is_in_block(block: &BlockRef, location: &Location) -> bool {
     block.file.path == location.path && block.block().span.contains(location.span)
 }
 
-/// The gantrycd keys that may have an effect in a stack: those that reach default tags, or a
-/// resource that takes tags.
+/// Lists the gantrycd tag keys that may take effect in a stack, because they end up in a provider's
+/// default tags or on a resource whose tags we may read.
 pub(crate) fn effective_keys<'a>(
     snapshot: &'a Snapshot,
     stack: &'a Stack,
@@ -239,20 +249,20 @@ pub(crate) fn effective_keys<'a>(
     sections.flat_map(|it| known_keys(it))
 }
 
-/// Why gantrycd does not read the tags of a resource.
+/// Why gantrycd doesn't read a resource's tags.
 pub(crate) enum UnreadTags {
-    /// An ignore comment excludes the resource.
+    /// The resource is excluded by an ignore comment.
     Ignored,
-    /// The provider is not known, so neither are its rules.
+    /// We can't tell which provider the resource uses, and therefore which rules apply.
     UnknownProvider,
-    /// gantrycd has no rules for this provider.
+    /// gantrycd has no rules for the provider with this source address.
     UnsupportedProvider(Arc<str>),
-    /// The tags of this type are not in the state.
+    /// The resource type doesn't record its tags in the state.
     Untaggable(TagSupport, Evidence),
 }
 
-/// Checks whether gantrycd reads the tags of a resource. Assumes that it does if nothing is known
-/// about the resource type.
+/// Checks whether gantrycd reads a resource's tags. If nothing is known about the resource type, we
+/// assume that it does.
 pub(crate) fn check_tags_read(
     snapshot: &Snapshot,
     stack: &Stack,

@@ -1,5 +1,5 @@
-//! The trial of a fix: applies its edits to a copy of the snapshot, and compares the changes of all
-//! stacks.
+//! Checks that a quick fix is safe before we offer it, by applying its edits to a copy of the
+//! snapshot and comparing what the next applies would do before and after.
 //!
 //! ```hcl
 //! # The state has the bucket "acme-logs" and the queue "corp-jobs".
@@ -8,13 +8,14 @@
 //! resource "aws_sqs_queue" "jobs" { name = "${local.prefix}-jobs" }
 //! ```
 //!
-//! A fix that writes `prefix = "acme"` keeps the bucket, but replaces the queue. So it fails the
-//! trial. So does a fix that adds a syntax error, a block that Terraform refuses, or harm to
-//! another stack.
+//! Setting `prefix = "acme"` would save the bucket but force the queue's replacement, so that fix
+//! is rejected. So is any fix that introduces a syntax error, a block that Terraform would refuse
+//! to plan, or a breaking change for another stack.
 //!
-//! The trial runs when fixes are requested, so never for a key press or for text output. Its
-//! verdicts are not cached, because a pull request has few fixes. A fix has its own guard only for
-//! facts that no prediction shows, such as the attributes of a data source.
+//! Validation only runs when fixes are requested, not on a keystroke or for text output. A pull
+//! request has few fixes, so the results aren't cached between runs. An individual fix only needs
+//! safety checks of its own for facts that our predictions don't cover, such as a data source's
+//! attributes.
 
 pub(crate) mod contained_edits;
 mod new_harm;
@@ -34,7 +35,8 @@ use super::move_fix::DirectoryMove;
 use super::{Edit, Fix, FixKind};
 use contained_edits::are_contained;
 
-/// Decides which fixes of one snapshot are offered. It judges equal edits only once.
+/// Decides which fixes are safe to offer for one snapshot. Fixes with identical edits are only
+/// validated once.
 pub struct FixValidator<'a> {
     snapshot: &'a Snapshot,
     verdicts: HashMap<Vec<Edit>, bool>,
@@ -58,6 +60,7 @@ impl<'a> FixValidator<'a> {
     }
 }
 
+/// Whether `fix` is known to be safe without replanning any stack.
 pub(crate) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
     match fix.kind {
         FixKind::Code => are_contained(snapshot, &fix.edits),
@@ -66,7 +69,8 @@ pub(crate) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
     }
 }
 
-/// Plans the stacks that the fix edits, and returns whether the fix passes.
+/// Replans the stacks that `fix` edits, and returns whether it is safe. A move fix must also
+/// complete its move.
 pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
         FixKind::Code | FixKind::Comment => true,
@@ -76,7 +80,7 @@ pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     })
 }
 
-/// The reason why some edits are not safe.
+/// Why a set of edits was rejected as unsafe.
 #[derive(Debug, thiserror::Error)]
 pub enum ValidationFailure {
     #[error("the edits can't be applied to `{0}`")]
@@ -101,11 +105,12 @@ pub enum ValidationFailure {
     },
 }
 
-/// Returns the snapshot after some edits. It has a prediction for each edited stack, in place of a
-/// real plan.
+/// Applies `edits` to a copy of the snapshot and returns the result. In the copy, edited stacks use
+/// our own prediction even if they have a saved plan.
 ///
 /// # Errors
-/// The edits cause a problem. One that exists without them does not count.
+///
+/// Fails if the edits can't be applied or introduce a problem. Existing problems are ignored.
 pub fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, ValidationFailure> {
     Work::Trials.add(1);
     let files = edit_files(snapshot, edits)?;
@@ -131,7 +136,8 @@ fn compare(
         .iter()
         .any(|id| snapshot.stacks.lazy(*id).plan.is_some())
     {
-        // The differences between a real plan and a prediction do not come from the edits.
+        // Use predictions on both sides, so that differences between a saved plan and our
+        // prediction aren't blamed on the edits.
         let old = files
             .keys()
             .filter_map(|path| Some((path.clone(), read_file(snapshot, path)?)));
@@ -146,8 +152,8 @@ fn compare(
     new_harm::check(&before, after, diff)
 }
 
-/// Reads a configuration file or a data file. A fix can create the workspace file, so a missing one
-/// is empty.
+/// Returns a configuration or data file from the snapshot. A missing `gantrycd.hcl` is treated as
+/// empty, because a fix may create it.
 fn read_file(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Arc<ConfigFile>> {
     if let Some(file) = snapshot.file(path) {
         return Some(file.clone());
@@ -160,7 +166,8 @@ fn read_file(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Arc<ConfigFile>> {
     Some(ConfigFile::parse(path.clone(), source).into())
 }
 
-/// The new version of each edited file, under each of its names.
+/// Applies `edits` and returns the new version of each file, listed under its real path and every
+/// symlink to it. Fails if the edits don't apply or add a syntax error.
 fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, ValidationFailure> {
     let mut by_file: BTreeMap<&Path, Vec<&Edit>> = BTreeMap::new();
     for edit in edits {
@@ -177,7 +184,7 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, Valida
             .chain([target.into()])
             .collect();
         let misfit = || ValidationFailure::Misfit(snapshot.relative(target));
-        // The target of a link can be outside of the workspace.
+        // A symlink's target may be outside the workspace, so try each of the file's names.
         let old = [&edits[0].location.path]
             .into_iter()
             .chain(&names)
@@ -204,7 +211,7 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, Valida
     Ok(files)
 }
 
-/// Fails if the edits add code that Terraform refuses to plan.
+/// Fails if the edits introduce code that Terraform would refuse to plan.
 fn check_refusals(before: &Stack, after: &Stack) -> Result<(), ValidationFailure> {
     let count_generated_errors = |stack: &Stack| -> usize {
         let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
@@ -224,9 +231,10 @@ fn check_refusals(before: &Stack, after: &Stack) -> Result<(), ValidationFailure
     }
 }
 
-/// Fails if the edits make the next apply destroy, replace or rename a further object.
+/// Fails if the edits make the next apply destroy, replace or rename an additional object.
 fn check_removals(before: &Stack, after: &Stack) -> Result<(), ValidationFailure> {
-    // A deposed object has the address of the current one. Only recorded rows keep their position.
+    // The address isn't enough, because a deposed object shares it with the current one. So we add
+    // the `RowId` for instances in the state, the only ones whose position survives an edit.
     let key =
         |stack: &Stack, row: RowId| (stack.record(row).map(|_| row), stack.address(row).clone());
     let known: HashSet<_> = removed_rows(before).map(|row| key(before, row)).collect();
@@ -244,7 +252,9 @@ fn check_removals(before: &Stack, after: &Stack) -> Result<(), ValidationFailure
     })
 }
 
-/// The rows whose object, slot or list the next apply removes. A row can occur twice.
+/// Lists the resource instances for which the next apply removes the object, or something it
+/// occupies in another object: a slot (such as a bucket's only policy) or a list. May contain
+/// duplicates.
 pub(super) fn removed_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
     let removes_object = |row: RowId| stack.rows.change(row).action.removes_object();
     let objects = stack.rows.indices().filter(move |row| removes_object(*row));

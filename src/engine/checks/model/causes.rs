@@ -1,8 +1,12 @@
-//! The changes and the texts that lead to a finding.
+//! Records why a finding occurs: the planned changes behind it, and the source locations
+//! responsible for them.
 //!
-//! For example, a new `cidr` in `prod.tfvars` (the cause site) replaces a VPC (the leader), and
-//! with it a subnet that another stack uses. A finding stores these facts, because an editor can
-//! show a finding that is older than its snapshot, so no later step can look them up.
+//! For example, a new `cidr` in `prod.tfvars` (the *cause site*) forces the replacement of a VPC
+//! (the *root cause*), and with it a subnet that another stack uses. The resources or stacks
+//! involved are the finding's *parties*.
+//!
+//! These facts are stored in the finding instead of being looked up later, because an editor may
+//! still be showing the finding after the snapshot has changed.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -18,15 +22,16 @@ use super::RelatedLocation;
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Causes {
     pub(crate) changing_parties: Vec<ChangingParty>,
-    /// The changes of the first of these parties.
+    /// The changes made by the first of `changing_parties`.
     pub(crate) impact: Option<Arc<Impact>>,
-    /// The texts outside of the finding's block that may cause the harm.
+    /// The locations outside the finding's block that may be responsible for the change.
     pub(crate) sites: Vec<CauseSite>,
-    /// The calls that lead to the parties, if no change causes the finding.
+    /// The module calls that lead to the parties. Used when the finding isn't caused by a change.
     pub(crate) calls: Vec<CallSite>,
-    /// The block whose deletion does the harm.
+    /// The block whose deletion causes the finding.
     pub(crate) deleted: Option<DeletedBlock>,
-    /// For an unfinished move: the rows that the old stack destroys.
+    /// For an unfinished move between stacks, the resource instances that the old stack would
+    /// destroy.
     pub(crate) moved_rows: Vec<RowRef>,
 }
 
@@ -37,21 +42,22 @@ impl Causes {
     }
 }
 
-/// A party whose next apply is to blame for a finding. Only such a party has cause sites.
+/// A resource or stack whose next apply causes a finding. Only these parties have cause sites.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ChangingParty {
     pub(crate) party: RowOrStack,
-    /// The title of the finding from the view of this party, if that differs.
+    /// The finding's title from this party's point of view, if different.
     pub(crate) title: Option<String>,
 }
 
-/// A text that may decide the harmful change of one party of a finding.
+/// A source location that may be responsible for a party's breaking change, such as a module call
+/// or a line in a variable file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct CauseSite {
     pub(crate) location: Location,
     pub(crate) party: RowOrStack,
     pub(crate) address: Option<String>,
-    /// The title of the finding, from the view of this party.
+    /// The finding's title from the point of view of `party`.
     pub(crate) title: String,
     pub(crate) likelihood: Likelihood,
 
@@ -66,54 +72,56 @@ impl CauseSite {
     }
 }
 
-/// The text that stands for a resource in its own stack: a module call, the source of a unit, or
-/// the backend if no code leads to the resource.
+/// The location that represents a resource in its own stack's configuration: a module call, a
+/// Terragrunt unit's `source`, or the backend if no code leads to the resource.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct CallSite {
     pub(crate) location: Location,
     pub(crate) row: RowRef,
-    /// The title of the finding from the view of this row, if that differs.
+    /// The finding's title from this resource instance's point of view, if different.
     pub(crate) title: Option<String>,
     pub(crate) address: String,
     pub(crate) related: Vec<RelatedLocation>,
 }
 
-/// The changes of one stack that lead to a finding.
+/// The planned changes in one stack that lead to a finding.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Impact {
     pub(crate) stack: StackId,
-    /// The change that does the harm.
+    /// The change that directly causes the finding.
     pub(crate) own: NamedChange,
-    /// The change that it follows, if there is one.
+    /// The change that forces `own`, if that is a cascaded change.
     pub(crate) root_cause: Option<NamedChange>,
-    /// The noun for each victim, if the harm is done to its own object.
+    /// A noun such as "subnet" for each of the conflict's consumers. Empty unless the consumers'
+    /// own objects are affected.
     pub(crate) consumer_nouns: Vec<Box<str>>,
-    /// Whether an empty object gets the id of the removed one.
+    /// Whether the removed object is replaced by an empty one with the same ID.
     pub(crate) is_emptied: bool,
 }
 
 impl Impact {
-    /// The change with which the harm starts.
+    /// Returns the change that starts the chain: the root cause if there is one, and otherwise
+    /// `own`.
     pub(crate) fn first(&self) -> &NamedChange {
         self.root_cause.as_ref().unwrap_or(&self.own)
     }
 }
 
-/// The change of a resource or an output.
+/// A planned change to a resource or output, with the words and locations needed to report it.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct NamedChange {
     pub(crate) verb: ChangeVerb,
     pub(crate) noun: Box<str>,
-    /// The quoted address, or ``the output `vpc_id` ``.
+    /// The quoted resource address, or a phrase such as ``the output `vpc_id` ``.
     pub(crate) name: Box<str>,
-    /// A clause after "because".
+    /// Why the change happens, as a clause that can follow "because".
     pub(crate) reason: Option<String>,
-    /// The location of its findings.
+    /// Where findings about the resource or output are reported.
     pub(crate) location: Option<Location>,
-    /// The argument that replaces its object.
+    /// The argument that forces replacement.
     pub(crate) argument: Option<Location>,
     pub(crate) deleted: Option<DeletedBlock>,
-    /// Whether a `moved` block keeps its object.
+    /// Whether adding a `moved` block would preserve the object.
     pub(crate) is_kept_by_move: bool,
     pub(crate) is_output: bool,
 }
@@ -141,10 +149,11 @@ impl ChangeVerb {
     }
 }
 
-/// A block that a module no longer has. All stacks with that module share it.
+/// Identifies a block that was deleted from a module. The value is the same for all stacks that use
+/// the module.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct DeletedBlock {
     pub(crate) directory: Arc<Path>,
-    /// The keyword and the labels.
+    /// The block's keyword, followed by its labels.
     pub(crate) header: Vec<Box<str>>,
 }

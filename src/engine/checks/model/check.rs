@@ -1,4 +1,8 @@
-//! A check: one kind of finding, such as `data-loss`, and the functions that find and fix it.
+//! Defines [`Check`], the equivalent of a lint rule. Each check, such as `data-loss`, pairs a code
+//! and a help page with the functions that produce its findings and quick fixes.
+//!
+//! A check also declares what it runs on (a file, a stack, a conflict between stacks or the whole
+//! workspace), which determines when an edit makes it run again.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -10,36 +14,38 @@ use gantrycd_inputs::project::StackId;
 
 use super::{Finding, Fix, Severity, StackFindings, codes};
 
-/// One kind of finding.
+/// A rule that reports one kind of finding.
 pub struct Check {
-    /// The stable code.
+    /// The stable code that users see, such as `data-loss`.
     pub code: &'static str,
-    /// The page of the manual, in Markdown. Outputs use [`Self::standalone_page`].
+    /// The check's manual page, as Markdown source. Use [`Self::standalone_page`] to display it.
     pub page: &'static str,
     /// The default severity.
     pub severity: Severity,
     pub(crate) scope: CheckScope,
-    /// Computes the quick fixes of a finding when a user asks for them.
+    /// Computes a finding's quick fixes on demand.
     pub(crate) fixes: fn(&Snapshot, &Finding) -> Vec<Fix>,
 }
 
-/// The part of the workspace that one run of a check covers.
+/// The input that a check runs on, along with the function to run.
 pub(crate) enum CheckScope {
-    /// One file.
+    /// Checks a single file.
     File(fn(&Snapshot, &Arc<Path>) -> Vec<Finding>),
-    /// One stack. Findings of several stacks at one location are merged.
+    /// Checks a single stack. Findings that several stacks report at the same location are merged.
     Stack(fn(&Snapshot, StackId, &mut StackFindings)),
-    /// Like `Stack`. The second function checks one file alone, for code that no stack evaluates.
+    /// Like `Stack`, with a second function that checks a file on its own, to cover code that no
+    /// stack evaluates.
     StackOrFile(
         fn(&Snapshot, StackId, &mut StackFindings),
         fn(&Snapshot, &ConfigFile) -> Vec<Finding>,
     ),
-    /// The conflicts about one object, key or state. It runs again if one of their stacks was
-    /// planned again.
+    /// Checks the conflicts over one object, overlap key or state. Runs again whenever one of the
+    /// stacks involved is replanned.
     Conflicts(fn(&Snapshot, &[Conflict]) -> Vec<Finding>),
-    /// All stacks together.
+    /// Checks all stacks together.
     Workspace(fn(&Snapshot) -> Vec<Finding>),
-    /// Several of these. The first one has most findings.
+    /// Combines several scopes. The first should produce most of the findings, since it determines
+    /// how the check is classified.
     Several(&'static [CheckScope]),
 }
 
@@ -51,18 +57,18 @@ impl Check {
         }
     }
 
-    /// Whether the check reads only the text of one file.
+    /// Whether the check only needs the text of a single file, judging by its main scope.
     pub fn needs_no_stack(&self) -> bool {
         matches!(self.scopes()[0], CheckScope::File(_))
     }
 
-    /// Whether a finding in a shared module stands whatever the module's other callers do. Most tag
-    /// checks drop their finding if the tag has an effect for any caller.
+    /// Whether a finding in a shared module holds regardless of the module's other callers. Most
+    /// tag checks drop their finding if the tag takes effect for any caller.
     pub fn needs_only_one_caller(&self) -> bool {
         self.needs_no_stack() || self.code == codes::MALFORMED_REALM
     }
 
-    /// Whether the check compares several stacks.
+    /// Whether the check compares stacks with each other, judging by its main scope.
     pub fn is_cross_stack(&self) -> bool {
         matches!(
             self.scopes()[0],
@@ -70,13 +76,14 @@ impl Check {
         )
     }
 
-    /// What the check finds, as one sentence of Markdown: the first paragraph of its help page.
+    /// Returns the first paragraph of the help page, a single Markdown sentence that says what the
+    /// check finds.
     pub fn summary(&self) -> &'static str {
         self.page.split("\n\n").nth(1).unwrap_or_default()
     }
 
-    /// The default severity in an editor. Syntax errors are only hints there, because Terraform's
-    /// own language server reports them too.
+    /// Returns the default severity in an editor. Syntax errors are downgraded to hints there,
+    /// because Terraform's own language server already reports them.
     pub fn severity_in_editor(&self) -> Severity {
         if self.code == codes::SYNTAX {
             Severity::Hint
@@ -86,7 +93,8 @@ impl Check {
     }
 }
 
-/// Returns no fixes. Checks without quick fixes use it, and so do those with a prepared fix.
+/// The `fixes` function for checks that have no quick fixes, or that attach them to the finding up
+/// front.
 pub(crate) fn no_fixes(_: &Snapshot, _: &Finding) -> Vec<Fix> {
     Vec::new()
 }

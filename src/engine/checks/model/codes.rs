@@ -1,6 +1,7 @@
-//! The codes of the checks that other steps must recognise.
+//! The codes of checks whose findings need special handling elsewhere in the analysis.
 //!
-//! Users write the same codes in `gantrycd.hcl`, and in `# gantrycd-ls: allow data-loss`.
+//! These are the same codes that users write in `gantrycd.hcl` and in suppression comments such as
+//! `# gantrycd-ls: allow data-loss`.
 
 pub(crate) const ANALYSIS_LIMIT: &str = "analysis-limit";
 pub(crate) const APPLY_ORDER: &str = "apply-order";

@@ -1,7 +1,8 @@
-//! A finding and its builder.
+//! Defines [`Finding`], the diagnostic that a check produces, and the builder methods for it.
 //!
-//! A finding is one fault at one location, such as "The next apply destroys a topic that
-//! stack `live/orders` reads" at the header of a `resource` block.
+//! A finding reports one issue at one location, such as "The next apply destroys a topic that stack
+//! `live/orders` reads" on the header of a `resource` block. Besides the message, it carries the
+//! data needed to compute quick fixes and to group it with other findings caused by the same edit.
 
 use super::Remedy;
 use std::collections::BTreeSet;
@@ -22,7 +23,7 @@ use super::{Check, FindingNote, Fix, NoteVisibility, RelatedLocation, Text};
 
 /// How serious a finding is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-#[allow(missing_docs)] // the four severities of the language server protocol
+#[allow(missing_docs)] // the four LSP severities
 pub enum Severity {
     Hint,
     Information,
@@ -31,7 +32,7 @@ pub enum Severity {
 }
 
 impl Severity {
-    /// The name in settings and in the output.
+    /// Returns the name used in settings and output.
     pub fn as_str(self) -> &'static str {
         match self {
             Severity::Hint => "hint",
@@ -42,50 +43,53 @@ impl Severity {
     }
 }
 
-/// One fault that a check reports.
+/// A single issue reported by a check.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Finding {
-    /// The code of the check.
+    /// The code of the check that reported the finding.
     #[serde(deserialize_with = "deserialize_code")]
     pub code: CheckCode,
-    /// How serious it is.
     pub severity: Severity,
-    /// The harm between stacks that it reports.
+    /// The cross-stack conflict that the finding reports, if any.
     pub conflict: Option<Arc<Conflict>>,
     pub text: Text,
-    /// The text with the fault. Baselines and the formats for programs have this location.
+    /// The offending source text. This is the location used in baselines and machine-readable
+    /// output.
     pub location: Location,
-    /// The rows or stacks with the problem. Several stacks can share a block; the texts speak about
-    /// the first.
+    /// The resource instances or stacks that the finding is about. There can be several when stacks
+    /// share a block, in which case the message describes the first.
     pub parties: Vec<RowOrStack>,
-    /// The address of the resource with the problem; of several, the first.
+    /// The address of the resource that the finding is about, or of the first if there are several.
     pub address: Option<String>,
-    /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
+    /// The stacks in a dependency cycle, sorted. Text output groups the findings for each cycle.
     pub cycle: Option<Arc<[StackId]>>,
-    /// Equal for findings that say the same about several resources or stacks. Text output joins
-    /// them.
+    /// A digest shared by findings that say the same thing about different resources or stacks, so
+    /// that text output can group them.
     pub problem_id: Option<Digest>,
 
-    /// The resources of other repositories that explain the problem.
+    /// The resources in other repositories that are involved in the finding.
     #[serde(skip)]
     pub elsewhere: Box<[Arc<IndexRow>]>,
-    /// The stacks whose states prove the problem, besides the parties of its conflict.
+    /// Stacks whose state is evidence for the finding, in addition to the parties to `conflict`.
     pub(crate) further_sources: Vec<StackId>,
-    /// The stacks whose new state address or directory causes the problem.
+    /// The stacks that cause the finding by changing their state address or directory.
     pub moved_stacks: Vec<StackId>,
 
-    /// Whether the severity comes from the settings.
+    /// Whether the user's settings override the severity.
     pub has_custom_severity: bool,
-    /// Whether it depends on a stack that may never be deployed. No setting raises its severity.
+    /// Whether the finding depends on a stack that may never be deployed. If so, settings can't
+    /// raise its severity.
     pub(crate) is_tentative: bool,
     pub(crate) fix_data: FixData,
     pub(crate) remedy: Remedy,
-    /// The symbolic link through which a stack uses the file, if the finding has its real name.
+    /// The symlink through which a stack uses the file, if `location` was rewritten to the
+    /// symlink's target.
     pub(crate) link: Option<Arc<Path>>,
     pub(crate) causes: Causes,
 }
 
-/// The code of a check. With the type written out, serde would borrow it from its input.
+/// A check's code. The alias hides the `&str` from serde, which would otherwise try to borrow it
+/// from the input.
 pub(crate) type CheckCode = &'static str;
 
 pub(crate) fn deserialize_code<'de, D: Deserializer<'de>>(
@@ -94,30 +98,32 @@ pub(crate) fn deserialize_code<'de, D: Deserializer<'de>>(
     Ok(Intern::<String>::deserialize(source)?.as_ref())
 }
 
-/// Data that a check passes to its quick fixes.
+/// Extra data that a check attaches to a finding for computing its quick fixes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum FixData {
     None,
-    /// A fix that the check already knows when it reports the problem.
+    /// A fix that the check built while reporting the finding.
     Prepared(Fix),
-    /// Several such fixes, of which the user chooses one.
+    /// Several prepared fixes for the user to choose from.
     Choices(Vec<Fix>),
-    /// The finding is about a realm tag with this key.
+    /// The finding is about the realm tag with this key.
     RealmKey(Box<str>),
-    /// Another finding lists the fix for all readers, or for the whole file.
+    /// Leave out the fix that covers all consumers or the whole file, because it is listed
+    /// separately.
     WithoutSharedFix,
-    /// No fix is possible, so a report need not plan the stack to look for one.
+    /// No fix is possible, so a report doesn't need to plan the stack to look for one.
     WithoutFix,
-    /// The realm reaches its resource through a reference.
+    /// The realm reaches its resource through a reference, such as a variable.
     PassedRealm,
-    /// The duplicate exists because a realm or an opt-out does not reach its type.
+    /// The duplicate exists because the resource type can't carry a realm or opt-out tag.
     UnreachedTag,
-    /// These stacks have such a duplicate or note in the same file.
+    /// The stacks that have a duplicate or note about an unreached tag in the same file, so that
+    /// one fix can cover them all.
     UnreachedIn(BTreeSet<StackId>),
 }
 
 impl Check {
-    /// A finding of this check.
+    /// Creates a finding for this check, with the default severity.
     pub(crate) fn finding(&self, location: Location, title: impl Into<String>) -> Finding {
         Finding {
             code: self.code,
@@ -146,12 +152,12 @@ impl Check {
 }
 
 impl Finding {
-    /// The title, label, notes and help on one line.
+    /// Formats the title, label, notes and help as a single line.
     pub fn message(&self) -> String {
         self.text.message()
     }
 
-    /// The order of findings in a file.
+    /// Returns the key that orders findings within a file.
     pub(crate) fn sort_key(&self) -> impl Ord {
         let Text {
             title,
@@ -162,7 +168,7 @@ impl Finding {
         (self.location.span, self.code, title, label, notes)
     }
 
-    /// The stack with the problem; of several, the first.
+    /// Returns the stack that the finding is about, or the first if there are several.
     pub fn stack(&self) -> Option<StackId> {
         Some(self.parties.first()?.stack)
     }
@@ -202,7 +208,7 @@ impl Finding {
         self.with_notes_for(NoteVisibility::Essential, notes)
     }
 
-    /// Adds a note that editors leave out.
+    /// Adds a note that appears in reports but not in editor diagnostics.
     pub(crate) fn with_detail(self, detail: impl Into<String>) -> Self {
         self.with_details([detail])
     }
@@ -220,7 +226,8 @@ impl Finding {
         self
     }
 
-    /// Adds a note that related locations make needless.
+    /// Adds a note that only appears in the single-line message, because other outputs convey the
+    /// same through related locations.
     pub(crate) fn with_summary(self, summary: impl Into<String>) -> Self {
         self.with_notes_for(NoteVisibility::Messages, [summary])
     }
@@ -241,13 +248,13 @@ impl Finding {
         self
     }
 
-    /// Adds a quick fix that the check already knows.
+    /// Attaches a prepared quick fix, replacing any existing fix data.
     pub(crate) fn with_fix(mut self, fix: impl Into<Option<Fix>>) -> Self {
         self.fix_data = fix.into().map_or(FixData::None, FixData::Prepared);
         self
     }
 
-    /// Adds the stack and the address of a row.
+    /// Makes the resource instance `row` the finding's only party, and records its address.
     pub(crate) fn with_row(mut self, snapshot: &Snapshot, row: RowRef) -> Self {
         self.parties = vec![row.into()];
         self.address = Some(snapshot.address(row).to_string());

@@ -1,4 +1,8 @@
-//! A quick fix and its edits, such as a new `removed` block, or the quotes around `null`.
+//! Quick fixes and the text edits they consist of, such as adding a `removed` block or putting
+//! quotes around `null`.
+//!
+//! A fix can edit several files. Before it is offered, `FixValidator` checks that it doesn't make
+//! the next apply any more destructive.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -12,33 +16,32 @@ use gantrycd_inputs::settings::SettingsFix;
 use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
-/// A change that a user can apply.
+/// A quick fix that the user can apply to resolve a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Fix {
-    /// What the fix does.
+    /// Tells the user what the fix does.
     pub title: String,
-    /// The edits. They do not overlap.
+    /// The edits to apply, which must not overlap.
     pub edits: Vec<Edit>,
-    /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
-    /// asking.
+    /// Whether the fix preserves the user's intent, and can therefore be applied without asking.
     pub is_safe: bool,
     pub kind: FixKind,
 }
 
-/// Decides what the trial of a fix must show.
+/// Determines how a fix is validated before it is offered.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub enum FixKind {
-    /// It must do no new harm.
+    /// The fix changes code, and must not introduce a destructive or breaking change.
     #[default]
     Code,
-    /// It only adds a comment, so it needs no trial.
+    /// The fix only adds a comment, so it needs no validation.
     Comment,
-    /// It must also finish the move from one stack to another.
+    /// Like `Code`, but the fix must also complete the move from the first stack to the second.
     Move([StackId; 2]),
 }
 
 impl Fix {
-    /// A fix that is not [safe](Self::is_safe).
+    /// Creates a fix that isn't marked as [safe](Self::is_safe).
     pub fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
         Self {
             title: title.into(),
@@ -61,14 +64,15 @@ impl Fix {
         Self { is_safe, ..self }
     }
 
-    /// Whether the fix edits only files that no tool overwrites, and a commit gets its blocks.
+    /// Whether the fix's edits will persist: no tool overwrites the edited files, and any `moved`,
+    /// `removed` or `import` block goes into a file that Git doesn't ignore.
     pub fn is_lasting(&self, snapshot: &Snapshot) -> bool {
         self.edits.iter().all(|edit| {
             let path = &edit.location.path;
             is_editable(path)
                 && snapshot.generator(path).is_none()
                 && !snapshot.is_generated_in_memory(path)
-                // A cached finding can have a fix from before an edit of `.gitignore`.
+                // The fix may come from a cached finding that predates a change to `.gitignore`.
                 && !(edit.adds_refactoring() && is_ignored_by_git(snapshot.top_of(path), path))
         })
     }
@@ -78,8 +82,8 @@ impl Fix {
             .safe_if(fix.is_safe)
     }
 
-    /// Translates the fix from the merged files to the text that the user has. Returns `None` if it
-    /// edits text that only the tip of the base's branch has.
+    /// Maps the fix onto the user's checkout when the analysis ran on the branch merged with its
+    /// base. Returns `None` if the fix edits text that only exists on the base branch.
     pub fn to_checkout(&self, snapshot: &Snapshot) -> Option<Self> {
         let mut fix = self.clone();
         for edit in fix
@@ -97,7 +101,7 @@ impl Fix {
         Some(fix)
     }
 
-    /// Adds to the title how many stacks use the edited file, if there are several.
+    /// If several stacks use the first edited file, appends their number to the title.
     pub fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
         let edit = self.edits.first();
         let file = edit.and_then(|it| snapshot.file(&it.location.path));
@@ -111,18 +115,18 @@ impl Fix {
     }
 }
 
-/// Replaces one piece of text.
+/// A replacement of one range of text in a file.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Edit {
-    /// The old text. An empty span inserts.
+    /// The text to replace. An empty span makes the edit an insertion.
     pub location: Location,
-    /// The new text.
     pub new_text: String,
 }
 
 impl Edit {
-    /// Whether the edit adds or completes a `removed` block. Its file must be saved first, because
-    /// an apply destroys the object until then.
+    /// Whether the edit adds a `removed` block with `destroy = false`, or sets that value in an
+    /// existing one. The edited file should be saved first, because until then an apply would
+    /// destroy the object.
     pub fn prevents_destruction(&self) -> bool {
         self.new_text.contains("destroy = false") || self.new_text == "false"
     }
@@ -134,7 +138,8 @@ impl Edit {
         }
     }
 
-    /// Applies the edits of one file. `None` if they overlap or are out of range.
+    /// Applies `edits` to the contents of a single file. Returns `None` if they overlap or are out
+    /// of range.
     pub fn apply_all(bytes: &[u8], mut edits: Vec<&Self>) -> Option<Vec<u8>> {
         edits.sort_by_key(|it| it.location.span);
         let mut out = Vec::with_capacity(bytes.len());

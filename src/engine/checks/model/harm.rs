@@ -1,7 +1,9 @@
-//! The questions that a finding answers about its harm and its stacks.
+//! Methods that classify a finding: how damaging it is, which stacks are involved, and which of
+//! them is responsible.
 //!
-//! If `network` destroys a VPC that `app` reads, the finding has a conflict with two parties:
-//! `network` is the cause, and `app` is the victim.
+//! Most of them look at the finding's conflict. If stack `network` destroys a VPC that stack `app`
+//! reads, the conflict has two *parties*: `network` is the cause and `app` is the affected
+//! consumer. The conflict's `Harm` says what happens to the consumer.
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::{
@@ -14,7 +16,7 @@ use gantrycd_inputs::project::StackId;
 use super::steps::{Investigate, Step};
 use super::{Finding, Severity, codes};
 
-/// Recognises a finding in another version of the files, also if it has other victims there.
+/// Identifies a finding across versions of the files, even if the affected consumers differ.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Subject<'a> {
     code: &'static str,
@@ -31,7 +33,7 @@ impl Finding {
         }
     }
 
-    /// Whether [`Self::stack`] is to blame for the conflict.
+    /// Whether [`Self::stack`] causes the conflict, as opposed to being affected by it.
     pub fn is_cause(&self) -> bool {
         self.parties
             .first()
@@ -43,34 +45,36 @@ impl Finding {
         conflict.is_some_and(|it| !it.is_mutual() && it.causes.contains(&party))
     }
 
-    /// Whether the finding is about the move of one object. If several objects move, each needs its
-    /// own comment in the new stack.
+    /// Whether the finding is about a single object moving between stacks. When several objects
+    /// move, each needs its own comment in the new stack.
     pub(crate) fn is_single_move(&self) -> bool {
         self.conflict.as_ref().is_some_and(|it| {
             matches!(it.subject, ConflictSubject::Move { .. }) && it.parties().count() == 2
         })
     }
 
-    /// Whether an apply does more harm than a plain duplicate.
+    /// Whether the finding is more serious than a plain duplicate, where stacks just overwrite each
+    /// other's settings.
     pub fn is_harmful(&self) -> bool {
         self.is_cause() || self.harm() > Some(Harm::Overwrites) || self.is_data_loss()
     }
 
-    /// The result of the next apply for another stack. The reader of an output only gets a warning,
-    /// and the finding of the owner has the harm.
+    /// Returns the effect that the next apply has on another stack. For a missing output, this is
+    /// only set on the owner's finding, since the consumer's finding is just a warning.
     pub fn harm(&self) -> Option<Harm> {
         let conflict = self.conflict.as_ref()?;
         let is_warning = conflict.missing_output().is_some() && !self.is_cause();
         if is_warning { None } else { conflict.harm }
     }
 
-    /// The harm that [`Self::stack`] is to blame for.
+    /// Like [`Self::harm`], but returns `None` unless [`Self::stack`] is the cause.
     pub fn caused_harm(&self) -> Option<Harm> {
         if self.is_cause() { self.harm() } else { None }
     }
 
-    /// The stacks that bring the problem about. A stack that adds an entry to another stack's list
-    /// is among them, because it has no finding of its own.
+    /// Lists the stacks in this workspace that are responsible for the finding. This includes a
+    /// stack that adds an entry to a list managed by another stack, because it has no finding of
+    /// its own.
     pub fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
         let list = self
             .conflict
@@ -85,10 +89,12 @@ impl Finding {
         stacks.filter(|stack| !stack.is_elsewhere())
     }
 
-    /// The stacks of the workspace whose states prove the problem. A stack can occur twice.
+    /// Lists the stacks in this workspace whose state is evidence for the finding. May contain
+    /// duplicates.
     pub fn source_stacks(&self) -> impl Iterator<Item = StackId> {
         let parties = self.conflict.iter().flat_map(|conflict| {
-            // The configuration of a reader proves that it needs an output.
+            // For a missing output, at most the owner's state matters. That a consumer needs the
+            // output follows from its configuration.
             let count = conflict
                 .missing_output()
                 .map(|it| usize::from(it.is_recorded));
@@ -99,7 +105,7 @@ impl Finding {
         stacks.filter(|stack| !stack.is_elsewhere())
     }
 
-    /// All stacks that have a part in the problem. A stack can occur twice.
+    /// Lists every stack involved in the finding. May contain duplicates.
     pub fn involved_stacks(&self) -> impl Iterator<Item = StackId> {
         let parties = self.conflict.iter().flat_map(|it| it.parties());
         let cycle = self.cycle.iter().flat_map(|it| &**it);
@@ -110,24 +116,25 @@ impl Finding {
             .chain(further)
     }
 
-    /// The victims, if they are the related locations.
+    /// Returns the affected consumers, if the finding lists them as its related locations.
     pub fn listed_consumers(&self) -> Option<&AffectedConsumers> {
         let conflict = self.conflict.as_ref()?;
         let is_listing = conflict.relation().is_some() || conflict.harm == Some(Harm::Breaks);
         (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&conflict.consumers)
     }
 
-    /// The object of a duplicate. All findings with the same object are one problem.
+    /// Returns the object that a duplicate is about. All findings for the same object form one
+    /// problem.
     pub fn object(&self) -> Option<&ObjectKey> {
         self.conflict.as_ref()?.duplicate_key()
     }
 
-    /// The link to the first resource of another repository that has one.
+    /// Returns the first available URL of an involved resource in another repository.
     pub fn link_elsewhere(&self) -> Option<String> {
         self.elsewhere.iter().find_map(|row| row.url())
     }
 
-    /// The index that the finding comes from.
+    /// Returns the claim index that the finding was derived from.
     pub(crate) fn claim_index<'a>(&self, snapshot: &'a Snapshot) -> &'a ClaimIndex {
         let conflict = self.conflict.as_ref();
         conflict.map_or(&snapshot.claims, |it| snapshot.claims_of(it))
@@ -138,8 +145,8 @@ impl Finding {
         duplicates.get(self.object()?).map(|duplicate| &**duplicate)
     }
 
-    /// The key that groups the findings of one duplicate: the object, and whether the finding stays
-    /// within the workspace. A duplicate with another repository is a problem of its own.
+    /// Returns the key that groups a duplicate's findings: the object, and whether the finding is
+    /// confined to this workspace. A duplicate involving another repository is a separate problem.
     pub fn object_key(&self) -> Option<(&ObjectKey, bool)> {
         Some((self.object()?, self.elsewhere.is_empty()))
     }
@@ -150,7 +157,8 @@ impl Finding {
             .is_some_and(|it| it.is_about_managed_object() && it.harm.is_some_and(Harm::is_loss))
     }
 
-    /// Whether the location is only a substitute for a block that was deleted.
+    /// Whether the finding's location is just a fallback for a deleted block: an empty span, or the
+    /// stack's backend.
     pub fn lacks_block(&self, snapshot: &Snapshot) -> bool {
         let stack = self
             .stack()
@@ -159,12 +167,14 @@ impl Finding {
             || stack.and_then(|stack| stack.backend_location()).as_ref() == Some(&self.location)
     }
 
-    /// Whether a state that is ahead of the code can cause the finding.
+    /// Whether the finding could result from the state being ahead of the code, for example because
+    /// a colleague applied another branch.
     pub fn may_undo_apply(&self) -> bool {
         self.is_cause() || self.is_data_loss() || self.code == UNFINISHED_MOVE
     }
 
-    /// Whether its advice depends on whose edit causes it, which only a review can tell.
+    /// Whether the advice depends on whose edit caused the finding, which takes a comparison with
+    /// the base revision to determine.
     pub fn needs_review(&self) -> bool {
         self.may_undo_apply() || matches!(self.text.step(), Some(Step::Revise(_)))
     }
@@ -173,7 +183,7 @@ impl Finding {
         matches!(self.text.step(), Some(Step::Apply(_)))
     }
 
-    /// Whether it waits for a stack that isn't ready to be applied.
+    /// Whether the finding's stack has to wait for another one that isn't ready to be applied.
     pub fn is_held_back(&self) -> bool {
         matches!(
             self.text.step(),
@@ -189,18 +199,19 @@ impl Finding {
         self.code == codes::BRANCH_BEHIND
     }
 
-    /// Whether the finding may make `check` fail. By default `branch-behind` may not, because being
-    /// behind is normal, and a colleague's merge must not fail a pipeline.
+    /// Whether the finding can make `check` fail. `branch-behind` can't unless its severity is
+    /// configured, because being behind is normal and a colleague's merge shouldn't fail your
+    /// pipeline.
     pub fn may_fail_check(&self) -> bool {
         !self.is_merge_advice() || self.has_custom_severity
     }
 
-    /// Whether the setting `scopes` for its stack would decide the finding.
+    /// Whether setting `scopes` for the stack would confirm or clear the finding.
     pub fn asks_for_scope(&self) -> bool {
         self.code == codes::UNKNOWN_SCOPE
     }
 
-    /// Whether its stacks must wait for the apply of another stack.
+    /// Whether the finding says that its stacks must wait until another stack has been applied.
     pub fn is_about_order(&self) -> bool {
         match self.conflict.as_ref().map(|conflict| &conflict.subject) {
             Some(ConflictSubject::Move { waiting, .. }) => *waiting == self.stack(),
@@ -209,12 +220,14 @@ impl Finding {
         }
     }
 
-    /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.
+    /// Whether the finding is an error that prevents applying in the wrong order. Neither a
+    /// baseline nor the base revision can excuse such a finding.
     pub fn stops_apply(&self) -> bool {
         self.is_about_order() && self.severity == Severity::Error
     }
 
-    /// Makes a finding about the order an error if one of its stacks is about to be applied.
+    /// Upgrades an apply order finding to an error if `is_applied` says that one of its stacks is
+    /// about to be applied.
     pub fn require_order(&mut self, is_applied: impl Fn(StackId) -> bool) {
         if self.is_about_order() && self.parties.iter().any(|party| is_applied(party.stack)) {
             self.severity = Severity::Error;

@@ -1,4 +1,8 @@
-//! The help text of a finding: one of the [steps](super::steps), or free-form text.
+//! The `help:` line of a finding, which tells the user what to do.
+//!
+//! Bad advice about Terraform state can destroy real objects, so cross-stack checks must choose
+//! from a fixed set of [steps](super::steps). Free-form text is reserved for checks whose advice is
+//! harmless.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +16,8 @@ pub struct Help(Content);
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 enum Content {
     Step(Box<Step>),
-    /// A step for the author of an edit, when no base shows whose edit it is.
+    /// A step that is only safe for the edit's author. Used when there is no base revision to show
+    /// that the edit is the user's own.
     StepForAuthor(Box<Step>),
     FreeForm(Phrase),
 }

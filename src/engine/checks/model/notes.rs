@@ -1,7 +1,8 @@
-//! The notes of a finding, and those that several steps add.
+//! The notes attached to a finding, plus the wording of a few notes about assumptions.
 //!
-//! A note follows the title, as in "note: the next plan in stack `app` fails". An editor has less
-//! room than a report, so each note says which outputs show it.
+//! A note adds a consequence, detail or caveat after the title, as in "note: the next plan in stack
+//! `app` fails". An editor has less room than a terminal report, so each note has a short form and
+//! says which outputs should show it.
 
 use std::fmt::Display;
 
@@ -10,17 +11,17 @@ use serde::{Deserialize, Serialize};
 
 use super::Phrase;
 
-/// The maximum number of doubts, or of resources in other repositories, that get their own note.
+/// The maximum number of notes of one kind, such as caveats or resources in other repositories.
 pub(crate) const MAX_NOTES: usize = 3;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct FindingNote {
-    /// The short form.
+    /// The main statement, which also serves as the short form.
     pub(crate) fact: Phrase,
-    /// The reason or the remedy that follows the fact.
+    /// The explanation or advice that follows `fact` in the long form.
     pub(crate) rest: Phrase,
     pub(crate) visibility: NoteVisibility,
-    /// Whether the rest is advice about `scopes`, which a fetch of the states makes needless.
+    /// Whether `rest` advises setting `scopes`, which fetching state would make unnecessary.
     pub(crate) advises_scopes: bool,
 }
 
@@ -36,7 +37,7 @@ impl<Fact: Into<Phrase>> From<Fact> for FindingNote {
 }
 
 impl FindingNote {
-    /// A doubt that the setting `scopes` decides.
+    /// Creates a note about an uncertainty that setting `scopes` would resolve.
     pub(crate) fn for_unknown_scope(uncertainty: &str) -> Self {
         Self {
             advises_scopes: true,
@@ -52,7 +53,7 @@ impl FindingNote {
         self.extended(". ", sentence)
     }
 
-    /// Adds words that the short form leaves out.
+    /// Appends text to the long form only.
     pub(crate) fn extended(mut self, separator: &str, words: impl Into<Phrase>) -> Self {
         self.rest = self.rest.then(separator).then(words);
         self
@@ -78,25 +79,29 @@ impl FindingNote {
     }
 }
 
-/// Selects where a note appears.
+/// Controls which outputs show a note.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(crate) enum NoteVisibility {
-    /// For a consequence. An editor has the first in its message, and more if they fit.
+    /// A consequence, shown everywhere. An editor's message includes the first one, and others if
+    /// they fit.
     All,
-    /// For a consequence that the message in an editor needs more than the first.
+    /// A consequence that an editor's message always includes, ahead of any `All` notes.
     Essential,
-    /// For a reason to doubt the finding. A story keeps these notes too.
+    /// A reason why the finding may be wrong. These notes are carried over into problem summaries.
     Caveat,
-    /// For a detail. An editor has it in a related location, the hover or the help page.
+    /// A detail that editor diagnostics omit, because a related location, the hover or the help
+    /// page covers it.
     Reports,
-    /// For the part of a summary that the related locations of a report lack.
+    /// Shown only in full reports. Covers the part of a `Messages` note that the related locations
+    /// don't convey.
     OnlyReports,
-    /// For the short form of a detail.
+    /// Shown only in editors, as the short form of a detail.
     Editors,
-    /// For a fact that reports show in a related location, or that people do not need. Only
-    /// the message on one line has it.
+    /// Shown only in the single-line message. Used for facts that reports show as a related
+    /// location, or that human readers don't need.
     Messages,
-    /// For what the title says, as a note of a story with another title.
+    /// Restates the title, for use as a note when the finding is part of a problem with a different
+    /// title.
     Stories,
 }
 

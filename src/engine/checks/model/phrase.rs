@@ -1,7 +1,8 @@
-//! Text that mentions commands of this tool.
+//! Message text that refers to gantrycd-ls commands.
 //!
-//! In a terminal, users run `gantrycd-ls refresh`, and in an editor they choose "Fetch state".
-//! So a command stays a value until the text is displayed.
+//! The same advice reads differently depending on where it appears: in a terminal you run
+//! `gantrycd-ls refresh`, while in an editor you choose "Fetch state". A [`Phrase`] therefore keeps
+//! commands as values, and only turns them into words when it is displayed.
 
 use std::fmt;
 
@@ -11,13 +12,13 @@ use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Uncertainty;
 use serde::{Deserialize, Serialize};
 
-/// The title of the editor's action that runs `refresh`.
+/// The title of the editor action that runs `refresh`.
 pub const FETCH_ACTION: &str = "Fetch state";
 
-/// The title of the editor's action that runs `refresh --modules`.
+/// The title of the editor action that runs `refresh --modules`.
 pub const DOWNLOAD_ACTION: &str = "Download the modules";
 
-/// Where people read a text.
+/// Where a message is displayed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Medium {
     Editor,
@@ -26,13 +27,15 @@ pub enum Medium {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// Has the arguments of `refresh`. They must lack `--force`, because the action never forces.
+    /// `refresh` with these arguments. They must not include `--force`, which the equivalent editor
+    /// action never uses.
     Fetch(String),
-    /// Has the further arguments of `refresh --modules`.
+    /// `refresh --modules` with these additional arguments.
     Download(String),
-    /// Without the revision, the command lacks the older text, and may not see the move.
+    /// `finish-move`. Without a `since` revision, the command can't see the old configuration and
+    /// may not detect the move.
     FinishMove { since: Option<String> },
-    /// Has the code of a help page.
+    /// Opens the help page for the check with this code.
     Manual(String),
 }
 
@@ -49,7 +52,7 @@ impl Command {
         Self::Manual(code.to_owned())
     }
 
-    /// Describes the command as a clause that starts with its verb.
+    /// Formats the command as an imperative clause, starting with "run", "use" or "see".
     fn describe(&self, medium: Medium) -> String {
         const TAKE_FIX: &str = "use the \"Finish the move\" quick fix";
         match (self, medium) {
@@ -76,7 +79,7 @@ impl Command {
     }
 }
 
-/// Words and commands. `Display` writes them for a report.
+/// A sequence of text and commands. `Display` formats it for a report.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Phrase(Vec<Part>);
 
@@ -134,8 +137,8 @@ impl fmt::Display for Phrase {
     }
 }
 
-/// The step that resolves a doubt about a stack. `None` if the doubt implies it, or if no step
-/// helps.
+/// Returns advice on resolving an uncertainty about `stack`. Returns `None` if nothing would help,
+/// or if the uncertainty's description already implies what to do.
 pub(crate) fn advise_on_uncertainty(uncertainty: &Uncertainty, stack: StackId) -> Option<Phrase> {
     Some(match uncertainty {
         Uncertainty::ModuleNotInstalled(_)

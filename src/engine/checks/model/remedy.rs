@@ -1,5 +1,8 @@
-//! The way out of a finding, if that changes a state, as a `removed`, `moved` or `import` block
-//! does. Only `remedies` builds these values.
+//! Records which state-changing fix a finding may offer, meaning one that writes `removed`, `moved`
+//! or `import` blocks.
+//!
+//! Used in the wrong situation, such a fix can orphan an object or take it from a colleague. The
+//! `remedies` module checks the evidence, and is the only place that grants one.
 
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
@@ -7,15 +10,18 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Remedy {
-    /// No fix of the finding changes a state.
+    /// None of the finding's fixes changes any state.
     #[default]
     Plain,
-    /// The stacks of these rows forget their objects, or move them to their new addresses.
+    /// Keep the objects of these resource instances, by removing them from the state or moving them
+    /// to their new addresses.
     Keep(Vec<RowRef>),
-    /// One stack forgets objects, and the other imports them.
+    /// Remove objects from the state of `from` without destroying them, and import them into `to`.
     FinishMove { from: StackId, to: StackId },
-    /// The resource becomes a data source, and its stack forgets the object.
+    /// Replace the resource with a data source, and remove it from the state without destroying the
+    /// object.
     Read,
-    /// These fixes are withheld, because the finding may not come from the user's own edit.
+    /// State-changing fixes are withheld, because the finding may not result from the user's own
+    /// edit.
     Unproven,
 }

@@ -1,7 +1,9 @@
-//! Merges the findings that several stacks report at one location.
+//! Merges the findings that different stacks report at the same location, so that a mistake in a
+//! module used by fifty stacks produces one finding instead of fifty.
 //!
-//! A module used by fifty stacks gives one finding, not fifty. When one stack changes, only its own
-//! part is replaced.
+//! Each stack records a [`Verdict`] per location in its [`StackFindings`], and [`MergedFindings`]
+//! combines them. A verdict can also say that the code is fine, since a tag that is useless for one
+//! caller may be needed by another. When a stack changes, only its own verdicts are replaced.
 
 use std::collections::hash_map::Entry;
 use std::path::Path;
@@ -18,35 +20,36 @@ use serde::{Deserialize, Serialize};
 use super::finding::{CheckCode, deserialize_code};
 use super::{Finding, limit_related};
 
-/// Findings with the same key are merged.
+/// Identifies the findings that are merged into one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct FindingKey {
     #[serde(deserialize_with = "deserialize_code")]
     code: CheckCode,
     location: Location,
-    /// Distinguishes several findings at one location.
+    /// Distinguishes findings from the same check at the same location.
     subject: Option<Box<Location>>,
 }
 
-/// The result of one stack or file for a location.
+/// What one stack or file concludes about a location.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 enum Verdict {
-    /// A finding, and the number of resources that it was reported for.
+    /// A finding, and the number of resources it was reported for.
     Problem(Box<Finding>, usize),
-    /// A finding that counts only if some stack has [`Verdict::Effective`] for the key of its
-    /// cause.
+    /// A finding that is only reported if some stack has [`Verdict::Effective`] for the given key,
+    /// which identifies its cause.
     ProblemIfEffective(Box<Finding>, FindingKey),
-    /// The code has an effect in this stack.
+    /// The code takes effect in this stack.
     Effective,
-    /// The code has no effect in this stack. Findings of other stacks still count, but findings of
-    /// [`Reporter::File`] do not.
+    /// The code has no effect in this stack. This overrides findings from [`Reporter::File`], but
+    /// not those from other stacks.
     Harmless,
-    /// The code is correct for this stack, so it has no finding at all.
+    /// The code is correct for this stack, which suppresses the finding for all stacks.
     Suppressed,
 }
 
 impl Verdict {
-    /// Of two verdicts for one location, the one with the higher rank counts.
+    /// Returns the verdict's precedence. When one stack has two verdicts for the same location, the
+    /// higher rank wins.
     fn rank(&self) -> u8 {
         match self {
             Self::Harmless => 0,
@@ -58,19 +61,18 @@ impl Verdict {
     }
 }
 
-/// The part of the workspace that gave a verdict.
+/// The source of a verdict.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Reporter {
-    /// A stack.
     Stack(StackId),
-    /// A file alone. Its verdict counts only if no stack has one.
+    /// A file checked on its own. Its verdict only applies if no stack has one.
     File(Arc<Path>),
 }
 
-/// Everything that the checks find in one stack, or in one file alone.
+/// The verdicts of all checks for one stack, or for one file checked on its own.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StackFindings {
-    /// The check that is running.
+    /// The code of the check that is currently running.
     #[serde(skip)]
     pub(crate) code: CheckCode,
     stack: Option<StackId>,
@@ -86,41 +88,42 @@ impl StackFindings {
         }
     }
 
-    /// Suppresses every finding of this check at a location.
+    /// Suppresses the current check's finding at `location`, for all stacks.
     pub(crate) fn suppress(&mut self, location: Location) {
         let key = self.key(location, None);
         self.verdicts.insert(key, Verdict::Suppressed);
     }
 
-    /// Notes that the code at a location has no effect on a resource or provider of this stack.
+    /// Records that the code at `location` has no effect on a resource or provider in this stack.
     pub(crate) fn mark_harmless(&mut self, location: Location) {
         let key = self.key(location, None);
         self.verdicts.entry(key).or_insert(Verdict::Harmless);
     }
 
-    /// Notes that the code at a location has an effect in this stack.
+    /// Records that the code at `location` takes effect in this stack.
     pub(crate) fn mark_effective(&mut self, location: Location) {
         self.verdicts
             .insert(self.key(location, None), Verdict::Effective);
     }
 
-    /// Reports a finding. Findings at the same location are merged.
+    /// Reports a finding, merging it with any others from the same check and location.
     pub(crate) fn report(&mut self, finding: Finding) {
         self.add(finding, None, 0);
     }
 
-    /// Reports a finding for `count` more resources. If there are several, the message counts them.
+    /// Reports a finding that applies to `count` more resources. If the total exceeds one, the
+    /// merged finding mentions it in a note.
     pub(crate) fn report_for_resources(&mut self, finding: Finding, count: usize) {
         self.add(finding, None, count);
     }
 
-    /// Reports a finding that is only merged with others about the same subject.
+    /// Reports a finding that is only merged with others that have the same `subject`.
     pub(crate) fn report_about(&mut self, finding: Finding, subject: Option<Location>) {
         self.add(finding, subject, 0);
     }
 
-    /// Reports a finding like [`Self::report_about`], but it counts only if some stack marks the
-    /// code at `cause` as effective.
+    /// Like [`Self::report_about`], but the finding is only shown if some stack marks the code at
+    /// `cause` as effective.
     pub(crate) fn report_if_effective(
         &mut self,
         finding: Finding,
@@ -147,7 +150,8 @@ impl StackFindings {
         }
     }
 
-    /// Moves the findings of a unit out of its generated code, so that those of all units merge.
+    /// Maps verdicts in Terragrunt-generated code back to the source that the user wrote, so that
+    /// they merge across units. `move_finding` does the same for each finding.
     pub(crate) fn into_written(
         self,
         snapshot: &Snapshot,
@@ -161,7 +165,7 @@ impl StackFindings {
                 .map(|it| Box::new(snapshot.written_location(*it))),
         };
         let mut verdicts: Vec<_> = self.verdicts.into_iter().collect();
-        // Several keys can have one written location. Then the last verdict stays.
+        // Several keys can map to the same written location. The last one wins, so sort by rank.
         verdicts.sort_by(|a, b| (a.1.rank(), &b.0).cmp(&(b.1.rank(), &a.0)));
         let verdicts = verdicts.into_iter().map(|(key, mut verdict)| {
             if let Verdict::Problem(finding, _) | Verdict::ProblemIfEffective(finding, _) =
@@ -189,16 +193,17 @@ impl StackFindings {
     }
 }
 
-/// The findings of all stacks.
+/// The verdicts of all stacks and files, updated incrementally.
 #[derive(Clone, Default)]
 pub(crate) struct MergedFindings {
     keys_by_reporter: FxHashMap<Reporter, Vec<FindingKey>>,
     verdicts: FxHashMap<FindingKey, Verdicts>,
-    /// The keys with a [`Verdict::ProblemIfEffective`], by its cause.
+    /// Maps each cause to the keys that have a [`Verdict::ProblemIfEffective`] depending on it.
     conditional_keys: FxHashMap<FindingKey, FxHashSet<FindingKey>>,
 }
 
-/// The verdicts for one key, sorted by reporter. Most keys have one, for which a map is too large.
+/// The verdicts for one key, sorted by reporter. Most keys have just one, so a map would waste
+/// memory.
 #[derive(Clone, Default)]
 struct Verdicts(Vec<(Reporter, Verdict)>);
 
@@ -207,7 +212,7 @@ impl Verdicts {
         self.0.binary_search_by(|(other, _)| other.cmp(reporter))
     }
 
-    /// Stores the verdict of a reporter, and returns whether it has changed.
+    /// Stores a reporter's verdict, and returns whether it changed.
     fn set(&mut self, reporter: &Reporter, verdict: Verdict) -> bool {
         match self.find(reporter) {
             Ok(position) if self.0[position].1 == verdict => return false,
@@ -224,12 +229,13 @@ impl Verdicts {
 }
 
 impl MergedFindings {
-    /// Whether the stack or file had or has verdicts. Few files do.
+    /// Whether the reporter has any old or new verdicts, and therefore needs to be passed to
+    /// [`Self::replace`]. Few files do.
     pub(crate) fn is_changed_by(&self, (reporter, findings): &(Reporter, StackFindings)) -> bool {
         !findings.verdicts.is_empty() || self.keys_by_reporter.contains_key(reporter)
     }
 
-    /// Replaces the findings of a stack or file. Returns the keys whose merged finding may have
+    /// Replaces all verdicts from `reporter`, and returns the keys whose merged finding may have
     /// changed.
     pub(crate) fn replace(
         &mut self,
@@ -281,7 +287,7 @@ impl MergedFindings {
         }
     }
 
-    /// Adds the keys whose findings depend on the verdicts for the changed keys.
+    /// Extends `changed` with the keys of conditional findings that depend on a changed key.
     pub(crate) fn add_dependent_keys(&self, changed: &mut FxHashSet<FindingKey>) {
         let dependent = changed
             .iter()
@@ -295,8 +301,9 @@ impl MergedFindings {
         verdicts.any(|(_, verdict)| *verdict == Verdict::Effective)
     }
 
-    /// The finding of the first stack with the related locations of all. `None` if no stack reports
-    /// one, or if a stack suppresses it.
+    /// Returns the first stack's finding for `key`, extended with the parties and related locations
+    /// from the other stacks. Returns `None` if nothing reports a finding, or if any stack
+    /// suppresses it.
     pub(crate) fn merged(&self, key: &FindingKey) -> Option<Finding> {
         let Verdicts(verdicts) = self.verdicts.get(key)?;
         let mut findings = Vec::new();
@@ -333,7 +340,8 @@ impl MergedFindings {
     }
 }
 
-/// Adds the stack and the related locations of the same finding in another stack or resource.
+/// Merges `other`, the same finding for a different stack or resource, into `finding` by adding its
+/// parties, source stacks and related locations.
 fn merge(finding: &mut Finding, other: &Finding) {
     finding
         .text

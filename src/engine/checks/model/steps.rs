@@ -1,9 +1,11 @@
-//! Everything that a cross-stack rule can tell the user to do.
+//! The closed set of advice that cross-stack checks can give. Each piece of advice is called a
+//! *step*, and becomes a finding's help text.
 //!
 //! A false positive costs a minute, but bad advice can cost a production table. Even "revert the
 //! edit" destroys something once that edit has been applied, and cached state can never prove that
-//! it hasn't. So a rule picks a step and supplies the names, and only this module writes the
-//! sentence. `remedies` checks the preconditions, and falls back to [`Investigate`] when one fails.
+//! it hasn't. So a check only picks a step and supplies the names, and this module writes the
+//! sentence. The `remedies` module verifies the step's preconditions, and falls back to
+//! [`Investigate`] when one fails.
 
 mod add;
 mod apply;
@@ -29,7 +31,7 @@ pub use take_fix::TakeFix;
 
 macro_rules! steps {
     ($($kind:ident),*) => {
-        /// One piece of advice. Each kind documents its precondition.
+        /// One piece of advice. Any preconditions are documented on the variant's type.
         #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
         pub enum Step {
             $($kind($kind),)*
@@ -53,7 +55,8 @@ macro_rules! steps {
 
 steps!(Investigate, Add, Revise, TakeFix, Apply, Backend);
 
-/// Advice must leave no stack out, so a long list is referred to rather than shortened.
+/// Names up to three stacks, and refers to more as "these N stacks". Truncating the list instead
+/// could lead the user to skip a stack.
 pub(crate) fn name_stacks(stacks: &[StackId]) -> String {
     match stacks.len() {
         ..=3 => describe_stacks(stacks),

@@ -1,7 +1,7 @@
-//! The words of a finding or of a problem.
+//! The message of a finding, or of a problem (a group of findings with the same cause).
 //!
-//! They have the parts of a message of `rustc`: a title such as "The next apply destroys a bucket
-//! managed by stack `b`", a label at the underlined code, notes, and a help.
+//! It is structured like a `rustc` diagnostic: a title such as "The next apply destroys a bucket
+//! managed by stack `b`", a label for the underlined code, notes, and a help line.
 
 use std::fmt::Display;
 use std::iter::once;
@@ -13,24 +13,25 @@ use serde::{Deserialize, Serialize};
 use super::steps::Step;
 use super::{FindingNote, Help, Medium, NoteVisibility, Phrase};
 
-/// The title starts like a sentence. Labels, notes and help start in lower case, as in `rustc`.
-/// None of them ends with a full stop.
+/// The parts of a diagnostic message. The title is capitalized, while labels, notes and help start
+/// in lowercase, as in `rustc`. None of them ends with a period.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Text {
-    /// The problem, with the harm and the other stack first. At most 60 characters without names.
+    /// States what is wrong, leading with the impact and the other stack involved. At most 60
+    /// characters, not counting names.
     pub title: String,
-    /// Describes the underlined text.
+    /// Describes the underlined code.
     pub label: Option<String>,
-    /// Consequences and further facts.
+    /// Consequences, details and caveats.
     pub notes: Vec<FindingNote>,
     /// Tells the user what to do.
     pub help: Option<Help>,
-    /// Other locations that explain the problem.
+    /// Other locations that help explain the finding.
     pub related: Vec<RelatedLocation>,
 }
 
 impl Text {
-    /// The title, label, notes and help on one line.
+    /// Formats the title, label, notes and help as a single line.
     pub fn message(&self) -> String {
         let start = match &self.label {
             Some(label) => format!("{}: {label}", self.title),
@@ -44,7 +45,7 @@ impl Text {
         parts.map(end_sentence).collect::<Vec<_>>().join(" ")
     }
 
-    /// The title, label, notes and help, each on its own line.
+    /// Formats the title, label, notes and help on separate lines.
     pub fn multiline_message(&self, medium: Medium) -> String {
         let start = once(&self.title).chain(&self.label).cloned();
         let notes = self
@@ -58,17 +59,17 @@ impl Text {
         lines.join("\n")
     }
 
-    /// The notes of a full report.
+    /// Returns the notes as worded in a full report.
     pub fn notes(&self) -> impl Iterator<Item = String> {
         self.describe_notes(Medium::Report)
     }
 
-    /// The help in a report.
+    /// Returns the help as worded in a report.
     pub fn help(&self) -> Option<String> {
         Some(self.help.as_ref()?.describe(Medium::Report))
     }
 
-    /// The step that the help suggests, unless it is free-form text.
+    /// Returns the step that the help suggests, or `None` if the help is missing or free-form.
     pub fn step(&self) -> Option<&Step> {
         self.help.as_ref()?.step()
     }
@@ -77,7 +78,8 @@ impl Text {
         self.help = Some(step.into().into());
     }
 
-    /// Words the notes. The first related location stands beside them, so none repeats that.
+    /// Formats the notes for a full report, skipping any that would repeat the first related
+    /// location's message, which is displayed next to them.
     fn describe_notes(&self, medium: Medium) -> impl Iterator<Item = String> {
         let shown = self.related.first().map(|related| &related.message);
         self.notes_for(NoteVisibility::Reports)
@@ -102,20 +104,20 @@ impl Text {
             .extend(notes.map(|note| FindingNote { visibility, ..note }));
     }
 
-    /// Adds a reason to doubt the finding.
+    /// Adds a note that explains why the finding may be wrong.
     pub fn add_caveat(&mut self, note: impl Into<FindingNote>) {
         self.add_notes(NoteVisibility::Caveat, [note]);
     }
 }
 
-/// A location that explains a finding.
+/// A secondary location that helps explain a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RelatedLocation {
-    /// How the location is related to the finding.
+    /// Explains how the location relates to the finding.
     pub message: String,
-    /// The location.
     pub location: Location,
-    /// Whether it is the block of a resource whose finding is shown elsewhere.
+    /// Whether this points to a resource's own block, for a finding that is displayed somewhere
+    /// else.
     pub(crate) is_declaration: bool,
 }
 
@@ -137,10 +139,11 @@ impl RelatedLocation {
     }
 }
 
-/// More related locations than these are only counted.
+/// The maximum number of related locations to list. Any beyond that are only counted.
 pub const MAX_RELATED: usize = 20;
 
-/// The related locations for the first items. The last one says how many are left out.
+/// Converts up to [`MAX_RELATED`] items into related locations. If any are left out, the last
+/// message says how many.
 pub(crate) fn limit_related<T>(
     mut items: impl Iterator<Item = T>,
     locate: impl Fn(T) -> RelatedLocation,

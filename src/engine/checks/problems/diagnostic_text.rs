@@ -1,27 +1,30 @@
-//! Shortens a problem to three lines for an editor: what is wrong, what follows, what to do.
+//! Condenses a message into at most three lines for an editor diagnostic: what is wrong, what the
+//! consequences are, and what to do.
 //!
-//! For a replaced VPC, these are the title, the cause with its worst result, and the help.
-//! Notes that do not fit become details.
+//! For a replaced VPC, these are the title, the cause along with its worst consequence, and the
+//! help. Notes that don't fit are returned separately as details.
 
 use std::collections::HashSet;
 
 use crate::model::{Medium, NoteVisibility, Text};
 
-/// The second line takes further notes while it has at most this many characters.
+/// Optional notes are added to the second line as long as it stays within this many characters.
 const LINE_WIDTH: usize = 125;
 
 const SEPARATOR: &str = "; ";
 
-/// The texts of a problem in an editor.
+/// A problem's message, laid out for an editor.
 pub struct DiagnosticText {
-    /// The title; the cause, its consequence and one doubt; the help. Only the title always exists.
+    /// Up to three lines: the title, then the cause with its consequences and one caveat, then the
+    /// help. Only the title is always present.
     pub lines: Vec<String>,
-    /// The notes that the lines lack or shorten.
+    /// The notes that were omitted from `lines` or shortened there.
     pub details: Vec<String>,
 }
 
 impl Text {
-    /// Adds a consequence to the second line, which keeps the one that it has.
+    /// Adds a consequence that must appear on the second line, without displacing the one that is
+    /// already shown there.
     pub(super) fn add_essential(&mut self, note: String) {
         let find = |visibility| self.notes.iter().position(|it| it.visibility == visibility);
         if let Some(shown) = find(NoteVisibility::Essential).or(find(NoteVisibility::All)) {
@@ -52,7 +55,7 @@ impl Text {
             .peekable();
         let mut parts: Vec<_> = notes(NoteVisibility::Essential).collect();
         if parts.is_empty() {
-            // A note with several ids of Azure would push the help out of sight.
+            // Skip very long notes. One with several Azure IDs would push the help out of sight.
             parts.extend(others.next_if(|note| note.len() <= 2 * LINE_WIDTH));
         }
         parts.splice(..0, self.label.clone());

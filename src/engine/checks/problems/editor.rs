@@ -1,10 +1,13 @@
-//! The problems that an editor shows: those of the review, or without a base those of `check`.
+//! Selects the problems that an editor shows for each file. They come from the latest *review*,
+//! which compares the workspace with its base revision in Git, or from a plain `check` if there is
+//! no review.
 //!
-//! A review takes longer than a key press. Until the next one arrives, a changed file gets the
-//! findings of its own stack from the latest check, and keeps those between stacks.
+//! A review is too slow to run on every keystroke. Until the next one finishes, an edited file
+//! shows fresh single-stack findings from the latest check, together with the cross-stack findings
+//! from the previous review.
 //!
-//! So a misspelt tag is underlined at once, while the warning about a replaced VPC can stay until
-//! the next review.
+//! As a result, a misspelled tag is underlined immediately, while a warning about a replaced VPC
+//! may linger until the next review.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
@@ -20,19 +23,20 @@ use crate::model::steps::Step;
 use crate::rules::is_cross_stack;
 use crate::run::FindingsByFile;
 
-/// A large duplicate has hundreds of stacks, each with a finding that lists all others.
+/// Limits how many stacks we examine per finding. A large duplicate can involve hundreds of stacks,
+/// each with a finding that lists all the others.
 const MAX_SEARCHED_STATES: usize = 16;
 
 #[derive(Clone)]
 pub struct EditorProblems {
     /// The latest snapshot.
     pub snapshot: Snapshot,
-    /// The findings of `check` for it.
+    /// The findings that a plain `check` reports for `snapshot`.
     pub findings: FindingsByFile,
-    /// The last review. `None` without a base, or if nothing differs from it.
+    /// The most recent review. `None` if there is no base revision, or nothing differs from it.
     pub review: Option<Arc<EditorReview>>,
     pub bases: BaseRevisions,
-    /// The stacks whose stored states are older than their base.
+    /// The stacks whose cached state is older than their base revision.
     pub old_states: BTreeSet<StackId>,
 }
 
@@ -47,7 +51,7 @@ impl EditorProblems {
         }
     }
 
-    /// The files that may have problems.
+    /// Returns the files that may have problems.
     pub fn files(&self) -> BTreeSet<&Arc<Path>> {
         let mut files: BTreeSet<_> = self
             .review
@@ -61,7 +65,7 @@ impl EditorProblems {
         files
     }
 
-    /// The files that may show the harm of an apply to another stack.
+    /// Lists the files that may show a breaking change for another stack.
     pub fn harmful_files(&self) -> impl Iterator<Item = &Arc<Path>> {
         self.files().into_iter().filter(|path| match &self.review {
             Some(review) => review
@@ -76,7 +80,8 @@ impl EditorProblems {
         })
     }
 
-    /// The problems of a file. Only a file that has changed since the review has a second list.
+    /// Returns the problems in a file. If the file has changed since the review, there are two
+    /// lists: the current single-stack problems and the review's cross-stack problems.
     pub fn in_file(&self, path: &Path) -> Vec<FileProblems<'_>> {
         let Some(review) = &self.review else {
             return vec![self.list_checked(path, |_| true)];
@@ -84,8 +89,8 @@ impl EditorProblems {
         if review.is_current_for(path, &self.snapshot, &self.findings) {
             return vec![self.list_reviewed(review, path, |_| true)];
         }
-        // A finding with another harm has ended too, as a plain duplicate does if its block is
-        // deleted.
+        // Drop reviewed findings that the latest check no longer reports. A change in impact counts
+        // too, as when the block of a plain duplicate is deleted.
         let current: HashSet<_> = self
             .findings
             .list(path)
@@ -107,7 +112,8 @@ impl EditorProblems {
         ]
     }
 
-    /// The problems of a file that need no comparison. Their fixes change no state.
+    /// Returns the problems in a file that don't involve comparing stacks. Their fixes don't change
+    /// any state.
     pub fn of_single_stacks(&self, path: &Path) -> FileProblems<'_> {
         self.list_checked(path, |finding| !is_cross_stack(finding))
     }
@@ -145,7 +151,7 @@ impl EditorProblems {
         self.with_uncertainties(FileProblems::with_edits(&review.snapshot, path, findings))
     }
 
-    /// Says where a state may be older than what is deployed.
+    /// Adds a caveat to each problem that relies on cached state older than the base revision.
     fn with_uncertainties<'a>(&self, mut file: FileProblems<'a>) -> FileProblems<'a> {
         for problem in &mut file.problems {
             if let Some(note) = self.describe_old_states(file.snapshot, problem) {
@@ -158,7 +164,7 @@ impl EditorProblems {
     fn describe_old_states(&self, snapshot: &Snapshot, problem: &Problem) -> Option<String> {
         let old: BTreeSet<_> = list_state_sources(problem.main())
             .filter(|id| self.old_states.contains(id))
-            // A finding with an assumption has its own note.
+            // Findings based on assumed state already have a note of their own.
             .filter(|id| {
                 snapshot
                     .stacks
@@ -175,7 +181,8 @@ impl EditorProblems {
     }
 }
 
-/// The stacks whose states decide a finding. One about the text alone has none.
+/// Lists the stacks whose state a finding relies on, up to a limit. Empty for findings that only
+/// depend on the configuration.
 pub fn list_state_sources(finding: &Finding) -> impl Iterator<Item = StackId> {
     let own = if finding.is_data_loss() {
         finding.stack()

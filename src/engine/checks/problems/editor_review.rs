@@ -1,7 +1,9 @@
-//! Sorts the findings of a review into the files of an editor.
+//! Indexes the results of a review by file, for use in an editor. A review compares the workspace
+//! with its base revision in Git, and marks each finding as new or existing.
 //!
-//! If `prod.tfvars` renames a bucket of `main.tf`, both files list the finding. An editor shows the
-//! new findings, and the old ones that `check` also has without a base.
+//! A finding is listed under every file it touches: if `prod.tfvars` renames a bucket declared in
+//! `main.tf`, it appears in both. The editor shows all new findings, plus the existing ones that
+//! `check` would also report without a base revision.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -20,14 +22,14 @@ use crate::review::merged_branch::is_in_checkout;
 use crate::review::{ComparisonGap, Review, ReviewedFinding};
 use crate::run::{FindingsByFile, list_files};
 
-/// A review, ready for the questions of an editor.
+/// A review whose findings are filtered for an editor and indexed by file.
 pub struct EditorReview {
     pub(super) snapshot: Snapshot,
-    /// The findings of `check` at the time of the review.
+    /// The findings that a plain `check` reported when the review started.
     pub(super) checkout: FindingsByFile,
     by_file: BTreeMap<Arc<Path>, Vec<Arc<Entry>>>,
     pub gaps: Vec<ComparisonGap>,
-    /// The stacks of the base that call a module which is not downloaded.
+    /// The stacks in the base revision that call a module which hasn't been downloaded.
     pub older_callers: Vec<Arc<LazyStack>>,
 }
 
@@ -35,7 +37,8 @@ pub struct EditorReview {
 pub(super) struct Entry {
     pub(super) finding: Finding,
     pub(super) is_new: bool,
-    /// See [`place_at_edits`].
+    /// The edit at which to show a new finding if none of its own locations was edited. See
+    /// `anchor_at_edits`.
     pub(super) edit: Option<Location>,
 }
 
@@ -73,7 +76,8 @@ impl EditorReview {
             }
         }
         for (own, renamed) in snapshot.merge.iter().flat_map(|it| &it.renamed) {
-            // The user edits the file under its older name.
+            // The merge with the base branch renamed this file, but the user still edits it under
+            // its old name.
             if let Some(entries) = by_file.remove(renamed) {
                 by_file.insert(own.clone(), entries);
             }
@@ -87,7 +91,7 @@ impl EditorReview {
         }
     }
 
-    /// The findings with a location in a file.
+    /// Returns the findings that have a location in the file at `path`.
     pub(super) fn list(&self, path: &Path) -> &[Arc<Entry>] {
         self.by_file.get(path).map_or(&[], Vec::as_slice)
     }
@@ -96,12 +100,13 @@ impl EditorReview {
         self.by_file.keys()
     }
 
-    /// The files whose problems may differ from those of the `previous` review.
+    /// Returns the files whose problems may have changed since the `previous` review.
     pub fn list_changed_files(&self, previous: &Self) -> BTreeSet<Arc<Path>> {
         let mut changed = BTreeSet::new();
         let checked = self.checkout.files().map(|(path, _)| path);
         for path in self.files().chain(previous.files()).chain(checked) {
-            // Another base or tip can put an equal finding on another line.
+            // Even an unchanged finding can move to another line when the base revision or the tip
+            // of its branch changes.
             let depends_on_base = self.list(path).iter().any(|entry| entry.is_new)
                 || self.snapshot.is_merged(path)
                 || previous.snapshot.is_merged(path);
@@ -110,7 +115,7 @@ impl EditorReview {
                 || !previous.is_current_for(path, self.snapshot.checkout(), &self.checkout)
             {
                 changed.insert(path.clone());
-                // An edit of one cause can end the mark at another.
+                // Editing one of a finding's causes can remove the underline from another.
                 let others = self
                     .list(path)
                     .iter()
@@ -121,7 +126,7 @@ impl EditorReview {
         changed
     }
 
-    /// Whether a file still has the text and the findings with which the review has started.
+    /// Whether a file still has the same text and findings as when the review started.
     pub(super) fn is_current_for(
         &self,
         path: &Path,
@@ -137,7 +142,8 @@ impl EditorReview {
 }
 
 impl Entry {
-    /// The files with its locations, under each name by which an editor can have opened them.
+    /// Returns the files that contain the finding's locations, including the symlinks and symlink
+    /// targets through which an editor may have opened them.
     fn list_files<'a>(&'a self, snapshot: &'a Snapshot) -> BTreeSet<&'a Arc<Path>> {
         let Finding {
             location, parties, ..
@@ -161,7 +167,8 @@ impl Entry {
     }
 }
 
-/// Whether the user needs each finding: a new one, or an old one that `check` has for the checkout.
+/// Decides for each of the review's findings whether to show it. We show new findings, and existing
+/// ones that a plain `check` also reports for the checkout.
 fn select_wanted(review: &Review) -> Vec<bool> {
     let snapshot = &review.snapshot;
     let own: HashSet<_> = review.checkout.all().map(Finding::subject).collect();
@@ -174,7 +181,8 @@ fn select_wanted(review: &Review) -> Vec<bool> {
         if !reviewed.is_new && !is_own {
             return false;
         }
-        // A finding at text that only the tip has is needless if the user sees another side of it.
+        // If the finding points to text that only exists on the base branch, skip it when another
+        // side of the same conflict is visible in the checkout.
         is_in_checkout(snapshot, &finding.location)
             || (reviewed.is_new || finding.conflict.is_some())
                 && !review.findings.iter().any(|other| {
@@ -190,8 +198,11 @@ fn is_other_side(finding: &Finding, other: &Finding) -> bool {
         || finding.conflict.is_some() && other.conflict == finding.conflict && !finding.is_cause()
 }
 
-/// Adapts a finding that only the review gives, and raises likely harm to a warning. A pipeline
-/// must not fail on a guess. But a warning in an editor stops nothing, and a fetch decides it.
+/// Adapts a finding that only the review reports, upgrading likely breaking changes to warnings. A
+/// pipeline must not fail on a guess, but a warning in an editor blocks nothing, and fetching state
+/// settles it.
+///
+/// If an involved stack's state is still waiting to be fetched, advice to set `scopes` is dropped.
 fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
     let mut finding = reviewed.finding;
     if reviewed.is_proven {
@@ -214,7 +225,8 @@ fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
 
 fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
     if finding.is_merge_advice() {
-        // The user is about to apply a stack that they edit.
+        // Being behind matters most in a stack that the user has edited, since they are about to
+        // apply it.
         let stack = finding.stack().zip(snapshot.revision.as_ref());
         return stack.is_some_and(|(stack, revision)| revision.edits(stack));
     }
@@ -228,8 +240,8 @@ fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
             })
 }
 
-/// Whether a data source asks for the type and the name of the object, and only states could prove
-/// it.
+/// Whether the consumer is a data source lookup that matches the object's type and name, so that
+/// only state is missing to prove the dependency.
 fn is_likely_reader(consumer: &AffectedConsumer) -> bool {
     use Ambiguity::{OtherParent, UnknownScope, UnknownValues};
     (consumer.is_read || consumer.is_from_read)
@@ -239,7 +251,7 @@ fn is_likely_reader(consumer: &AffectedConsumer) -> bool {
         )
 }
 
-/// Whether a reader with an unknown account has another login than the owner of the object.
+/// Whether a consumer whose account is unknown uses different credentials than the object's owner.
 fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &AffectedConsumer) -> bool {
     let Some(row) = finding.parties[0].row() else {
         return false;

@@ -1,7 +1,8 @@
-//! Says in one sentence for each stack what the findings of one cause do to it.
+//! Describes how one edit affects other stacks, in one sentence per stack or per group of equally
+//! affected stacks. The sentences become notes in the summary of a problem with several findings.
 //!
-//! For a destroyed VPC, the sentences can be "stack `app` has 2 subnets in the VPC" and "stack
-//! `dns` can no longer find the VPC".
+//! For a destroyed VPC, they might be "stack `app` has 2 subnets in the VPC" and "stack `dns` can
+//! no longer find the VPC".
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,16 +14,17 @@ use gantrycd_inputs::project::StackId;
 use crate::evidence::anchors::Anchor;
 use crate::model::causes::{ChangeVerb, Impact, NamedChange};
 
-/// A story has at most this many sentences about stacks.
+/// The maximum number of detailed sentences in a summary. Any remaining stacks share one extra
+/// sentence.
 const MAX_SENTENCES: usize = 6;
 
-/// A sentence names at most this many stacks.
+/// The maximum number of stacks named in one sentence.
 const MAX_STACKS: usize = 6;
 
-/// A list of objects has at most this many nouns.
+/// The maximum number of object kinds named in one list.
 const MAX_NOUNS: usize = 3;
 
-/// The result of an apply for another stack. The worst comes first.
+/// How an apply affects another stack, ordered from most to least severe.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Effect {
     Loses,
@@ -38,7 +40,7 @@ pub(super) enum Effect {
 }
 
 impl Effect {
-    /// The verb for one stack or for several.
+    /// Returns the verb phrase, in the singular or plural to agree with the number of `stacks`.
     pub(super) fn verb(self, stacks: usize) -> &'static str {
         let (one, several) = match self {
             Self::Loses => ("loses", "lose"),
@@ -85,7 +87,7 @@ impl Effect {
     }
 }
 
-/// Whether every object that the victims lose is deleted along with its parent.
+/// Whether every object that the consumers lose is deleted along with its parent.
 pub(super) fn loses_only_by_cascade(conflict: &Conflict) -> bool {
     let mut effects = conflict
         .consumers
@@ -95,14 +97,16 @@ pub(super) fn loses_only_by_cascade(conflict: &Conflict) -> bool {
         || effects.all(|effect| effect != Effect::Loses)
 }
 
-/// Counts different objects by their nouns.
+/// A set of distinct objects, grouped by nouns such as "subnet" so that they can be counted in a
+/// message.
 #[derive(Default)]
 pub(super) struct ObjectList<'a>(BTreeMap<&'a str, BTreeSet<ObjectName<'a>>>);
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ObjectName<'a> {
     Resource(StackId, &'a str),
-    /// A single output is named, because its noun says nothing. With whether the output stays.
+    /// An output's name, and whether the output is changed rather than removed. A single output is
+    /// mentioned by name, because "an output" would say too little.
     Output(&'a str, bool),
     AffectedConsumer(RowOrStack),
 }
@@ -129,7 +133,7 @@ impl<'a> ObjectList<'a> {
         self.0.len()
     }
 
-    /// Counts the objects in words: `5 subnets, 2 security groups and a route table`.
+    /// Lists the objects with their counts: `5 subnets, 2 security groups and a route table`.
     pub(super) fn describe(&self) -> String {
         self.describe_with(|noun, names| match names.first() {
             _ if names.len() > 1 => count_noun(names.len(), noun),
@@ -138,7 +142,7 @@ impl<'a> ObjectList<'a> {
         })
     }
 
-    /// Describes the objects as a part of `all`: `the VPC and 2 of the subnets`.
+    /// Describes the objects as a subset of `all`: `the VPC and 2 of the subnets`.
     fn describe_among(&self, all: &Self) -> String {
         self.describe_with(|noun, names| {
             let total = all.0.get(noun).map_or(0, BTreeSet::len);
@@ -152,7 +156,8 @@ impl<'a> ObjectList<'a> {
         })
     }
 
-    /// Names one object: `the VPC`, or `a subnet` if the list has several.
+    /// Refers to one object of a kind: `the VPC` if it is the only one, and otherwise something
+    /// like `a subnet`.
     fn name_one(&self, noun: &str) -> String {
         match self.0.get(noun).map_or(0, BTreeSet::len) {
             1 => format!("the {noun}"),
@@ -179,17 +184,18 @@ impl<'a> ObjectList<'a> {
     }
 }
 
-/// The effects of some findings on each stack.
+/// The combined effects of a group of findings on each affected stack.
 #[derive(Default)]
 pub(super) struct StackEffects<'a>(BTreeMap<StackId, BTreeMap<Clause<'a>, ObjectList<'a>>>);
 
-/// An effect, and the noun of the object that has the victims in it.
+/// An effect and, for `BlocksDeletion`, the noun of the parent that contains the consumer's
+/// objects.
 type Clause<'a> = (Effect, Option<&'a str>);
 
 impl<'a> StackEffects<'a> {
     pub(super) fn add(&mut self, anchor: &Anchor<'a>, impact: &'a Impact) {
         let Some(conflict) = &anchor.finding.conflict else {
-            // A loss of data has no victim.
+            // A `data-loss` finding has no conflict, and so no consumers.
             return;
         };
         for (position, consumer) in conflict.consumers.iter().enumerate() {
@@ -197,7 +203,8 @@ impl<'a> StackEffects<'a> {
                 Effect::CannotRead | Effect::Uses if impact.is_emptied => Effect::FindsEmpty,
                 effect => effect,
             };
-            // Stacks that create one object are victims of each other, and can share one conflict.
+            // Stacks that create the same object affect each other and may share one conflict, so
+            // the consumer can be the anchor's own party. Describe the other side instead.
             let party = match consumer.party {
                 own if Some(own) != anchor.party() => own,
                 _ if conflict.consumers.len() == 1 => conflict.causes[0],
@@ -220,12 +227,13 @@ impl<'a> StackEffects<'a> {
         }
     }
 
-    /// The worst effect on any stack.
+    /// Returns the most severe effect on any stack.
     pub(super) fn worst(&self) -> Option<Effect> {
         self.all().min()
     }
 
-    /// The noun of an object that cannot be deleted.
+    /// Returns the noun for an object that can't be deleted because another stack has objects in
+    /// it.
     pub(super) fn blocked_noun(&self) -> Option<&str> {
         self.0
             .values()
@@ -240,7 +248,7 @@ impl<'a> StackEffects<'a> {
             .map(|(effect, _)| *effect)
     }
 
-    /// The stacks that certainly need the objects. Without any, those that may.
+    /// Returns the stacks that are certain to be affected or, if there are none, those that may be.
     pub(super) fn stacks(&self) -> Vec<StackId> {
         let is_certain =
             |effects: &BTreeMap<Clause, _>| effects.keys().any(|(it, _)| *it != Effect::MayUse);
@@ -252,12 +260,12 @@ impl<'a> StackEffects<'a> {
         stacks.map(|(stack, _)| *stack).collect()
     }
 
-    /// Writes the sentences about the stacks. Stacks with equal effects share a sentence. The worst
-    /// comes first. `is_cascade` says that all lost objects are deleted along with their parent.
+    /// Describes the effects as sentences, most severe first. Stacks with identical effects share a
+    /// sentence. `is_cascade` indicates that all lost objects are deleted along with their parent.
     pub(super) fn describe(&self, changed: &ObjectList, is_cascade: bool) -> Vec<String> {
         let mut by_words: BTreeMap<Vec<(Effect, String)>, Vec<StackId>> = BTreeMap::new();
         for (stack, effects) in &self.0 {
-            // A possible use adds nothing to the proven harm of the same stack.
+            // Omit possible uses if the same stack is proven to be affected.
             let is_harmed = effects.keys().any(|(effect, _)| *effect < Effect::MayUse);
             let effects = effects
                 .iter()
@@ -314,8 +322,8 @@ impl<'a> StackEffects<'a> {
     }
 }
 
-/// Joins the clauses of a sentence. The clauses have lists with "and", so the last one also gets a
-/// comma.
+/// Joins clauses with commas and a final "and". The comma before it is needed because the clauses
+/// can contain "and" themselves.
 fn join_clauses(mut clauses: Vec<String>) -> String {
     if let [_, .., last] = &mut clauses[..] {
         last.insert_str(0, "and ");

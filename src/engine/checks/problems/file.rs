@@ -1,4 +1,6 @@
-//! Groups the marks of one file into problems. A mark is a location that an editor may underline.
+//! Builds the problems that an editor shows in one file. Each finding has one or more *marks*, the
+//! locations that an editor may underline, and marks with the same cause are grouped into a single
+//! problem.
 //!
 //! ```hcl
 //! locals { env = "production" } # It was "prod".
@@ -6,8 +8,8 @@
 //! resource "aws_sns_topic" "alerts" { name = "alerts-${local.env}" }
 //! ```
 //!
-//! If other stacks read the queue and the topic, both findings have a mark at the local, and become
-//! one problem. Each side of a conflict has its own problem.
+//! If other stacks read the queue and the topic, both findings have a mark on the local value, so
+//! the user sees one problem there. The two sides of a conflict remain separate problems.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -30,17 +32,19 @@ use crate::model::{Finding, Severity};
 
 /// Everything that an editor shows in one file.
 pub struct FileProblems<'a> {
-    /// The snapshot to which the findings and all spans refer.
+    /// The snapshot that the findings and all spans refer to.
     pub snapshot: &'a Snapshot,
-    /// The path in the checkout.
+    /// The file's path in the user's checkout.
     pub path: Arc<Path>,
     pub problems: Vec<Problem<'a>>,
-    /// All locations in the file, also those without a problem.
+    /// Every location in the file that belongs to a finding, including those that aren't
+    /// underlined.
     pub anchors: Vec<Anchor<'a>>,
 }
 
 impl<'a> FileProblems<'a> {
-    /// Builds the problems of a file. `findings` may also have the findings of other files.
+    /// Builds the problems for the file at `path`. Locations in other files are ignored, so
+    /// `findings` doesn't need to be filtered.
     pub fn new(
         snapshot: &'a Snapshot,
         path: &Path,
@@ -53,8 +57,8 @@ impl<'a> FileProblems<'a> {
         )
     }
 
-    /// Builds the problems of a file after a review. Each finding comes with the edit at which the
-    /// review shows it.
+    /// Like [`Self::new`], but each finding may be paired with the edit at which the comparison
+    /// with the base revision has placed it.
     pub(super) fn with_edits(
         snapshot: &'a Snapshot,
         path: &Path,
@@ -74,7 +78,7 @@ impl<'a> FileProblems<'a> {
                 .any(|user| ptr::eq(*user, anchor.finding))
         };
         marks.retain(|mark| is_separate(&mark.anchor));
-        // The fix of the move comes before theirs.
+        // List a move's fix before the fixes for its consumers.
         anchors.sort_by_key(|anchor| !is_separate(anchor));
 
         let mut problems = Vec::new();
@@ -91,8 +95,8 @@ impl<'a> FileProblems<'a> {
         }
     }
 
-    /// The span of a location in the checkout. If only the tip has its text, that is the nearest
-    /// line.
+    /// Maps a location to its span in the user's checkout. Text that only exists on the base branch
+    /// maps to the nearest line.
     pub fn span_in_checkout(&self, location: &Location) -> Span {
         let location = Location::new(&self.path, location.span);
         self.snapshot
@@ -101,7 +105,8 @@ impl<'a> FileProblems<'a> {
     }
 }
 
-/// Keeps the marks of a file, and moves those of its other names into it.
+/// Selects the marks in the file at `path`, including those reported under another name for the
+/// same file through a symlink.
 fn select_in_file<'a>(
     snapshot: &Snapshot,
     path: Arc<Path>,
@@ -114,8 +119,8 @@ fn select_in_file<'a>(
     if linked.is_empty() {
         return selected;
     }
-    // If a stack uses the file itself, the file shows only the harm that its edit does through a
-    // link.
+    // If a stack uses the real file directly, it only takes on the marks from symlinks where it is
+    // the cause of a finding reported elsewhere.
     let has_own_stack = *real_path == *path && snapshot.links_to_shared_file(&path).is_empty();
     let key = |mark: &Mark| (mark.anchor.finding.code, mark.anchor.location.span);
     let mut seen: HashSet<_> = selected.iter().map(key).collect();
@@ -135,29 +140,29 @@ fn select_in_file<'a>(
     selected
 }
 
-/// Equal for the marks of one problem.
+/// The key by which marks are grouped into a problem.
 #[derive(PartialEq, Eq, Hash)]
 enum ProblemKey<'a> {
     Cause(CauseKey<'a>),
-    /// Findings without an impact, which no summary can have, with their code.
+    /// Findings on one line that have no `Impact`. They can't be summarized, so they are only
+    /// grouped if they have the same code.
     Line(CauseKey<'a>, &'static str),
-    /// The harm of one block, which several stacks can have.
+    /// The same breaking change at one block, which several stacks may share.
     Block {
         kind: MarkKind,
         span: Span,
         address: &'a str,
         harm: Option<Harm>,
     },
-    /// The reads of one output.
+    /// References to the same output.
     Output(MarkKind, OutputBlockKey<'a>),
 }
 
-/// The code and the severity.
+/// A mark's check code and severity.
 type MarkKind = (&'static str, Option<Severity>);
 
 impl<'a> ProblemKey<'a> {
-    /// Finds the key by which a mark joins others. Returns `None` for a mark that is a problem of
-    /// its own.
+    /// Returns the grouping key for a mark, or `None` if the mark forms a problem on its own.
     fn find(
         snapshot: &'a Snapshot,
         Mark {
@@ -176,13 +181,15 @@ impl<'a> ProblemKey<'a> {
             Role::Call(_) => false,
             Role::Own => Anchor::causes(finding).any(|cause| cause.location == finding.location),
         };
-        // All environments of a directory have their possible duplicates at the same block.
+        // Group `unknown-scope` findings by line too, because all environments of a directory
+        // report their possible duplicates at the same block.
         if is_at_cause || finding.asks_for_scope() {
             return Some(at_line());
         }
         if let Some(impact) = anchor.impact() {
             return Some(match &impact.first().deleted {
-                // The backend block is the substitute for all deleted blocks.
+                // The backend block is the fallback location for every deleted block, so group by
+                // the deleted block instead of the line.
                 Some(block) if !anchor.location.span.is_empty() => {
                     Self::Cause(CauseKey::Deleted(block))
                 }
@@ -203,7 +210,8 @@ impl<'a> ProblemKey<'a> {
     }
 }
 
-/// Returns the text to underline. The harm of a block stands at its edit, if it has only one.
+/// Returns the location to underline. A breaking change is narrowed from the block's header to the
+/// responsible edit, if there is exactly one and it comes after the header.
 fn narrow(snapshot: &Snapshot, anchor: &Anchor) -> Location {
     if (anchor.finding.is_harmful() || anchor.finding.listed_consumers().is_some())
         && let [edit] = &anchor.list_edits(snapshot)[..]
@@ -222,7 +230,8 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
         .max()
         .unwrap_or(Severity::Hint);
     if severity > Severity::Hint {
-        // A hint only says that its text may be a cause too.
+        // A hint only means that the location might be a cause too, so drop hints if anything more
+        // severe is present.
         marks.retain(|mark| mark.severity > Some(Severity::Hint));
     }
     marks.sort_by_key(|mark| Reverse((mark.anchor.finding.severity, mark.anchor.finding.harm())));
@@ -244,9 +253,11 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
     problem
 }
 
-/// Adds the address of a deleted block to the title, because the title stands above the next block,
-/// which is not to blame. The title for an output names it already. For a renamed block, the
-/// title names the missing `moved` block.
+/// Appends the address of a deleted block to the title. The title is displayed above the next
+/// block, which would otherwise look like the culprit. If the block was renamed, the title points
+/// out the missing `moved` block instead.
+///
+/// Outputs are skipped, because their titles already name them.
 fn name_deleted_block(problem: &mut Problem) {
     if problem.location.span.is_empty()
         && let Some(impact) = problem.anchors[0].impact()
@@ -259,7 +270,7 @@ fn name_deleted_block(problem: &mut Problem) {
             .iter()
             .all(|anchor| anchor.impact().is_some_and(|it| it.first().is_kept_by_move));
         if is_renamed {
-            // The label would say that the block is gone.
+            // The label would wrongly say that the block was deleted.
             problem.text.label = None;
             problem.text.title += &format!(" ({address} has a new address but no `moved` block)");
         } else {

@@ -1,7 +1,8 @@
-//! Joins the words of findings that say the same about several resources or stacks.
+//! Combines the messages of findings that say the same thing about several resources or stacks.
 //!
-//! If three stacks have the same finding at one block of a module, the user reads one title that
-//! ends with "(also in 2 more stacks)".
+//! For example, if three stacks report the same finding at a block in a shared module, the user
+//! sees a single message whose title ends with "(also in 2 more stacks)". The input is a list of
+//! *anchors*, each a finding paired with a location at which it is shown.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -10,7 +11,8 @@ use gantrycd_base::text::{MAX_NAMES, count_noun, describe_stacks_up_to};
 use crate::evidence::anchors::Anchor;
 use crate::model::{MAX_NOTES, NoteVisibility, RelatedLocation, Text, limit_related};
 
-/// The text of the first site, with the stacks, the locations and the doubts of the others.
+/// Returns the first anchor's message, extended with the stacks, related locations and notes of the
+/// others. `anchors` must not be empty.
 pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
     let first = &anchors[0];
     let others = &anchors[1..];
@@ -45,7 +47,7 @@ pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
 
     let notes: BTreeSet<_> = others
         .iter()
-        // The notes about other resources would seem to describe this one.
+        // Notes about other resources would appear to describe this one.
         .filter(|other| other.address() == first.address())
         .flat_map(|other| &other.finding.text.notes)
         .filter(|note| {

@@ -1,4 +1,5 @@
-//! Chooses the marks of a finding: the locations that an editor underlines.
+//! Chooses a finding's *marks*, the locations that an editor underlines. The resource that a
+//! finding is about often isn't what the user edited, so we prefer to underline the cause:
 //!
 //! ```hcl
 //! module "jobs" {
@@ -7,8 +8,9 @@
 //! }
 //! ```
 //!
-//! With a base (an older revision), the marks are the edits. Otherwise each likely cause gets one,
-//! and the resource in the module keeps a hint, because the user may have edited the module.
+//! If there is a base revision to compare with, we mark the edited lines. Otherwise we mark each
+//! likely cause, and leave a hint on the resource inside the module in case that is what the user
+//! edited.
 
 use std::collections::HashSet;
 
@@ -23,17 +25,20 @@ use crate::evidence::candidates::{
 use crate::model::{Check, Finding, Severity};
 use crate::run::allow::is_accepted_for;
 
-/// A location in an editor.
+/// A location at which an editor presents a finding.
 #[derive(Clone)]
 pub(super) struct Mark<'a> {
     pub(super) anchor: Anchor<'a>,
-    /// `None` if other locations say everything. The location then only offers the fixes.
+    /// The severity to display. `None` if other marks already tell the whole picture, in which case
+    /// this location only offers quick fixes.
     pub(super) severity: Option<Severity>,
-    /// Whether it is the likeliest location of its party. Totals count only that one.
+    /// Whether this is the most likely location for its resource or stack. Only that one is
+    /// included in totals.
     pub(super) is_counted: bool,
 }
 
-/// The marks of a finding, in all files. `edit` comes from the review.
+/// Lists a finding's marks across all files. `edit` is the location chosen by the comparison with
+/// the base revision, if any.
 pub(super) fn list_marks<'a>(
     snapshot: &Snapshot,
     finding: &'a Finding,
@@ -64,8 +69,7 @@ pub(super) fn list_marks<'a>(
         if suspects.replace_block(snapshot) || has_only_calls(finding) {
             block.severity = None;
         } else if suspects.explain_all() || is_shown_at_calls(finding) {
-            // Without the history, an edit of the module cannot be ruled out. So a hint stays
-            // there.
+            // We can't rule out that the module itself was edited, so leave a hint there.
             block.severity = Some(Severity::Hint);
         }
     }
@@ -73,7 +77,8 @@ pub(super) fn list_marks<'a>(
     marks
 }
 
-/// The calls of a finding that have no comment. Several instances or workspaces can share one.
+/// Lists the module calls that lead to a finding, except those with an `allow` comment. A call
+/// shared by several instances or workspaces is listed once.
 pub(super) fn list_calls<'a>(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Anchor<'a>> {
     let mut seen = HashSet::new();
     Anchor::calls(finding)
@@ -81,7 +86,8 @@ pub(super) fn list_calls<'a>(snapshot: &Snapshot, finding: &'a Finding) -> Vec<A
         .collect()
 }
 
-/// Whether the calls of a finding lead to no block, as for a module that is not downloaded.
+/// Whether a finding is shown at module calls with no resource block behind them, as when the
+/// module hasn't been downloaded.
 fn has_only_calls(finding: &Finding) -> bool {
     is_shown_at_calls(finding)
         && !finding
@@ -103,11 +109,11 @@ fn severity_in_editor(finding: &Finding) -> Severity {
     }
 }
 
-/// The causes of a finding that may be the user's edit, the likeliest first.
+/// The causes of a finding that may be the user's edit, most likely first.
 struct Suspects<'a> {
     finding: &'a Finding,
     causes: Vec<Anchor<'a>>,
-    /// Whether the base shows that they are edited.
+    /// Whether the comparison with the base revision shows that the causes were edited.
     are_edited: bool,
 }
 
@@ -119,7 +125,7 @@ impl<'a> Suspects<'a> {
             let mut parties = HashSet::new();
             candidates
                 .into_iter()
-                // If the block itself is edited, the remaining causes are less likely.
+                // If the block itself was edited, drop the causes that rank below it.
                 .take_while(|candidate| !candidate.anchor.is_own())
                 .filter(|candidate| parties.insert(candidate.anchor.party()))
                 .map(|candidate| Anchor {
@@ -128,7 +134,8 @@ impl<'a> Suspects<'a> {
                 })
                 .collect()
         } else {
-            // The harm is older than the base, so only the state can show its cause.
+            // No edit since the base revision explains the finding, so rely on what the state
+            // suggests.
             Anchor::causes(finding).filter(is_likely).collect()
         };
         Self {
@@ -138,8 +145,8 @@ impl<'a> Suspects<'a> {
         }
     }
 
-    /// Lists the causes, except one at the location of the finding. For an installed module, that
-    /// location is the call already.
+    /// Lists the causes that aren't at the finding's own location. The two can coincide for an
+    /// installed module, whose findings are already reported at the module call.
     fn distant(&self) -> impl Iterator<Item = &Anchor<'a>> {
         self.causes
             .iter()
@@ -162,7 +169,7 @@ impl<'a> Suspects<'a> {
         is_caused_elsewhere(self.finding, confirmed)
     }
 
-    /// Whether the block of the resource needs no mark beside theirs.
+    /// Whether the marks on the causes make a mark on the resource's own block redundant.
     fn replace_block(&self, snapshot: &Snapshot) -> bool {
         let own = &self.finding.location;
         let is_in_file = |cause: &Anchor| cause.location.path == own.path;

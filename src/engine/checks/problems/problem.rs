@@ -1,7 +1,8 @@
-//! A problem: its findings, their locations, and one text for all of them.
+//! Defines [`Problem`], the unit that people see in terminal output and editors: a group of related
+//! findings with one location and one message.
 //!
-//! A new `cidr_block` can give one finding for the VPC and one for each subnet. The user reads one
-//! problem, at that line.
+//! For example, changing a `cidr_block` can produce one finding for the VPC and one for each
+//! subnet. The user sees a single problem, on the edited line.
 
 use std::collections::BTreeSet;
 
@@ -18,29 +19,31 @@ use crate::fixes::allow_fix::acceptance_fix;
 use crate::model::{Finding, Fix, Severity, Text, codes};
 use crate::run::moved_objects::ends_with_move;
 
-/// All findings with one cause, or else the sides of one conflict.
+/// The findings that share a cause or, failing that, the sides of one conflict.
 #[derive(Clone)]
 pub struct Problem<'a> {
     pub severity: Severity,
-    /// The text to underline: the edit, if that is known.
+    /// The location to underline, which is the edit if we know it.
     pub location: Location,
     pub text: Text,
-    /// The first one gives the code. Never empty.
+    /// The findings paired with the locations at which they are shown. The first determines the
+    /// problem's code. Never empty.
     pub anchors: Vec<Anchor<'a>>,
-    /// The findings, the worst first. Never empty.
+    /// The findings, most severe first. Never empty.
     pub parts: Vec<FindingGroup<'a>>,
     pub(super) message_kind: MessageKind,
-    /// Its worst harm to another stack. `None` also if an editor counts that at a likelier cause.
+    /// The worst impact on another stack, for use in totals. `None` if there is none, or if the
+    /// editor counts it at a more likely cause.
     pub counted_harm: Option<Harm>,
 }
 
 impl<'a> Problem<'a> {
-    /// Shows one part of a problem alone, in the words of its check.
+    /// Creates a problem from a single part of a larger one, using the check's original message.
     pub fn for_part(part: FindingGroup<'a>) -> Self {
         Self::at(Anchor::own(part.main), vec![part])
     }
 
-    /// Shows one finding at one of its locations.
+    /// Creates a problem that shows a single finding at one of its locations.
     pub fn for_anchor(anchor: Anchor<'a>) -> Self {
         let part = FindingGroup::alone(anchor.finding);
         Self::at(anchor, vec![part])
@@ -58,8 +61,8 @@ impl<'a> Problem<'a> {
         }
     }
 
-    /// Joins the locations of one cause. `comment_target` says what an `allow` comment would stand
-    /// above.
+    /// Combines anchors that share a cause into one problem. `comment_target` tells the user where
+    /// an `allow` comment would go, such as "this line".
     pub(super) fn for_cause(
         mut anchors: Vec<Anchor<'a>>,
         parts: Vec<FindingGroup<'a>>,
@@ -80,7 +83,7 @@ impl<'a> Problem<'a> {
         problem
     }
 
-    /// The finding that gives the problem its code.
+    /// Returns the finding that determines the problem's code.
     pub fn main(&self) -> &'a Finding {
         self.anchors[0].finding
     }
@@ -89,27 +92,30 @@ impl<'a> Problem<'a> {
         self.parts.iter().flat_map(FindingGroup::findings)
     }
 
-    /// Whether its text sums up several findings. Its notes then name the victims.
+    /// Whether the message is a summary instead of a check's own wording. If so, its notes name the
+    /// affected stacks.
     pub fn is_summary(&self) -> bool {
         matches!(self.message_kind, MessageKind::Summary { .. })
     }
 
-    /// Whether its text leaves out findings or their locations.
+    /// Whether the message omits some of the findings or their locations.
     pub fn has_details(&self) -> bool {
         self.is_summary() || self.parts.len() > 1
     }
 
-    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
+    /// Returns the title if the problem is more serious than a plain duplicate. Editors display it
+    /// above the code.
     pub fn headline(&self) -> Option<&str> {
         self.main().is_harmful().then_some(&self.text.title)
     }
 
-    /// Whether the underlined text has no effect, so that editors may fade it.
+    /// Whether the underlined code has no effect, so that editors can fade it out.
     pub fn is_unnecessary(&self) -> bool {
         self.main().code == codes::UNUSED_IGNORE
     }
 
-    /// Writes the comment that accepts the harm of a summary or a replacement.
+    /// Builds a fix that suppresses the problem with an `allow` comment. Only available for
+    /// summaries and replacements that a single comment can suppress.
     pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
         let (MessageKind::Summary { acceptable_codes }
         | MessageKind::Replacement { acceptable_codes }) = &self.message_kind
@@ -123,8 +129,8 @@ impl<'a> Problem<'a> {
         )
     }
 
-    /// Starts the title with the name of the stack if several stacks use the file, so that it says
-    /// whose apply it means.
+    /// Prefixes the title with the stack's name if several stacks use the file, to make clear whose
+    /// apply it refers to.
     pub(super) fn name_stack(&mut self, snapshot: &Snapshot) {
         let anchor = &self.anchors[0];
         if !self.is_summary()
@@ -139,7 +145,8 @@ impl<'a> Problem<'a> {
         }
     }
 
-    /// Adds the findings of the stacks that need the objects of this move.
+    /// Adds those of `users` that are about consumers of the objects which this problem moves
+    /// between stacks.
     pub(super) fn add_users_of_move(&mut self, users: &[&'a Finding]) {
         let mut stacks = BTreeSet::new();
         for &user in users {
@@ -159,7 +166,8 @@ impl<'a> Problem<'a> {
     }
 }
 
-/// Takes out the findings that belong to the problem of a move among them.
+/// Removes and returns the findings about consumers of a moving object, if the move is also among
+/// `findings`. They belong to the move's problem.
 pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'a Finding> {
     let moves: Vec<_> = findings
         .iter()
@@ -173,8 +181,9 @@ pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'
         .collect()
 }
 
-/// Whether the finding at an edit only repeats the finding of the edited resource. Two new
-/// resources in one slot each get a finding. At the edit of one, both say the same.
+/// Whether `anchor`, which is placed at an edit, merely mirrors `own`. For example, two new
+/// policies for one bucket each produce a finding about the other, and at the edited one both would
+/// say the same thing.
 fn repeats(anchor: &Anchor, own: &Anchor) -> bool {
     let harms = |cause: &Anchor, consumer: &Anchor| {
         cause

@@ -1,8 +1,8 @@
-//! The problems of a report. It shows each finding once, at the cause that explains the most
-//! findings.
+//! Groups findings into problems for the output of `check`. Each finding is shown once, and if it
+//! has several possible causes, we pick the one that explains the most findings.
 //!
-//! If one line of `prod.tfvars` renames five queues that other stacks read, `check` prints one
-//! problem at that line.
+//! For example, if one line in `prod.tfvars` renames five queues that other stacks read, `check`
+//! prints a single problem at that line.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -22,17 +22,18 @@ use crate::evidence::sides::{FindingGroup, group_by_key};
 use crate::model::Finding;
 use crate::review::edits::anchor_at_edits;
 
-/// Chooses the locations of a report.
+/// Decides where a report shows each finding, and which findings it groups together.
 pub struct ReportProblems<'a> {
     snapshot: &'a Snapshot,
     findings: &'a [Finding],
-    /// The cause of each finding that blames a change.
+    /// The chosen cause for each finding that results from a change.
     causes: HashMap<FindingId, Candidate<'a>>,
-    /// See [`place_at_edits`].
+    /// The edit at which to show a new finding if none of its own locations was edited. See
+    /// `anchor_at_edits`.
     edits: HashMap<FindingId, Anchor<'a>>,
 }
 
-/// The address of a finding in its list.
+/// Identifies a finding by its memory address within the `findings` slice.
 type FindingId = usize;
 
 fn id(finding: &Finding) -> FindingId {
@@ -40,7 +41,8 @@ fn id(finding: &Finding) -> FindingId {
 }
 
 impl<'a> ReportProblems<'a> {
-    /// Chooses the cause of each finding. With a revision, `findings` must be the new ones.
+    /// Chooses a cause for each finding. If the snapshot has a base revision, `findings` must only
+    /// contain the new ones.
     pub fn new(snapshot: &'a Snapshot, findings: &'a [Finding]) -> Self {
         let mut edits = HashMap::new();
         if snapshot.revision.is_some() {
@@ -56,7 +58,7 @@ impl<'a> ReportProblems<'a> {
         }
     }
 
-    /// The problems, in the order of their first findings.
+    /// Returns the problems, ordered by their first finding.
     pub fn list(&self) -> Vec<Problem<'a>> {
         let mut findings = self.findings.iter().collect();
         let users_of_moves = take_users_of_moves(&mut findings);
@@ -64,7 +66,7 @@ impl<'a> ReportProblems<'a> {
             self.causes.get(&id(finding))
         });
         let mut problems = Vec::new();
-        // A summary would leave out the findings without an impact.
+        // Keep findings without an `Impact` separate, because a summary would omit them.
         let key = |group: &FindingGroup| {
             Some((
                 self.find_cause(group.main)?.0,
@@ -79,8 +81,8 @@ impl<'a> ReportProblems<'a> {
         problems
     }
 
-    /// The location of a finding in a format that lists findings: the edited line, or else its
-    /// cause.
+    /// Returns where to show a finding in formats that list findings individually: at the edited
+    /// line if there is one, otherwise at its cause or its own location.
     pub fn anchor(&self, finding: &'a Finding) -> Anchor<'a> {
         match self.causes.get(&id(finding)) {
             Some(cause) if cause.is_edited => Anchor {
@@ -91,7 +93,8 @@ impl<'a> ReportProblems<'a> {
         }
     }
 
-    /// The other sides of a problem that no edit explains.
+    /// Lists the additional locations of a problem that no change explains, such as the other sides
+    /// of a duplicate. Empty if the problem has a cause.
     pub fn list_further_anchors(&self, problem: &Problem<'a>) -> Vec<Anchor<'a>> {
         let main = id(problem.main());
         if self.causes.contains_key(&main) || self.edits.contains_key(&main) {
@@ -137,10 +140,10 @@ impl<'a> ReportProblems<'a> {
         problem
     }
 
-    /// The key and the line of the change that a finding blames.
+    /// Returns the grouping key and the line of the change that causes a finding.
     fn find_cause(&self, finding: &Finding) -> Option<(CauseKey<'a>, &Location)> {
         if let Some(edit) = self.edits.get(&id(finding)) {
-            // Only a finding with an impact can be a part of a summary.
+            // Only findings with an `Impact` can be part of a summary.
             edit.impact()?;
             return Some((
                 CauseKey::for_line(self.snapshot, &edit.location),
@@ -158,7 +161,8 @@ impl<'a> ReportProblems<'a> {
         }
     }
 
-    /// The calls of a finding, and its block unless they stand for that. The list is never empty.
+    /// Lists the module calls that lead to a finding, preceded by its own block unless the calls
+    /// are shown instead. Never empty.
     fn list_callers(&self, finding: &'a Finding) -> Vec<Anchor<'a>> {
         let mut anchors = list_calls(self.snapshot, finding);
         if anchors.is_empty() || !is_shown_at_calls(finding) {

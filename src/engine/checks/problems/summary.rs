@@ -1,13 +1,15 @@
-//! Tells the findings of one cause in one text: what the edit does, to whom, and what to do.
+//! Summarizes all findings caused by one edit in a single message, which says what the edit does,
+//! which stacks it affects, and what to do about it.
 //!
-//! For a new `cidr_block`, such a story can have these parts:
+//! For a changed `cidr_block`, the summary might include:
 //!
 //! ```text
 //! The next apply replaces a VPC that stack `app` needs
 //! this also replaces 2 subnets
 //! ```
 //!
-//! The VPC is the leader, with which the harm starts. The subnets are its followers.
+//! Replacing the VPC is the *root cause*, and replacing the subnets is a *cascaded change*. A
+//! finding's `Impact` records both its own change and the root cause behind it.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -28,36 +30,40 @@ use crate::model::{
     limit_related,
 };
 
-/// A single finding with more victims than this is told as a story too.
+/// Even a single finding is summarized if it removes something that more than this many consumers
+/// need.
 const MAX_LISTED_CONSUMERS: usize = 6;
 
-/// A single finding whose victims are in more stacks than this is a story too. A title names no
-/// more stacks than this.
+/// Even a single finding is summarized if it removes something that more than this many stacks
+/// need.
 const MAX_LISTED_STACKS: usize = 3;
 
-/// The findings with one cause, the worst first. Each has an impact.
+/// The findings that share a cause, most severe first. Each has an `Impact`.
 struct ProblemSummary<'a> {
     anchors: &'a [Anchor<'a>],
     parts: Vec<(&'a Finding, &'a Impact)>,
-    /// The changes with which the harm starts, and that have the verb of the first.
+    /// The distinct root causes that the title describes. Only those with the same verb as the
+    /// first are included.
     root_causes: Vec<(StackId, &'a NamedChange)>,
     effects: StackEffects<'a>,
 }
 
-/// The kind of text that a problem has.
+/// How a problem's message was produced.
 #[derive(Clone)]
 pub(super) enum MessageKind {
-    /// The words of its first finding.
+    /// The message is that of the first finding.
     Finding,
-    /// The words of one finding about a replaced object. `acceptable_codes` is as for a summary.
+    /// The message is that of a single finding about a replaced object. `acceptable_codes` has the
+    /// same meaning as in `Summary`.
     Replacement { acceptable_codes: Option<Box<str>> },
     Summary {
-        /// The codes in the comment that accepts all harm, if one comment can do so.
+        /// The check codes for an `allow` comment that suppresses the problem, or `None` if a
+        /// single comment can't.
         acceptable_codes: Option<Box<str>>,
     },
 }
 
-/// Sorts the locations into the order in which their findings give their words to a problem.
+/// Sorts anchors so that the finding which should determine the problem's wording comes first.
 pub(super) fn sort_worst_first(anchors: &mut [Anchor]) {
     anchors.sort_by_key(|anchor| {
         let finding = anchor.finding;
@@ -71,8 +77,8 @@ pub(super) fn sort_worst_first(anchors: &mut [Anchor]) {
     });
 }
 
-/// Writes one text for the locations of a cause. The first must have an impact. `comment_target`
-/// says what an `allow` comment would stand above.
+/// Writes one message for anchors that share a cause. The first anchor must have an `Impact`.
+/// `comment_target` tells the user where an `allow` comment would go, such as "this line".
 pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Text, MessageKind) {
     let parts: Vec<_> = anchors
         .iter()
@@ -87,7 +93,7 @@ pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Tex
     };
     let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output);
     let loss_note = of_object.and_then(|(_, harm)| describe_losses(&losses, harm));
-    // Beside the risk of the wrong order, the loss would seem avoidable.
+    // Next to a warning about apply order, the data loss would otherwise seem avoidable.
     let loss_note = loss_note.map(|note| {
         if main.is_about_order() {
             format!("even in the right order, {note}")
@@ -100,7 +106,8 @@ pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Tex
         if let Some(note) = loss_note {
             text.add_essential(note);
         }
-        // A check offers its own comment for milder harm. A loss of data must not be one click away.
+        // For milder impacts, the check offers its own suppression fix. Suppressing data loss must
+        // not be one click away.
         if losses.is_empty()
             && main.harm() > Some(Harm::Overwrites)
             && parts[0].1.first().verb == ChangeVerb::Replace
@@ -157,12 +164,14 @@ fn has_many_consumers(finding: &Finding) -> bool {
     })
 }
 
-/// Names the objects that lose their contents, because the title has only those that others need.
+/// Returns a note naming the objects whose contents are lost, since the title only mentions those
+/// that other stacks need.
 fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<String> {
     let is_harm = |it: &Impact| (it.stack, &it.own.name) == (harm.stack, &harm.own.name);
     match losses {
         [] => return None,
-        // The finding of an emptied object says so itself.
+        // The loss concerns the same object as the breaking change. If that object is recreated
+        // empty, the finding already says so.
         [(only, impact)] if is_harm(impact) => {
             if harm.is_emptied {
                 return None;
@@ -185,7 +194,8 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
 
 impl<'a> ProblemSummary<'a> {
     fn new(anchors: &'a [Anchor<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
-        // The title counts only the objects that other stacks need, if there are any.
+        // If other stacks are affected, the title only covers the objects they need, and leaves out
+        // plain data loss.
         let has_harm = parts.iter().any(|(it, _)| !it.is_data_loss());
         let may_lead = |finding: &Finding| finding.is_data_loss() != has_harm;
         let verb = parts
@@ -221,7 +231,7 @@ impl<'a> ProblemSummary<'a> {
         self.root_causes[0].1
     }
 
-    /// The objects whose changes reach other stacks.
+    /// Collects the changed objects that affect other stacks.
     fn changed_objects(&self) -> ObjectList<'a> {
         let mut objects = ObjectList::default();
         for (_, impact) in self.parts.iter().filter(|(it, _)| !it.is_data_loss()) {
@@ -234,7 +244,7 @@ impl<'a> ProblemSummary<'a> {
         self.root_causes.iter().map(|(stack, _)| *stack).collect()
     }
 
-    /// The verb of the leaders, after the names of their stacks.
+    /// Returns the verb for the root causes, conjugated to agree with the number of causing stacks.
     fn verb(&self) -> String {
         let ending = if self.causing_stacks().len() == 1 {
             "s"
@@ -248,8 +258,8 @@ impl<'a> ProblemSummary<'a> {
         format!("{}{ending}", verb.infinitive())
     }
 
-    /// Whether a `destroys-parent` finding shows for each leader that its object is deleted, which
-    /// the planned action alone doesn't always show.
+    /// Whether every root cause has a `destroys-parent` finding. That shows its object is deleted,
+    /// which the planned action alone doesn't always reveal.
     fn root_causes_are_parents(&self) -> bool {
         self.root_causes.iter().all(|(stack, root_cause)| {
             self.parts.iter().any(|(finding, impact)| {
@@ -335,7 +345,7 @@ impl<'a> ProblemSummary<'a> {
         }
     }
 
-    /// The changes that the title leaves out, by their verbs.
+    /// Describes the changes that the title leaves out, with one sentence per verb.
     fn describe_cascaded_changes(&self) -> Vec<String> {
         let mut by_verb: BTreeMap<ChangeVerb, ObjectList> = BTreeMap::new();
         for (_, impact) in &self.parts {
@@ -352,7 +362,7 @@ impl<'a> ProblemSummary<'a> {
         sentences.collect()
     }
 
-    /// The results for the apply itself.
+    /// Describes how the apply itself goes wrong, by failing or by taking over an existing object.
     fn describe_failures(&self) -> Vec<String> {
         let mut notes: Vec<_> = self.effects.blocked_noun().map(|noun| {
             format!(
@@ -376,16 +386,18 @@ impl<'a> ProblemSummary<'a> {
         notes
     }
 
-    /// The doubts and the conditions of the worst findings.
+    /// Collects the distinct caveats of the findings, starting with the most severe finding, up to
+    /// a limit.
     fn caveats(&self) -> Vec<FindingNote> {
-        // Proven harm does not rest on the doubts about a weak use of another object.
+        // If some impact is proven, caveats about findings with only weak evidence are irrelevant.
         let is_proven = self.effects.worst() < Some(Effect::MayUse);
         let findings = self.parts.iter().map(|(finding, _)| finding);
         let findings = findings.filter(|it| !is_proven || !has_only_weak_uses(it));
         let notes = findings.flat_map(|finding| &finding.text.notes);
         let mut seen = HashSet::new();
         let caveats = notes.filter(|note| note.is_caveat() && seen.insert(&note.fact));
-        // The worst finding keeps all, because those about its states come last.
+        // Keep all of the most severe finding's caveats, because the ones about its state come
+        // last.
         let of_worst = self.parts[0]
             .0
             .text
@@ -398,8 +410,9 @@ impl<'a> ProblemSummary<'a> {
             .collect()
     }
 
-    /// The help of the most severe finding, unless another finding shows that the edit may not be
-    /// the user's own or is already applied.
+    /// Returns the help of the most severe finding, extended to cover the whole problem. A finding
+    /// that suggests the edit may not be the user's own, or may already be applied, takes
+    /// precedence.
     fn help(&self) -> Option<Help> {
         let mut findings = self.parts.iter().map(|(finding, _)| *finding);
         let uncertain = findings.find(|it| {
@@ -417,7 +430,8 @@ impl<'a> ProblemSummary<'a> {
         Some(help)
     }
 
-    /// Whether another stack manages an object that the apply destroys. No comment hides that.
+    /// Whether the apply destroys an object that another stack also manages. We never offer to
+    /// suppress that.
     fn has_shared_object(&self) -> bool {
         self.parts
             .iter()
@@ -442,7 +456,8 @@ impl<'a> ProblemSummary<'a> {
         Some(codes.into())
     }
 
-    /// The victims. Each finding gives its first one before any gives its second.
+    /// Collects the related locations, which are mostly affected consumers. They are interleaved so
+    /// that every finding contributes its first location before any contributes its second.
     fn related(&self) -> Vec<RelatedLocation> {
         let lists = self
             .anchors

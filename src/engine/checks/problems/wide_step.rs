@@ -1,5 +1,9 @@
-//! Extends the step of one finding to the rest of its problem, so that following it leaves no
-//! consumer or object out. The kind of step never changes.
+//! Extends one finding's advice (its *step*) to cover the whole problem, meaning all findings
+//! caused by the same edit.
+//!
+//! A problem shows a single help message. If an edit deletes three resources, advice to add a
+//! `removed` block must mention all three, or following it would still destroy two. Widening adds
+//! consumers, addresses and stacks, but never changes the kind of step.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -74,8 +78,9 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
     }
 }
 
-/// The stacks besides `own` that need blocks of their own to keep an object. "Keep the object"
-/// writes to the root module, so it doesn't protect the other callers of a shared module.
+/// Lists the stacks other than `own` that need their own blocks to keep an object. The "Keep the
+/// object" fix writes to the root module, so it doesn't protect the other callers of a shared
+/// module.
 fn list_other_stacks<'a>(steps: impl Iterator<Item = &'a Step>, own: StackId) -> Vec<StackId> {
     let mut stacks = BTreeSet::new();
     for step in steps {

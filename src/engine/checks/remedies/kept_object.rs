@@ -1,5 +1,6 @@
-//! The remedy for an object that the next apply destroys: its stack forgets it, or gives it its new
-//! address.
+//! Advice and fixes for an object that the next apply would destroy. Where possible, we suggest
+//! keeping it with a `moved` block if its address changed, or with a `removed` block if its
+//! resource was deleted:
 //!
 //! ```hcl
 //! # The user has deleted the block of the bucket. The fix adds:
@@ -9,7 +10,7 @@
 //! }
 //! ```
 //!
-//! The bucket then leaves the state, but stays in the cloud.
+//! The bucket is then removed from the state, but remains in the cloud.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
@@ -21,7 +22,8 @@ use crate::fixes::keep_fix::{keep_step, move_step};
 use crate::model::steps::{Add, ConsumerUpdate, Investigate, Revision, Step, Target};
 use crate::model::{Finding, Remedy};
 
-/// Gives a finding the fix "Keep the object" for each destroyed row.
+/// Offers the "Keep the object" fix for those of `rows` that are in this workspace and that the
+/// next apply destroys.
 pub(crate) fn offer_to_keep(
     snapshot: &Snapshot,
     mut finding: Finding,
@@ -39,7 +41,7 @@ pub(crate) fn offer_to_keep(
     finding
 }
 
-/// The step that prevents the next apply from destroying the object of a resource.
+/// Returns advice on preventing the next apply from destroying a resource's object.
 pub(crate) fn advise_on_loss(snapshot: &Snapshot, row: RowRef) -> Step {
     if row.stack.is_elsewhere() {
         return Investigate::AskOwners(row.stack).into();
@@ -52,7 +54,7 @@ pub(crate) fn advise_on_loss(snapshot: &Snapshot, row: RowRef) -> Step {
     }
 }
 
-/// The step for an apply that deletes something which `consumers` need.
+/// Returns advice for an apply that deletes an object which `consumers` need.
 pub(crate) fn advise_on_deletion(
     snapshot: &Snapshot,
     row: RowRef,
@@ -65,7 +67,7 @@ pub(crate) fn advise_on_deletion(
     Add::Update(consumers, ConsumerUpdate::StopUsing(address)).into()
 }
 
-/// The step for an apply that replaces an object which holds data, or which `consumers` need.
+/// Returns advice for an apply that replaces an object which holds data or which `consumers` need.
 pub(crate) fn advise_on_replacement(
     snapshot: &Snapshot,
     row: RowRef,

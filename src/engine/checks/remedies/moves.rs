@@ -1,5 +1,6 @@
-//! The remedy for a block that goes to another stack: the old stack forgets its object, and the new
-//! one imports it.
+//! Advice for a resource block that was moved to another stack. On its own, that would make the old
+//! stack destroy the object and the new one create it again. Instead, the old stack should remove
+//! it from its state and the new one should import it:
 //!
 //! ```hcl
 //! # shop: the user has cut the block of the bucket.
@@ -14,8 +15,9 @@
 //! }
 //! ```
 //!
-//! The help points to the fix "Finish the move", which writes both blocks. If that fix is not
-//! possible, for example without a state that has the id, the help says why.
+//! The help text points to the "Finish the move" fix, which writes both blocks. If the fix isn't
+//! available, for example because we have no state to take the import ID from, the help explains
+//! why.
 
 use gantrycd_analysis::{AbsorbedStack, Snapshot, StackMove};
 use gantrycd_plan::Action;
@@ -28,11 +30,11 @@ use crate::model::{Finding, Remedy};
 
 const NO_FIX: &str = "the move can't be finished automatically yet";
 
-/// The way to finish one move.
+/// Produces the advice and the fix for one move between two stacks.
 pub(crate) struct MoveAdvisor<'a> {
     snapshot: &'a Snapshot,
     found: &'a StackMove,
-    /// The reason why the move has no fix.
+    /// Why the fix can't be generated, if that's the case.
     refusal: Option<MoveRefusal>,
 }
 
@@ -45,7 +47,7 @@ impl<'a> MoveAdvisor<'a> {
         }
     }
 
-    /// Gives a finding the fix "Finish the move".
+    /// Offers the "Finish the move" fix on a finding.
     pub(crate) fn offer(&self, mut finding: Finding) -> Finding {
         finding.remedy = Remedy::FinishMove {
             from: self.found.from,
@@ -54,11 +56,12 @@ impl<'a> MoveAdvisor<'a> {
         finding
     }
 
-    /// Adds the help for one object.
+    /// Adds the help text to the finding for one moved object.
     pub(crate) fn advise(&self, finding: Finding, object: &MovedObject) -> Finding {
         match &self.refusal {
             None => finding.with_step(self.to_step()),
-            // The user has written the import, and the other half needs no id.
+            // The user has already written the `import` block, and the `removed` block doesn't need
+            // an ID from the state.
             Some(MoveRefusal::NoState(_))
                 if object.arrival == DestinationAction::Imported && !self.found.is_absorbed =>
             {
@@ -72,7 +75,7 @@ impl<'a> MoveAdvisor<'a> {
         let &Self {
             snapshot, found, ..
         } = self;
-        // Before the merge, the command would also undo the moves of colleagues.
+        // Until the base branch is merged, `finish-move` would also undo colleagues' moves.
         let unmerged = [found.from, found.to]
             .into_iter()
             .find_map(|stack| snapshot.unmerged_base_of(stack));
@@ -86,15 +89,17 @@ impl<'a> MoveAdvisor<'a> {
     }
 }
 
-/// The step for the blocks of a deleted stack whose state is not known.
+/// Returns advice for a deleted stack whose blocks moved to another stack, but whose state we don't
+/// have.
 pub fn advise_on_absorbed_stack(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> Step {
     let stack = absorbed.from;
     let since = snapshot.base_of(stack).unwrap_or("HEAD").to_owned();
     Backend::FetchDeleted { stack, since }.into()
 }
 
-/// The help for a new resource whose object belongs to a stack without a configuration. That stack
-/// takes no `removed` block, and another name would leave its data behind.
+/// Returns advice for a new resource whose object belongs to a stack that has state but no
+/// configuration. The usual advice doesn't fit: there is nowhere to put a `removed` block, and
+/// choosing another name would leave the data behind.
 pub(crate) fn advise_on_absorption(snapshot: &Snapshot, finding: &Finding) -> Option<Backend> {
     let conflict = finding.conflict.as_ref()?;
     if !conflict.is_about_managed_object() || conflict.harm.is_none() {

@@ -1,4 +1,8 @@
-//! The step for a resource that is about to create an object which another resource manages.
+//! Advice for a resource that is about to create an object which another resource already manages,
+//! such as a second bucket with the same name.
+//!
+//! The usual advice is to choose another name, so most of this file works out which of the
+//! identifying arguments the user could reasonably change.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +15,8 @@ use super::target::find_block;
 use crate::model::steps::{Alternative, Investigate, Revision, Step, Target};
 
 /// Suggests another name for the resource. A setting such as a bucket policy has no name of its
-/// own, so it is merged into `owner` instead. `arguments` are those that identify the object.
+/// own, so we suggest merging it into the resource in `owner` instead. `arguments` are the
+/// arguments that identify the object.
 pub(crate) fn advise_on_new_resource(
     snapshot: &Snapshot,
     row: RowRef,
@@ -24,10 +29,11 @@ pub(crate) fn advise_on_new_resource(
     }
     let target = Target::for_row(snapshot, row);
     if snapshot.stack(row).record(row.row).is_some() {
-        // The edit renames an existing resource, and any third name would replace its object too.
+        // The edit renames an existing object. Any other new name would force replacement too, so
+        // suggest reverting.
         return target.revise(Revision::RevertName).into();
     }
-    // A data source would replace the whole block.
+    // Switching to a data source would affect every instance of a shared block.
     let alternative = alternative.filter(|_| !target.is_shared);
     let names = select_names(snapshot, row, arguments);
     let revision = if names.is_empty() {
@@ -38,14 +44,15 @@ pub(crate) fn advise_on_new_resource(
     target.revise(revision).into()
 }
 
-/// The written arguments that the user can choose freely, as opposed to those that select a parent.
+/// Narrows `arguments` down to those that are set in the block and that the user can choose freely,
+/// as opposed to those that select a parent or a kind of object.
 fn select_names(
     snapshot: &Snapshot,
     row: RowRef,
     arguments: impl Iterator<Item = &'static str>,
 ) -> Vec<String> {
     let arguments: Vec<_> = arguments.collect();
-    // The other arguments select the Kubernetes object that the resource is meant to change.
+    // The other arguments select the Kubernetes object that the resource is meant to modify.
     if arguments.contains(&"field_manager") {
         return vec!["field_manager".to_owned()];
     }
@@ -64,7 +71,7 @@ fn select_names(
         .filter(|name| block.is_none_or(|it| it.locate_argument(name).is_some()))
         .filter(|name| !selects_parent(name))
         .collect();
-    // A name is easier to change than the path or the type beside it.
+    // Prefer a name, which is easier to change than an accompanying path or type.
     if names.iter().any(|name| name.ends_with("name")) {
         names.retain(|name| name.ends_with("name"));
     }
@@ -78,8 +85,8 @@ fn select_names(
     names.into_iter().map(String::from).collect()
 }
 
-/// Whether an argument says what sort of object this is or how it's applied, so that nobody would
-/// change it just to resolve a conflict.
+/// Whether an argument determines what kind of object this is or how it's applied, so that nobody
+/// would change it just to resolve a conflict.
 fn selects_kind(argument: &str) -> bool {
     const WORDS: [&str; 10] = [
         "kind",
@@ -97,7 +104,8 @@ fn selects_kind(argument: &str) -> bool {
     words.any(|word| WORDS.contains(&word))
 }
 
-/// Whether an argument holds the ID of another object, unlike the `secret_id` of a secret.
+/// Whether an argument holds the ID of another object, as opposed to the resource's own, like a
+/// secret's `secret_id`.
 fn selects_other_object(resource_type: &str, argument: &str) -> bool {
     let noun = argument
         .strip_suffix("_id")

@@ -1,4 +1,5 @@
-//! Withdraws a remedy unless the user's own change has caused its finding.
+//! Withdraws state-changing advice and fixes unless the finding is caused by the user's own change.
+//! A colleague's apply can look exactly like a local deletion:
 //!
 //! ```hcl
 //! # Only the branch of a colleague has this block, and the colleague has applied it.
@@ -7,8 +8,9 @@
 //! }
 //! ```
 //!
-//! Each other checkout has the table in the state but not in the code, which looks like a deletion.
-//! A `removed` block would then take the colleague's table out of the state.
+//! In every other checkout, the table is in the state but not in the configuration. Suggesting a
+//! `removed` block there would take the colleague's table out of the state. To tell the two cases
+//! apart, we check whether the base revision in Git already has the same problem.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -29,22 +31,22 @@ use crate::fixes::move_fix::DirectoryMove;
 use crate::model::steps::{Backend, Investigate, Revise, Step};
 use crate::model::{Finding, Help, Remedy, Severity};
 
-/// The reason why a removal may not be the user's own edit.
+/// Why a removal may not be the user's own edit.
 enum MissingProof {
-    /// The code is in Git, but was not compared with a commit.
+    /// The code is in Git, but wasn't compared with a base revision.
     NoBase,
-    /// The base with this name has the same problem.
+    /// The base revision with this name has the same problem.
     InBase(String),
-    /// The checkout of the submodule at this path is too old.
+    /// The submodule at this path is checked out at an outdated commit.
     OldSubmodule(String),
-    /// The change points this stack at another state.
+    /// The change points this stack at someone else's state.
     OtherState(StackId),
 }
 
-/// What the base and the states show about the user's edits.
+/// Checks advice against what the base revision and the states reveal about the user's edits.
 pub(super) struct EditEvidence<'a> {
     snapshot: &'a Snapshot,
-    /// A stack that has applied the change to a block, by the block's type and name.
+    /// Maps an edited resource's type and name to a stack that has already applied the edit.
     applied: OnceCell<BTreeMap<(&'a str, &'a str), StackId>>,
 }
 
@@ -56,6 +58,8 @@ impl<'a> EditEvidence<'a> {
         }
     }
 
+    /// Replaces the finding's advice and withdraws its state-changing fixes where the evidence
+    /// doesn't support them. `is_new` says whether the user's change introduces the finding.
     pub(super) fn confirm(&self, finding: &mut Finding, is_new: bool) {
         if let Some(Step::Revise(revise)) = finding.text.step()
             && let Some(fallback) = self.find_fallback(revise, finding, is_new)
@@ -106,7 +110,8 @@ impl<'a> EditEvidence<'a> {
     }
 }
 
-/// The advice to fetch, if the cached state of a stack is too stale to support any other.
+/// Returns advice to fetch state if a stack's cached state is too stale to support any other
+/// advice.
 pub fn advise_on_stale_state(snapshot: &Snapshot, stack: StackId) -> Option<Step> {
     if !has_stale_state(snapshot, stack) {
         return None;
@@ -115,7 +120,8 @@ pub fn advise_on_stale_state(snapshot: &Snapshot, stack: StackId) -> Option<Step
     Some(Investigate::StaleState { stack, base }.into())
 }
 
-/// Withdraws the remedy of a finding and adapts its help, if a colleague's apply may be the cause.
+/// Withdraws a finding's state-changing fixes and adjusts its help if the finding could be caused
+/// by a colleague's apply.
 fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
     if !finding.may_undo_apply() && finding.remedy == Remedy::Plain {
         return;
@@ -124,7 +130,7 @@ fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
         .stack()
         .is_some_and(|stack| is_in_git(snapshot, stack))
     {
-        // A folder without git has no other branch.
+        // Outside Git, there is no other branch that could have been applied.
         return;
     }
     if finding.remedy == Remedy::Read {
@@ -181,7 +187,8 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
         return explain(snapshot, from, found.is_in_base());
     }
     if let Some(output) = finding.conflict.as_ref().and_then(|it| it.missing_output()) {
-        // Its usual help changes no state, so it needs no base.
+        // The usual advice for a missing output doesn't change any state, so it is fine without a
+        // base revision.
         let is_in_base = output.is_recorded && !snapshot.revision.as_ref()?.edits(output.owner);
         return explain(snapshot, output.owner, is_in_base);
     }
@@ -195,7 +202,7 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
         })
 }
 
-/// The reason why a removal in a stack may not be the user's own edit, if there is one.
+/// Returns the reason why a removal in `stack` may not be the user's own edit, if there is one.
 fn explain(snapshot: &Snapshot, stack: StackId, is_in_base: bool) -> Option<MissingProof> {
     if snapshot.revision.is_none() {
         return Some(MissingProof::NoBase);
@@ -207,7 +214,8 @@ fn explain(snapshot: &Snapshot, stack: StackId, is_in_base: bool) -> Option<Miss
     is_in_base.then(|| MissingProof::InBase(base.into()))
 }
 
-/// The rows whose removal the finding reports, unless another state keeps their object.
+/// Lists the resource instances whose removal the finding reports, up to a limit. Empty if another
+/// state keeps the object.
 fn list_removed_rows(snapshot: &Snapshot, finding: &Finding) -> Vec<RowRef> {
     let parties = match finding.conflict.as_deref() {
         None => &finding.parties[..],
@@ -230,7 +238,7 @@ fn list_removed_rows(snapshot: &Snapshot, finding: &Finding) -> Vec<RowRef> {
         .collect()
 }
 
-/// Whether a state keeps the shared object after the remedy.
+/// Whether some stack would still have the shared object in its state after the suggested fix.
 fn has_keeper(snapshot: &Snapshot, finding: &Finding) -> bool {
     finding
         .conflict
@@ -243,7 +251,8 @@ fn has_keeper(snapshot: &Snapshot, finding: &Finding) -> bool {
         .any(|row| is_keeper(snapshot, row))
 }
 
-/// Whether the block of a finding has no object that its stack could forget.
+/// Whether the finding's resources are known not to be in the state yet, so that there is nothing
+/// to remove from it.
 fn is_unapplied(snapshot: &Snapshot, finding: &Finding) -> bool {
     finding
         .parties

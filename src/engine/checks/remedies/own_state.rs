@@ -1,4 +1,5 @@
-//! The remedy for two stacks with one state: one of them gets another key.
+//! Advice for two stacks whose backends point to the same state, typically because a directory was
+//! copied. One of them needs a different key, and it matters which:
 //!
 //! ```hcl
 //! # In orders, and in its new copy search:
@@ -10,23 +11,25 @@
 //! }
 //! ```
 //!
-//! Here `search` must leave. With a new key, `orders` would start empty, and `search` would destroy
-//! its objects. So the help names a stack only if the change or a state shows which one.
+//! Here `search` must move. If `orders` got the new key instead, it would start with an empty
+//! state, and `search` would destroy its objects. The help therefore only names a stack if the
+//! user's change or the state shows which one is right.
 
 use gantrycd_analysis::{AbandonedState, Snapshot};
 use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
 
 use crate::model::steps::{Backend, Investigate, KeyEvidence, Step};
 
-/// The stack that must leave a shared state.
+/// Which of the stacks that share a state must move to another address, if we can tell.
 pub(crate) enum StackToRelocate {
     Proven(StackId, KeyEvidence),
     Unknown { has_state: bool },
 }
 
 impl StackToRelocate {
-    /// Decides which stack must leave the state. `stranger` is the only one of the `stacks` whose
-    /// apply destroys recorded resources of the other.
+    /// Decides which of `stacks` must move, preferring one whose address was edited, then a new
+    /// one, then `stranger`. That is the stack whose apply would destroy the other's resources, if
+    /// there is exactly one.
     pub(crate) fn prove(
         snapshot: &Snapshot,
         stacks: &[StackId],
@@ -63,7 +66,8 @@ impl StackToRelocate {
         }
     }
 
-    /// The help that says which argument of the backend to change.
+    /// Returns advice on which backend argument to change, or on how to investigate if we can't
+    /// tell which stack must move.
     pub(crate) fn help(&self, stack: &StackInput, is_prefix: bool) -> Step {
         let key = stack
             .backend

@@ -1,7 +1,8 @@
-//! Withholds the advice to apply a stack that has a warning or an error of its own.
+//! Withholds the advice to apply another stack if that stack has a warning or error of its own.
 //!
-//! If `net` gets a new backend key, `app` seems to wait for its outputs. But applying `net` would
-//! create a second VPC, which is just what its `abandoned-state` warning says.
+//! For example, if the backend key of `net` is changed, its state looks empty, and its consumer
+//! `app` appears to be waiting for its outputs. But applying `net` would create a second VPC, which
+//! is exactly what its `abandoned-state` finding warns about.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +11,15 @@ use gantrycd_inputs::project::StackId;
 use crate::model::steps::{Investigate, Step};
 use crate::model::{Finding, Severity, codes};
 
-/// The stacks that shouldn't be applied yet, each with the code of a finding that says why.
+/// The stacks that shouldn't be applied yet, each with the code of a finding that explains why.
 pub(crate) struct UnreadyStacks(BTreeMap<StackId, &'static str>);
 
 impl UnreadyStacks {
     pub(crate) fn find<'a>(findings: impl Iterator<Item = &'a Finding>) -> Self {
         let mut stacks = BTreeMap::new();
         for finding in findings {
-            // `--before-apply` turns merely having to wait into an error.
+            // Ignore findings that just advise another apply, since `--before-apply` turns merely
+            // having to wait into an error.
             if finding.severity >= Severity::Warning && !finding.advises_apply() {
                 for stack in finding.responsible_stacks() {
                     let code = stacks.entry(stack).or_insert(finding.code);
@@ -28,6 +30,7 @@ impl UnreadyStacks {
         Self(stacks)
     }
 
+    /// If the finding advises applying a stack that isn't ready, replaces that with advice to wait.
     pub(crate) fn hold_back(&self, finding: &mut Finding) {
         let Some(Step::Apply(apply)) = finding.text.step() else {
             return;

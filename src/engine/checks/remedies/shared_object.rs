@@ -1,4 +1,5 @@
-//! The remedy for an object in several states: all but one forget it.
+//! Advice for an object that several stacks manage. All but one of them should *forget* it, by
+//! removing it from their state without destroying it.
 //!
 //! ```hcl
 //! # account
@@ -8,8 +9,8 @@
 //! resource "aws_s3_bucket" "files" { bucket = "shop-uploads" }
 //! ```
 //!
-//! A `removed` block in `legacy` is good advice only if `account` is a keeper: its real state has
-//! the bucket, and its next apply keeps it. Otherwise the bucket could end up in no state.
+//! Suggesting a `removed` block in `legacy` is only safe if `account` is a *keeper*: the bucket is
+//! really in its state, and its next apply keeps it. Otherwise the bucket could end up unmanaged.
 
 use gantrycd_analysis::{Snapshot, has_newly_unread_code};
 use gantrycd_claims::RowRef;
@@ -22,10 +23,12 @@ use crate::fixes::forget_fix::can_forget;
 use crate::model::steps::{Investigate, Recipe, Step, TakeFix, Target};
 use crate::model::{Finding, Remedy};
 
-/// Each resource of a group has a finding, so a longer search would take quadratic time.
+/// Limits how many resources we examine per finding. Each resource in a duplicate has its own
+/// finding, so examining them all would take quadratic time.
 pub(super) const MAX_EXAMINED_ROWS: usize = 16;
 
-/// The step that makes `row` forget its object, provided that another of the `managers` keeps it.
+/// Advises removing `row` from its state, provided that another of the `managers` keeps the object.
+/// Otherwise advises finding out which stack should own it.
 pub(crate) fn advise_release(
     snapshot: &Snapshot,
     row: RowRef,
@@ -44,8 +47,9 @@ pub(crate) fn advise_release(
     }
 }
 
-/// The step that makes `row` forget an object which `keeper` keeps or imports. A `removed` block
-/// applies to every instance and caller, so anything shared needs a recipe instead.
+/// Advises removing `row` from its state, given that `keeper` keeps or imports the object. A
+/// `removed` block applies to every instance and module caller, so for a shared block we point to
+/// the manual instead.
 pub(crate) fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Step {
     if row.stack.is_elsewhere() {
         return Investigate::Recipe(Recipe::OtherRepository).into();
@@ -64,16 +68,18 @@ pub(crate) fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId)
     }
 }
 
-/// Gives the finding of a duplicate the fix "Read it here".
+/// Offers the "Read it here" fix, which replaces the resource with a data source, on a duplicate's
+/// finding.
 pub(crate) fn offer_to_read(mut finding: Finding) -> Finding {
     finding.remedy = Remedy::Read;
     finding
 }
 
-/// Whether a real state has the object of a row, and its stack keeps it.
+/// Whether `row` is in its stack's real state (not just an assumed one), and we can rely on the
+/// next apply keeping its object.
 pub(super) fn is_keeper(snapshot: &Snapshot, row: RowRef) -> bool {
     let Some(stack) = snapshot.stacks.try_plan(row.stack) else {
-        // Another repository publishes only the rows of its states.
+        // The stack is in another repository, which only publishes resources that are in its state.
         return true;
     };
     let is_real = stack

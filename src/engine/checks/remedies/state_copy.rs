@@ -1,4 +1,5 @@
-//! The remedy for a state that stays at its old address: the user takes it to the new one.
+//! Advice for a state that was left behind when a stack's backend configuration changed. The usual
+//! solution is to copy it to the new address.
 //!
 //! ```hcl
 //! terraform {
@@ -9,9 +10,10 @@
 //! }
 //! ```
 //!
-//! The stack that has the code of the old state is its heir. The help advises a copy only if there
-//! is one heir, it is the same deployment, and no other stack has the new address. Otherwise the
-//! copy could overwrite another state, or make the heir destroy objects.
+//! A stack that has the old state's configuration but a different address is a *relocated stack*.
+//! We only advise copying if there is exactly one, it is the same deployment, and no other stack
+//! uses the new address. Otherwise the copy could overwrite another state, or cause the relocated
+//! stack to destroy objects.
 
 use gantrycd_analysis::{AbandonedState, DeploymentDifference, Snapshot, StateContent};
 use gantrycd_base::text::quote;
@@ -20,7 +22,8 @@ use gantrycd_inputs::project::StackId;
 use crate::model::steps::Backend;
 use crate::model::{Command, Finding};
 
-/// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
+/// How to copy a state. We avoid suggesting `init -migrate-state`, because in a fresh clone it
+/// succeeds without moving anything.
 const COPY_STEPS: [&str; 2] = [
     "to copy the state, run `init -reconfigure` and `state pull` against the old backend. Run \
      `init -reconfigure` against the new one, followed by `state push` only if `state list` shows \
@@ -34,16 +37,17 @@ const RENAME_STEPS: [&str; 2] = [
     "if `init` has created an empty workspace with the new name, delete that one first",
 ];
 
-/// One state fits one new address, which no other stack has.
+/// Proof that an abandoned state belongs at exactly one new address, which no other stack uses.
 pub(crate) struct StateCopy {
     relocated_stack: StackId,
-    /// The fetch that must first show that the new address is empty.
+    /// The `refresh` command that must first confirm that the new address is empty. `None` if we
+    /// already know that.
     check: Option<Command>,
 }
 
 impl StateCopy {
-    /// Proves that an abandoned state may be copied to the address of its heir. `all` are the
-    /// abandoned states of the workspace. The error is the help to show without that proof.
+    /// Proves that an abandoned state can be copied to the relocated stack's address. `all` lists
+    /// every abandoned state in the workspace. On failure, returns the advice to show instead.
     pub(crate) fn prove(
         snapshot: &Snapshot,
         state: &AbandonedState,
@@ -79,8 +83,8 @@ impl StateCopy {
             .with_details(COPY_STEPS)
     }
 
-    /// Adds the help to rename the workspace in a service such as HCP Terraform. It asks for no
-    /// fetch first, because the service refuses a name that exists.
+    /// Adds advice to rename the workspace in a service such as HCP Terraform. There is no need to
+    /// fetch first, because the service rejects a name that is already taken.
     pub(crate) fn advise_rename(self, finding: Finding, old: &str, new: &str) -> Finding {
         let (old, new) = (old.to_owned(), new.to_owned());
         finding
@@ -89,7 +93,8 @@ impl StateCopy {
     }
 }
 
-/// Finds a reason why the state may not fit its heir, as a clause after "because".
+/// Looks for a reason why copying the state to the relocated stack may be unsafe, worded as a
+/// clause that can follow "because".
 fn find_uncertainty(
     snapshot: &Snapshot,
     state: &AbandonedState,
@@ -131,7 +136,8 @@ fn find_uncertainty(
     })
 }
 
-/// Another stack that has the address of `relocated_stack`, or had it before the change.
+/// Finds another stack that uses the same state address as `relocated_stack`, or did in the base
+/// revision.
 fn find_other_owner(snapshot: &Snapshot, relocated_stack: StackId) -> Option<StackId> {
     let address = snapshot.stacks.lazy(relocated_stack).find_state_address()?;
     let former = snapshot

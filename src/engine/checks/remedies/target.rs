@@ -1,4 +1,9 @@
-//! Works out whether editing the block of a resource instance would reach other instances too.
+//! Builds the `Target` of a piece of advice: the resource instance or output to edit, and whether
+//! its block is shared.
+//!
+//! A block is shared if it has several instances through `count` or `for_each`, or if its module
+//! has several callers. Advice such as "rename it" must take that into account, because editing the
+//! block would change the other instances too.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
@@ -18,7 +23,8 @@ impl Target {
         }
     }
 
-    /// For rules that see only one stack, and so must assume that a module has other callers.
+    /// Creates a target from an address alone. This is for checks that only see one stack, and must
+    /// therefore assume that any child module has other callers.
     pub(crate) fn for_address(stack: StackId, address: &Address) -> Self {
         Self {
             stack,
@@ -49,7 +55,8 @@ pub(crate) fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBloc
     Some(stack.resource(stack.rows[row.row].resource_id?))
 }
 
-/// Whether `count` or `for_each` gives the block of a row further rows in its stack.
+/// Whether the block that declares `row` has other instances in the same stack, because of `count`
+/// or `for_each`.
 pub(crate) fn is_one_of_instances(snapshot: &Snapshot, row: RowRef) -> bool {
     let block = snapshot.row(row).resource_id;
     let mut rows = block

@@ -1,4 +1,6 @@
-//! Limits the findings that rest on the assumption that an older revision was applied.
+//! Downgrades or drops findings that depend on assumptions. When we compare with a base revision, a
+//! stack without current state gets an *assumed state*: what it would contain if that revision had
+//! been applied.
 //!
 //! ```hcl
 //! # events has no known state. In the older revision, the name was "jobs".
@@ -8,9 +10,10 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! Only the assumed state of `events` says that the queue "jobs" exists. So the finding is at most
-//! a warning, unless the settings give it a severity. A note names the assumption. The same goes
-//! for an assumed account, which never proves that two stacks manage one object.
+//! Only the assumed state of `events` says that the queue "jobs" exists. The finding is therefore
+//! at most a warning, unless its severity is configured, and a note explains the assumption. The
+//! same applies when we assume that stacks share a scope (an account, project or subscription),
+//! except that this is never enough to report a duplicate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,8 +30,9 @@ use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
 use crate::model::steps::Investigate;
 use crate::model::{Finding, Remedy, Severity, codes};
 
-/// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
-/// a report: assumed rows show harm between stacks, but nothing about tags.
+/// Adjusts a finding that only appears in the comparison with the base revision, and returns
+/// whether it is worth reporting. Assumed state is good enough to reveal breaking changes between
+/// stacks, but says nothing about tags.
 pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> bool {
     if !list_stacks(snapshot, finding).any(|stack| stack.has_assumptions()) {
         return true;
@@ -75,7 +79,7 @@ fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         return known.len() > 1 && finding.stack().is_some_and(|own| known.contains(&own));
     }
     limit_severity(finding);
-    // A `moved` block is right in any account.
+    // Withdraw state-changing fixes, except for `moved` blocks, which are correct in any account.
     if !matches!(&finding.remedy, Remedy::Keep(rows) if rows.iter().all(|row| move_step(snapshot, *row).is_some()))
     {
         finding.remedy = Remedy::default();
@@ -86,7 +90,7 @@ fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {
     true
 }
 
-/// Whether a stack may only take part in a conflict because of its assumed scope.
+/// Whether `stack` might only be involved in `conflict` because of the scope we assumed for it.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
     use ConflictSubject as Subject;
@@ -95,7 +99,8 @@ fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
             stack.scopes.is_assumed_in(&key.id)
         }
         Subject::Overlap(used) => {
-            // Only the key of a slot records whether it contains a scope.
+            // Only slot keys (such as a bucket's single policy) record whether they include a
+            // scope, so assume that other keys do.
             (used.scope().is_some() || used.role() != OverlapRole::Slot)
                 && stack.scopes.has_assumption()
         }
@@ -137,7 +142,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         && needs_second_creation(snapshot, conflict)
     {
         if conflict.is_mutual() {
-            // Only the assumption gives both states this object.
+            // The object is only in both states because we assumed that both applies succeeded.
             return false;
         }
         finding.severity = finding.severity.min(Severity::Information);
@@ -147,7 +152,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         );
         finding.text.label = None;
         finding.text.notes.clear();
-        // No story may state the destruction as a fact.
+        // Clear the causes, so that no summary presents the destruction as a fact.
         finding.causes = Causes::default();
         finding.remedy = Remedy::default();
         finding.text.add_caveat(
@@ -171,7 +176,8 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
     true
 }
 
-/// Lowers a finding whose victims the change may have adapted, in code that cannot be read.
+/// Downgrades a finding to a note if all of its consumers are in code that the change made
+/// unreadable, since the change may have updated them too.
 pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
     let Some(conflict) = &finding.conflict else {
         return;
@@ -191,7 +197,8 @@ pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
     }
 }
 
-/// Whether a conflict is about an existing object that one of its sides may never have got.
+/// Whether a conflict depends on an assumed resource instance that may never have been created,
+/// because another resource in the base revision creates the same object.
 fn needs_second_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let has_collided = |party: RowOrStack| {
         let assumed = snapshot

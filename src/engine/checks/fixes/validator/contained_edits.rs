@@ -1,5 +1,5 @@
-//! Proves without a plan that some edits pass the trial, because they reach nothing beyond one
-//! block.
+//! A fast path for fix validation, which proves that edits are safe without replanning because
+//! their effect is confined to a single block.
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
@@ -8,9 +8,9 @@
 //! }
 //! ```
 //!
-//! Each duplicate has about three such fixes, and a plan for each would take far longer than the
-//! whole check. The proof reads only the edits and the stacks of their file. If it fails, the plans
-//! decide.
+//! Every duplicate resource comes with about three such fixes, and replanning for each would take
+//! far longer than the check itself. The proof only looks at the edits and the stacks that use
+//! their file. When it fails, we fall back to replanning.
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot};
 use gantrycd_base::text::{Source, Span};
@@ -26,8 +26,8 @@ use crate::fixes::forget_fix::removed_block;
 use crate::fixes::opt_out::may_opt_out;
 use crate::model::Edit;
 
-/// Whether the edits change only comments, change the gantrycd tags of one resource, or forget one
-/// unused resource.
+/// Whether `edits` do nothing more than change comments, change one resource's gantrycd tags, or
+/// replace one unreferenced resource with a data source and a `removed` block.
 pub fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
     let in_code: Vec<_> = edits
         .iter()
@@ -40,7 +40,7 @@ pub fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
         .is_some_and(|block| block.is_only_forgotten() || block.keeps_arguments())
 }
 
-/// Whether an edit changes only comment lines at the top level of a module's file.
+/// Whether `edit` only touches blank or comment lines at the top level of a module file.
 fn is_between_blocks(snapshot: &Snapshot, edit: &Edit) -> bool {
     let Location { path, span } = &edit.location;
     let Some(file) = snapshot.file(path) else {
@@ -69,16 +69,17 @@ fn is_between_blocks(snapshot: &Snapshot, edit: &Edit) -> bool {
         .all(|it| (it + rest).lines().map(str::trim).all(is_comment))
 }
 
+/// A top-level block before and after a fix's edits.
 struct EditedBlock<'a> {
     snapshot: &'a Snapshot,
     old: BlockRef,
-    /// Only the new text of the block. It has no syntax error.
+    /// A file that contains just the block's edited text, which is free of syntax errors.
     new: ConfigFile,
 }
 
 impl<'a> EditedBlock<'a> {
-    /// Applies edits to the text of their block, and parses the result. Returns `None` unless all
-    /// edits are in one block.
+    /// Applies `edits` to the text of the block that contains them and parses the result. Returns
+    /// `None` unless all edits are inside one block and the result is valid.
     fn new(snapshot: &'a Snapshot, edits: &[&Edit]) -> Option<Self> {
         let old = snapshot.block_at(&edits[0].location)?;
         let path = &old.file.path;
@@ -102,7 +103,7 @@ impl<'a> EditedBlock<'a> {
         let text = old.file.syntax()?.source().slice(span);
         let bytes = Edit::apply_all(text.as_bytes(), relative.iter().collect())?;
         let new = ConfigFile::parse(path.clone(), Source::new(str::from_utf8(&bytes).ok()?));
-        // The search for errors reuses this body.
+        // Parse the body first, so that `syntax_errors` can reuse it.
         new.body(new.block_ids().next()?);
         new.syntax_errors()
             .is_empty()
@@ -113,7 +114,8 @@ impl<'a> EditedBlock<'a> {
         self.snapshot.nodes_of_file(&self.old.file).iter().copied()
     }
 
-    /// Whether an unused resource without harm becomes a data source and a `removed` block.
+    /// Whether the edits just turn a resource into a data source plus a `removed` block, where
+    /// nothing refers to the resource and no destructive change would be hidden.
     fn is_only_forgotten(&self) -> bool {
         let blocks: Vec<_> = self.new.blocks().collect();
         let (Some((Mode::Managed, resource_type, name)), [data, removed]) =
@@ -146,7 +148,8 @@ impl<'a> EditedBlock<'a> {
             && may_opt_out(self.snapshot, &self.old)
     }
 
-    /// Whether the block keeps its code, except for gantrycd tags that no other block can read.
+    /// Whether the block is unchanged apart from comments and gantrycd tags that no other block can
+    /// read.
     fn keeps_arguments(&self) -> bool {
         let [new] = &self.new.blocks().collect::<Vec<_>>()[..] else {
             return false;
@@ -161,7 +164,8 @@ impl<'a> EditedBlock<'a> {
         old == new
     }
 
-    /// The argument with the tags of a resource, if no expression and no search reads them.
+    /// Returns the name of the resource's tags argument, provided that no expression or data source
+    /// lookup can observe the tags.
     fn unread_tags(&self) -> Option<&'static str> {
         let (Mode::Managed, resource_type, _) = self.old.resource()? else {
             return None;
@@ -176,7 +180,7 @@ impl<'a> EditedBlock<'a> {
                 .references_to(&self.old)?;
             let is_read = references.iter().any(|reference| match &reference.part {
                 ReferencedPart::Nothing => false,
-                // Also `tags_all` and `effective_labels`.
+                // The substring match also covers `tags_all` and `effective_labels`.
                 ReferencedPart::Attribute(name) => name.contains(argument),
                 ReferencedPart::Everything => true,
             });
@@ -188,8 +192,8 @@ impl<'a> EditedBlock<'a> {
     }
 }
 
-/// Lists the texts of a body, without the comments between them, and without the gantrycd tags in
-/// the argument `tags`.
+/// Appends the source fragments of `body` to `code` for comparison, leaving out the comments
+/// between them and any literal gantrycd tags in the argument named by `tags`.
 fn list_code<'a>(source: &'a Source, body: &Body, tags: Option<&str>, code: &mut Vec<&'a str>) {
     for attribute in &body.attributes {
         let name = source.slice(attribute.name.span);

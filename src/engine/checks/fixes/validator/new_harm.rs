@@ -1,4 +1,5 @@
-//! Compares the harm between stacks before and after some edits.
+//! The part of fix validation that rejects edits which would make a cross-stack conflict worse, or
+//! create one.
 //!
 //! ```hcl
 //! # A fix would add this block, but a third stack manages the VPC and keeps it.
@@ -8,8 +9,9 @@
 //! }
 //! ```
 //!
-//! The fix fails its trial if a party (a cause or a victim of a conflict) has worse harm than
-//! before. Harm that a wrong realm or an opt-out has only hidden is not new.
+//! We compare the worst impact (`Harm`) before and after the edits for each party to a conflict,
+//! meaning each resource or stack that causes it or is affected by it. A conflict doesn't count as
+//! new if it was merely hidden by an opt-out or a wrong realm tag.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -25,11 +27,12 @@ use gantrycd_plan::{Action, ResolvedRow};
 
 use super::ValidationFailure;
 
-/// A party by its address, because an edit changes the positions of new rows. The last part is the
-/// name of an output.
+/// Identifies a party across snapshots by its stack, its resource address and, for a missing
+/// output, the output's name. A `RowId` won't do, because edits shift the positions of new resource
+/// instances.
 type PartyKey = (StackId, Option<Address>, Option<ArcStr>);
 
-/// Fails if a party does or suffers worse harm than before.
+/// Fails if any resource or stack causes or suffers a worse impact in `after` than in `before`.
 pub(super) fn check(
     before: &Snapshot,
     after: &Snapshot,
@@ -70,7 +73,8 @@ fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conf
     conflicts.filter_map(|it| Some((it.harm?, it))).collect()
 }
 
-/// Whether a stack imports an object of a deleted stack, whose state no apply can change.
+/// Whether the conflict is just between a deleted stack and the stack that takes over its objects.
+/// No apply can update the deleted stack's state, so importing them inevitably conflicts with it.
 fn is_merge(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let mut absorbed = stack_moves(snapshot).iter().filter(|it| it.is_absorbed);
     absorbed.any(|found| {
@@ -91,8 +95,8 @@ fn party_key(snapshot: &Snapshot, conflict: &Conflict, party: RowOrStack) -> Par
     )
 }
 
-/// Whether the edits change only the declared identity of a row. Its harm then existed before, and
-/// a wrong realm or an opt-out hid it.
+/// Whether the edits change a resource instance's realm or declared ID but not its planned action.
+/// If so, its conflict already existed and was hidden by a wrong realm or an opt-out.
 fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
     let stack = before.stack(at);
     let new = after.row(at);
@@ -105,7 +109,8 @@ fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
             .find(|row| row.address == new.address),
     };
     let Some(old) = old else {
-        // A new resource without an identity has no row.
+        // A resource that isn't created yet has no row unless it has an identity, so look for its
+        // block instead.
         let block = stack.tree.as_ref().and_then(|tree| {
             let Address {
                 module,

@@ -1,4 +1,9 @@
-//! Advice to add something, or to update a consumer. It removes and renames no resource.
+//! Help text that advises adding something, such as a tag, an output or `ignore_changes`, or
+//! updating a consumer (a stack that depends on the one being changed).
+//!
+//! For example, if you delete an output that another stack reads, we advise keeping it until that
+//! stack has been updated. Unlike the advice in `revise`, none of this involves removing or
+//! renaming a managed resource.
 
 use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
@@ -6,13 +11,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{Recipe, name_stacks};
 
-/// The advice if stacks must wait for each other.
+/// The advice for stacks that would each have to wait for the other's apply.
 pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
      and switch their consumers over, then remove the old ones";
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Add {
-    /// A different value of the identity tag for each resource.
+    /// Give each resource its own value for the identity tag.
     IdentityTags {
         noun: String,
         key: String,
@@ -22,13 +27,14 @@ pub enum Add {
         is_emulated: bool,
         is_at_call: bool,
     },
-    /// `block` is the `stack` block that declares the scope.
+    /// Declare the stack's account, project or subscription. `block` is the `stack` block to add to
+    /// `gantrycd.hcl`.
     Scope {
         noun: String,
         block: String,
         has_fix: bool,
     },
-    /// An output that consumers still read.
+    /// Keep an output that consumers still read.
     OldOutput {
         name: String,
         new_name: Option<String>,
@@ -45,12 +51,13 @@ pub enum Add {
         owner: StackId,
     },
     IgnoreTags,
-    /// `ignore_changes` for an exclusive list, whose entries then go into `additive` resources.
+    /// Add an argument that manages a whole list to `ignore_changes`, and manage individual entries
+    /// with `additive` resources instead.
     IgnoreList {
         list: String,
         additive: String,
     },
-    /// `ignore_changes` with these entries, which an import doesn't read.
+    /// Add these arguments to `ignore_changes`, because an import doesn't read them.
     IgnoreUnread(String),
     SplitChange,
     Update(Vec<StackId>, ConsumerUpdate),
@@ -59,9 +66,9 @@ pub enum Add {
 /// How a downstream stack must change.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ConsumerUpdate {
-    /// Stop using the object at this address before it goes away.
+    /// Stop using the object at this address before it is removed.
     StopUsing(String),
-    /// Stop using all the objects that a problem lists.
+    /// Stop using all of the objects listed in the problem.
     StopUsingAll,
     /// Stop using the object at this address, which is already gone.
     CatchUp(String),
@@ -71,11 +78,11 @@ pub enum ConsumerUpdate {
     NarrowLookup,
     DependencyPath,
     UnitName,
-    /// Read the new state of these stacks.
+    /// Point to the new state address of these stacks.
     NewState(Vec<StackId>),
     /// Stop depending on this stack.
     Dependency(StackId),
-    /// Drop these `terraform_remote_state` blocks, which nothing refers to.
+    /// Delete these `terraform_remote_state` blocks, which nothing refers to.
     UnusedReads(Vec<String>),
 }
 

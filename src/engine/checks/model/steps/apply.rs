@@ -1,4 +1,5 @@
-//! Advice to apply another stack.
+//! Help text that advises applying other stacks before or after this one, for example because this
+//! stack reads an output that doesn't exist until its upstream stack has been applied.
 
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
@@ -6,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::name_stacks;
 use crate::model::{Command, Phrase};
 
-/// Requires that none of the stacks has a warning or an error of its own.
+/// Advice to apply `stacks`. Only valid if none of them has a warning or error of its own.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Apply {
     pub stacks: Vec<StackId>,

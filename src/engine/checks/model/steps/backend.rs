@@ -1,4 +1,9 @@
-//! Advice about where a state is stored. `remedies` lists the evidence that each step requires.
+//! Help text for findings about a stack's state address, meaning the backend and the arguments
+//! (such as `bucket` and `key`) that locate its state.
+//!
+//! This covers an edited address that leaves the old state behind, two stacks that share one state,
+//! and the state of a deleted stack. Only the wording lives here. The `remedies` module decides
+//! whether there is enough evidence for each piece of advice.
 
 use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::StackId;
@@ -8,13 +13,15 @@ use crate::model::{Command, Phrase, codes};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Backend {
-    /// The stack has lost its `backend` block.
+    /// Restore the `backend` block that was removed from the stack.
     RestoreBlock,
-    /// The stack now points to a state that isn't its own.
+    /// Restore the stack's old state address, because the new one points to someone else's state.
     RestoreAddress(StackId),
-    /// The old state can't simply be copied, for this reason.
+    /// Restore the old state address or consult the manual. Holds the reason why copying the state
+    /// may be unsafe.
     RestoreOrCompare(String),
-    /// Copy the state to the new address of `relocated_stack`, once `check` has shown that address is empty.
+    /// Copy the state to the new address of `relocated_stack`, after running `check` (if set) to
+    /// confirm that the address is empty.
     Copy {
         relocated_stack: StackId,
         check: Option<Command>,
@@ -23,25 +30,27 @@ pub enum Backend {
         old: String,
         new: String,
     },
-    /// Give a stack another value for a backend argument. The value itself can hold credentials.
+    /// Give `stack` its own value for a backend argument. The value isn't included, because it may
+    /// contain credentials.
     OwnKey {
         stack: StackId,
         evidence: KeyEvidence,
         argument: String,
         is_passed: bool,
     },
-    /// Fetch the state of a deleted stack, whose blocks another stack now has.
+    /// Fetch the state of a deleted stack whose blocks have moved to another stack.
     FetchDeleted {
         stack: StackId,
         since: String,
     },
-    /// Import the objects of a deleted stack.
+    /// Import the objects of the deleted stack `old` into `new`.
     Absorb {
         old: StackId,
         new: StackId,
         since: String,
     },
-    /// Drop the state of a deleted stack. `cached_as` is its name for `refresh`.
+    /// Discard our copy of a deleted stack's state. `cached_as` is the name to pass to `refresh`,
+    /// or `None` for a state file in the repository.
     Retire {
         old: StackId,
         new: StackId,
@@ -49,16 +58,17 @@ pub enum Backend {
     },
 }
 
-/// The evidence that a stack must leave a shared state.
+/// How we know which of the stacks that share a state should move to another address.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum KeyEvidence {
-    /// It has left a state of its own for this one.
+    /// The stack's address was edited, and it left its own state behind.
     Edited,
-    /// The change adds the stack.
+    /// The stack is added by the change under review.
     New,
-    /// The change adds the stack as a further backend file of a directory.
+    /// The stack is added by the change under review, in the same directory as the other stack (as
+    /// an additional backend file).
     NewEnvironment,
-    /// The state has resources that only the other stack declares.
+    /// The state contains resources that only the other stack declares.
     Stranger,
 }
 

@@ -1,4 +1,8 @@
-//! Advice to find out more. It changes neither an object nor a state, so it needs no evidence.
+//! Help text that advises finding out more, for example by fetching state, reviewing a real plan or
+//! reading the manual.
+//!
+//! This advice doesn't change any object or state, so it needs no evidence. That makes it the
+//! fallback whenever we can't show that more specific advice is safe.
 
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
@@ -8,40 +12,41 @@ use crate::model::{Command, Phrase, codes};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Investigate {
-    /// Fetch state to see whether the resources exist.
+    /// Fetch state to see whether the resources already exist.
     WhetherDeployed,
-    /// Fetch state to see which one contains a shared object.
+    /// Fetch state to see which stack has a shared object in its state.
     WhichStateOwns,
-    /// The cached state is older than the base, and disagrees with it.
+    /// Fetch state, because the cached copy predates the base revision and doesn't match it.
     StaleState {
         stack: StackId,
         base: String,
     },
-    /// Two stacks write one state, and nothing shows whose it is.
+    /// Two stacks share a state, and we can't tell which one it belongs to.
     WhoseState {
         has_state: bool,
     },
     Merge(String),
     OldSubmodule(String),
-    /// The base with this name has the same problem.
+    /// The base revision with this name has the same problem.
     AlreadyInBase(String),
-    /// The resource that would need another name isn't part of the user's change.
+    /// The resource that would have to be renamed isn't part of the user's change.
     NotYourResource(Target),
-    /// An edit of the block would also reach other instances.
+    /// Editing the block would also affect other instances or stacks.
     SharedBlock(Target, Recipe),
-    /// Reverting may be destructive. `applied_in` is a stack whose state shows the edit.
+    /// Reverting may be destructive, because the edit may already be applied. `applied_in` is a
+    /// stack whose state shows that it has been.
     MayBeApplied {
         stack: StackId,
         applied_in: Option<StackId>,
     },
-    /// The stack that should be applied first has a finding with this code.
+    /// The stack that should be applied first has an unresolved finding with this code.
     NotReady {
         stack: StackId,
         code: String,
     },
     Plan(Vec<StackId>),
     SimilarOutput(String),
-    /// Only another repository can resolve the conflict.
+    /// The conflict can only be resolved in another repository.
     AskOwners(StackId),
     Recipe(Recipe),
     Refusal(Refusal),
@@ -66,7 +71,8 @@ impl Investigate {
                 " to find out which state has the object, and then see {}",
                 Recipe::ChooseOwner
             )),
-            // A change that has made one state stale often touches other stacks too.
+            // Suggest `--all`, because a change that made one state stale has often touched other
+            // stacks too.
             Self::StaleState { stack, base } => {
                 Phrase::from(Command::fetch(["--all"])).then(format!(
                     " first, because the cached state of {stack} is older than {base} and doesn't \

@@ -1,5 +1,7 @@
-//! The sections of the manual that a step can refer to. Procedures that need judgment, such as
-//! `state rm`, live there and start with what to check.
+//! Recipes are the sections of the manual that a finding's help text can refer to.
+//!
+//! Procedures that need judgment, such as running `terraform state rm`, are too risky for a
+//! one-line suggestion. They live in the manual instead, where they start with what to check first.
 
 use std::fmt;
 
@@ -18,7 +20,7 @@ pub enum Recipe {
 }
 
 impl Recipe {
-    /// The page in `docs/guide`, and the heading of the section.
+    /// Returns the file name in `docs/guide` and the section's heading.
     pub(super) fn locate(self) -> (&'static str, &'static str) {
         match self {
             Self::ChooseOwner => ("end-a-duplicate.md", "Choose the owner"),

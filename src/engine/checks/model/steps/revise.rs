@@ -1,5 +1,8 @@
-//! Advice to take an edit back, or to pick another name for what it adds. Either one destroys an
-//! object once the edit has been applied, so the sentence always opens with that condition.
+//! Help text that advises revising an edit, typically by reverting it or by choosing another name
+//! for the resource it adds.
+//!
+//! If the edit has already been applied, either action would make Terraform destroy an object. The
+//! sentence therefore always starts with the condition that it hasn't been.
 
 use std::fmt;
 
@@ -11,8 +14,9 @@ use serde::{Deserialize, Serialize};
 use super::{Investigate, Recipe, name_stacks};
 use crate::model::{Command, Phrase};
 
-/// Requires that the edit is the user's own, and that no state shows it applied. Without a base,
-/// the block must have one instance in one stack.
+/// Advice to revise the edit to `target`. Only valid if the edit is the user's own and no state
+/// shows it as applied. Without a base revision to compare with, the block must have a single
+/// instance in a single stack.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Revise {
     pub target: Target,
@@ -23,33 +27,37 @@ pub struct Revise {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Target {
     pub stack: StackId,
-    /// `None` if the edit concerns an output.
+    /// The resource's address, or `None` if the edit concerns an output.
     pub address: Option<Address>,
-    /// Whether its block has further instances, in this stack or in another one.
+    /// Whether the block has other instances, in this stack or another.
     pub is_shared: bool,
 }
 
+/// How to revise an edit. This has nothing to do with Git revisions.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Revision {
-    /// Revert an edit that destroys an object which no fix can keep.
+    /// Revert an edit that destroys an object, when no fix can preserve the object.
     Revert,
-    /// Revert an edit that gives a resource the name of another one.
+    /// Revert an edit that renames an object to a name that is already taken.
     RevertName,
-    /// Revert a replacement, and create the new object beside the old one instead.
+    /// Revert an edit that forces replacement, and create the new object alongside the old one
+    /// instead.
     AddBeside {
         consumers: Vec<StackId>,
         has_data: bool,
     },
-    /// Revert a new value, or write the old one into these consumers.
+    /// Revert a changed value, or first hard-code the old value in these consumers.
     PinValue(Vec<StackId>),
-    /// Make an imported resource match its object.
+    /// Make an imported resource's arguments match the existing object.
     MatchImport,
-    /// Give a new resource another value for one of these arguments.
+    /// Choose a different value for one of these arguments of a new resource.
     Rename(Vec<String>, Option<Alternative>),
-    /// Drop a new resource that configures something which this stack already configures.
+    /// Drop a new resource, and merge its settings into the resource in this stack that already
+    /// configures the same thing.
     MergeInto(StackId),
     OtherRange,
-    /// Replace a new exclusive list with resources of this type.
+    /// Instead of a new resource that manages a whole list, use resources of this type, which
+    /// manage individual entries.
     UseAdditive(String),
     ReadInstead,
 }
@@ -62,7 +70,7 @@ pub enum Alternative {
 }
 
 impl Revise {
-    /// Whether the edit adds the target, rather than changing an object that already exists.
+    /// Whether the edit adds the target, as opposed to changing an existing object.
     pub fn is_about_new_resource(&self) -> bool {
         !matches!(
             self.revision,
@@ -74,7 +82,8 @@ impl Revise {
         )
     }
 
-    /// The step that replaces this one if no base shows which instance the edit has changed.
+    /// Returns the advice to give instead when the block is shared and there is no base revision to
+    /// show which instance was edited. Returns `None` if the block isn't shared.
     pub(crate) fn fallback_without_base(&self) -> Option<Investigate> {
         let recipe = if self.is_about_new_resource() {
             Recipe::NewInstance

@@ -1,4 +1,8 @@
-//! Advice to use a fix, or to write the blocks that it would write.
+//! Help text that advises keeping an object alive with `moved`, `removed` or `import` blocks, which
+//! the user can write by hand or generate with a quick fix.
+//!
+//! For example, renaming a `resource` block makes Terraform destroy and recreate the object, unless
+//! a `moved` block connects the two addresses.
 
 use gantrycd_base::text::{count_noun, describe_stacks, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
@@ -7,13 +11,15 @@ use serde::{Deserialize, Serialize};
 use super::Target;
 use crate::model::{Command, Phrase};
 
-/// Without its `lifecycle`, Terraform's `removed` block destroys the object.
+/// The setting that stops Terraform's `removed` block from destroying the object.
 const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
 
-/// Requires that the blocks work here, and affect no other instance or caller.
+/// Advice to add blocks that change a state. Only valid if the blocks work in this stack and don't
+/// affect any other instance or module caller.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum TakeFix {
-    /// "Keep the object" for a resource with a new address. The fix writes `related` more blocks.
+    /// Add a `moved` block for a resource whose address changed. The "Keep the object" fix also
+    /// writes blocks for `related` other resources.
     Move {
         stack: StackId,
         from: String,
@@ -22,20 +28,21 @@ pub enum TakeFix {
         /// The other stacks that need the same fix, because they share the edited code.
         other_stacks: Vec<StackId>,
     },
-    /// "Keep the object" for resources that the change deletes.
+    /// Add `removed` blocks for deleted resources, as the "Keep the object" fix does.
     Keep {
         stack: StackId,
         addresses: Vec<String>,
         /// The other stacks that need the same fix, because they share the edited code.
         other_stacks: Vec<StackId>,
     },
-    /// Forget an object that the stack `keeper` goes on managing.
+    /// Remove an object from `target`'s state without destroying it, leaving `keeper` to manage it.
     Release { target: Target, keeper: StackId },
     FinishMove {
-        /// The base that the checkout must merge first.
+        /// The base branch that must be merged into the checkout first.
         unmerged: Option<String>,
         since: Option<String>,
-        /// The kind of scope that both stacks must share, if nothing proves that they do.
+        /// The kind of scope (such as "account") that both stacks must share, if we can't prove
+        /// that they do.
         unproven_scope: Option<String>,
     },
 }
@@ -78,7 +85,8 @@ impl TakeFix {
             )
             .into(),
             Self::Release { target, keeper } => {
-                // Any longer, and VS Code's hover needs scrolling to reach "Quick Fix".
+                // Keep this short, or the "Quick Fix" link in VS Code's hover can't be reached
+                // without scrolling.
                 let (keeper, target) = if *keeper == target.stack {
                     ("the other resource".to_owned(), target.to_string())
                 } else {
