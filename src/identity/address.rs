@@ -1,4 +1,9 @@
-//! Addresses of resource instances, such as `module.a["k"].data.aws_s3_bucket.b[0]`.
+//! Parses and prints Terraform resource instance addresses, such as
+//! `module.a["k"].data.aws_s3_bucket.b[0]`.
+//!
+//! An address names a resource instance within one stack, in both its configuration and its state.
+//! Parsing reuses the HCL expression parser, and printing follows Terraform's rules for escaping
+//! keys.
 
 use std::fmt::Write;
 use std::sync::Arc;
@@ -9,7 +14,7 @@ use gantrycd_base::text::{Source, Span};
 use gantrycd_language::syntax::{Expression, ExpressionKind, parse_expression};
 use serde::{Deserialize, Serialize};
 
-/// Whether a stack manages an object or only reads it.
+/// Whether a resource manages an object or only reads it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Mode {
     /// A `resource` block.
@@ -19,7 +24,7 @@ pub enum Mode {
 }
 
 impl Mode {
-    /// The name in states and in all output formats.
+    /// Returns the name used in state files and in all our output formats.
     pub fn as_str(self) -> &'static str {
         match self {
             Mode::Managed => "managed",
@@ -28,17 +33,18 @@ impl Mode {
     }
 }
 
-/// The key of an instance among those of one block.
+/// The key that distinguishes the instances of a block with `count` or `for_each`. `[0]` and
+/// `["0"]` are different keys.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum InstanceKey {
-    /// The index for `count`. `[0]` and `["0"]` are different instances.
+    /// A `count` index.
     Index(i64),
-    /// The key for `for_each`.
+    /// A `for_each` key.
     Name(ArcStr),
 }
 
 impl InstanceKey {
-    /// The key that a literal expression stands for.
+    /// Converts an integer or string literal to a key. Returns `None` for any other expression.
     pub fn from_literal(expression: &Expression) -> Option<Self> {
         Some(match &expression.kind {
             ExpressionKind::Number(number) => InstanceKey::Index(number.parse().ok()?),
@@ -47,19 +53,20 @@ impl InstanceKey {
     }
 }
 
-/// The name and the instance of a module call.
+/// One module call in an address: its name and instance key.
 pub type ModuleStep = (CompactString, Option<InstanceKey>);
 
-/// The mode, type, name and instance of a resource.
+/// The resource part of an address: its mode, type, name and instance key.
 pub type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);
 
-/// A module instance, as the path of module calls from the root module. It has only the size of a
-/// pointer, because every row has one, and few of them differ.
+/// Identifies a module instance by the module calls that lead to it from the root module. It is a
+/// single shared pointer, because every resource instance has one and there are few distinct
+/// values.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct ModulePath(Arc<Vec<ModuleStep>>);
 
 impl ModulePath {
-    /// The module calls from the root module. Empty for the root module itself.
+    /// Returns the module calls, outermost first. The list is empty for the root module.
     pub fn steps(&self) -> &[ModuleStep] {
         &self.0
     }
@@ -76,7 +83,7 @@ impl ModulePath {
         Ok(())
     }
 
-    /// Parses `module.a["k"].module.b`. An empty text is the root module.
+    /// Parses a path such as `module.a["k"].module.b`. An empty string means the root module.
     pub fn parse(text: &str) -> Option<Self> {
         if text.is_empty() {
             return Some(Self::default());
@@ -93,23 +100,23 @@ impl FromIterator<ModuleStep> for ModulePath {
     }
 }
 
-/// The address of a resource instance in its stack.
+/// The address of a resource instance within its stack.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Address {
     /// The module instance that declares the resource.
     pub module: ModulePath,
-    /// Whether it is a managed resource or a data source.
+    /// Whether this is a managed resource or a data source.
     pub mode: Mode,
     /// The resource type, such as `aws_s3_bucket`.
     pub resource_type: ArcStr,
-    /// The name of the block.
+    /// The resource name, such as `logs` in `aws_s3_bucket.logs`.
     pub name: ArcStr,
-    /// The instance of the block.
+    /// The instance key, if the block uses `count` or `for_each`.
     pub key: Option<InstanceKey>,
 }
 
 impl Address {
-    /// Like `to_string`, with one allocation.
+    /// Like `to_string`, but preallocates enough space for a typical address.
     pub fn to_text(&self) -> String {
         let mut text = String::with_capacity(96);
         _ = self.write(&mut text);
@@ -141,12 +148,12 @@ impl Address {
     }
 }
 
-/// The parts of an address that may also stand for a module.
+/// A parsed address that can refer to either a resource or a module.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AddressParts {
-    /// The module calls.
+    /// The module calls, outermost first.
     pub module: Vec<ModuleStep>,
-    /// The resource. `None` for a module.
+    /// The resource, or `None` if the address refers to a module.
     pub resource: Option<ResourceStep>,
 }
 
@@ -158,8 +165,9 @@ impl AddressParts {
         })
     }
 
-    /// Reads an address from configuration. `read_key` returns the key of an instance, `Some(None)`
-    /// to ignore it, or `None` to refuse the address.
+    /// Interprets an expression in the configuration as an address. `read_key` is called for each
+    /// index expression, and returns the instance key, `Some(None)` to ignore the index, or `None`
+    /// to reject the address.
     pub fn from_expression(
         expression: &Expression,
         read_key: &mut dyn FnMut(&Expression) -> Option<Option<InstanceKey>>,

@@ -1,4 +1,10 @@
-//! The identity rules for hashicorp/azurerm.
+//! Defines how we identify the objects that hashicorp/azurerm resources manage, so that two stacks
+//! managing the same object can be detected.
+//!
+//! `RULES` is tried in order. Unless an earlier rule decides, for example because of a gantrycd
+//! tag, the identity is the normalized `id` attribute, such as
+//! `/subscriptions/GUID/resourcegroups/shop`. Knowledge about individual resource types is in the
+//! JSON tables that `PROVIDER` includes.
 
 mod behavior;
 mod ids;
@@ -53,11 +59,13 @@ const RULES: &[IdentityRule] = &[
 
 const PREFIX: &str = "/subscriptions/";
 
-/// The normal form of an id, or of joined ids such as `A|B`. Azure and the provider write one id
-/// in different case, so everything but the names of resources becomes lower case.
+/// Normalizes an Azure resource ID, or a composite ID such as `A|B`. Azure and the provider are
+/// inconsistent about case, so the subscription, resource group, provider namespace and type
+/// segments are lowercased. Other resource names keep their case.
 ///
 /// # Errors
-/// The reason why the id is refused.
+///
+/// Returns the reason why the ID can't be used as an identity.
 pub fn normalize_azure_id(id: &str) -> Result<ArcStr, &'static str> {
     let parts =
         id.split('|')
@@ -82,7 +90,8 @@ fn check_subscription(subscription: &str) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// The normal form of the id with `GUID/KEY/VALUE[/KEY/VALUE…]` after its prefix.
+/// Normalizes an ID, given the `GUID/KEY/VALUE[/KEY/VALUE…]` that follows `/subscriptions/`. The
+/// result includes that prefix.
 fn normalize_path(path: &str) -> Result<String, &'static str> {
     let (subscription, pairs) = path.split_once('/').unwrap_or((path, ""));
     let mut normal = [PREFIX, subscription].concat();

@@ -1,7 +1,10 @@
-//! The interface through which the planner asks what a provider does in an apply.
+//! Defines [`ProviderBehavior`], the hooks through which the cloud-independent planner asks what a
+//! provider does during an apply, such as which ID a new object will get.
 //!
-//! The hooks get the arguments of a resource as a function. So the values can come from the
-//! configuration or from a real plan.
+//! Many hooks deal with *placement*: where a provider configuration puts its objects, such as an
+//! AWS account and region. The account part is called the *scope*, and a *row* is a resource
+//! instance in the state. Hooks read a resource's arguments through a lookup function, so the
+//! values can come from either the configuration or a real plan.
 
 use std::sync::Arc;
 
@@ -11,28 +14,29 @@ use smallvec::SmallVec;
 
 use super::{EndpointRules, EndpointSource, ResourceType, RowAttributes, StateRow};
 
-/// Finds an argument of a block, or its nested blocks, by name. An argument that is not set is null.
+/// Looks up a block's argument or nested blocks by name. Returns null if the argument isn't set.
 pub type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
 
-/// Finds a part of the placement of a provider configuration. `None` if it is unknown.
+/// Looks up one part of a provider configuration's placement. Returns `None` if that part is
+/// unknown.
 pub type PlacementLookup<'a> = &'a dyn Fn(PlacementPart) -> Option<Arc<str>>;
 
-/// One part of a placement, which says where the objects of a provider configuration are.
+/// One component of a placement, which describes where a provider configuration puts its objects.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
 #[serde(from = "&'static str")]
 pub enum PlacementPart {
     Partition,
     Region,
-    /// The scope: an account, a project, a subscription or an endpoint.
+    /// The scope: an account, project or subscription, or the endpoint of a cluster or server.
     Account,
     Zone,
-    /// The value of the setting `scopes`, as the user wrote it.
+    /// The value from the `scopes` setting, exactly as the user wrote it.
     Declared,
-    /// A part that only its provider knows, such as a cluster.
+    /// A provider-specific component, such as a cluster.
     Other(&'static str),
 }
 
-/// The arguments by which a resource chooses its region.
+/// The arguments with which a resource can choose its own region.
 pub const LOCATION_ARGUMENTS: [&str; 3] = ["region", "zone", "location"];
 
 impl From<&'static str> for PlacementPart {
@@ -49,7 +53,7 @@ impl From<&'static str> for PlacementPart {
 }
 
 impl PlacementPart {
-    /// The parts that a recorded id can show, from the widest to the narrowest.
+    /// The parts that can be read from an ID in the state, from broadest to narrowest.
     pub const ALL: [Self; 3] = [Self::Partition, Self::Account, Self::Region];
 }
 
@@ -73,34 +77,37 @@ impl FromIterator<(PlacementPart, Option<Arc<str>>)> for Placement {
     }
 }
 
-/// The result of an apply that creates an object that already exists.
+/// What happens when an apply tries to create an object that already exists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OnConflict {
-    /// The cloud refuses.
+    /// The cloud rejects the request.
     Fails,
     /// The apply succeeds, and both stacks manage the object.
     Adopts,
-    /// The apply adopts the object if its settings are equal, and may fail otherwise.
+    /// The apply adopts the object if its settings match, and may fail otherwise.
     AdoptsIfEqual,
 }
 
-/// A data source that describes the placement of its provider configuration.
+/// Describes a data source that reveals part of its provider configuration's placement, such as the
+/// account or region.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct PlacementSource {
     pub part: PlacementPart,
-    /// The attributes that have the value.
+    /// The attributes that hold the value of `part`.
     pub attributes: Vec<&'static str>,
-    /// With one of these arguments, the data source describes another placement.
+    /// Arguments that, if set, make the data source describe something other than the provider's
+    /// own placement.
     #[serde(default)]
     pub selectors: Vec<&'static str>,
 }
 
-/// The behavior of a provider in an apply, as far as the [row of a type](ResourceType) does not have
-/// it. By default, a hook knows nothing more.
+/// Provider-specific behavior that can't be expressed in a [resource type's table
+/// entry](ResourceType). Every hook has a default that assumes no additional knowledge.
 pub trait ProviderBehavior: Sync {
-    /// The attributes with the id of a new object, if that id is certain.
+    /// Predicts the attributes that will hold a new object's ID. Returns `None` unless the ID is
+    /// certain.
     fn predict_id(
         &self,
         _resource_type: &str,
@@ -110,18 +117,18 @@ pub trait ProviderBehavior: Sync {
         None
     }
 
-    /// All arguments of a type that the hooks read.
+    /// Lists all the arguments of a resource type that the hooks read.
     fn used_arguments(&self, resource_type: &str) -> Vec<&'static str> {
         ResourceType::find(resource_type).used_arguments().collect()
     }
 
-    /// The arguments of a provider block that are a part of the placement.
+    /// Lists the provider block's arguments that set the placement, each with the part it sets.
     fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
         &[]
     }
 
-    /// The placement that a provider block sets. `block` finds the argument of a nested
-    /// block as `keyword.name`.
+    /// Reads the placement that a provider block sets. `block` looks up arguments in nested blocks
+    /// as `keyword.name`.
     fn configured_placement(&self, block: ArgumentLookup) -> Placement {
         let read = |name| {
             block(name)
@@ -134,22 +141,24 @@ pub trait ProviderBehavior: Sync {
             .collect()
     }
 
-    /// The rules by which a provider block chooses its servers, or `None` if it cannot choose them.
+    /// Returns the rules for custom endpoints in the provider block, or `None` if it doesn't
+    /// support any.
     fn endpoints(&self) -> Option<&'static EndpointRules> {
         None
     }
 
-    /// Where the provider gets its endpoint, or `None` unless its scope is a cluster or a server.
+    /// Describes how the provider block selects its cluster or server. Returns `None` for providers
+    /// with another kind of scope, such as a cloud account.
     fn endpoint_source(&self) -> Option<&EndpointSource> {
         None
     }
 
-    /// Whether a recorded row shows that its object is in an emulator.
+    /// Whether the state shows that a resource instance's object is in an emulator.
     fn is_in_emulator(&self, _row: &StateRow) -> bool {
         false
     }
 
-    /// The widest part in which a row certainly differs from a placement.
+    /// Returns the broadest part in which a resource instance is known to differ from a placement.
     fn find_other_placement(
         &self,
         _row: &StateRow,
@@ -158,70 +167,76 @@ pub trait ProviderBehavior: Sync {
         None
     }
 
-    /// A part of the placement that the provider used when it wrote a row.
+    /// Infers one part of the placement that the provider had when it wrote a resource instance to
+    /// the state.
     fn recorded_placement<'a>(&self, _row: &'a StateRow, _part: PlacementPart) -> Option<&'a str> {
         None
     }
 
-    /// The argument by which a resource overrides a part of the placement of its provider.
+    /// Returns the resource argument that overrides one part of the provider's placement.
     fn placement_argument(&self, _part: PlacementPart) -> Option<&'static str> {
         None
     }
 
-    /// Whether a plain name means an object in the region of the resource that has it.
+    /// Whether a plain name refers to an object in the same region as the resource that uses the
+    /// name.
     fn has_regional_names(&self) -> bool {
         false
     }
 
-    /// For a cloud whose resources choose their region one by one: the region in an id, or in the
-    /// value of one of [`LOCATION_ARGUMENTS`].
+    /// Extracts the region from an ID, or from the value of one of the [`LOCATION_ARGUMENTS`]. This
+    /// is for clouds in which each resource chooses its own region.
     fn find_own_region<'a>(&self, _text: &'a str) -> Option<&'a str> {
         None
     }
 
-    /// Whether an import finds an object in another region than that of its provider by `ID@REGION`.
+    /// Whether an import ID of the form `ID@REGION` can select an object outside the provider's
+    /// region.
     fn imports_with_region(&self) -> bool {
         false
     }
 
-    /// The scope of a recorded object, also if its resource may have chosen it.
+    /// Returns the scope of an object in the state, even if the resource may have chosen it instead
+    /// of the provider.
     fn recorded_scope<'a>(&self, row: &'a StateRow) -> Option<&'a str> {
         self.recorded_placement(row, PlacementPart::Account)
     }
 
-    /// The word for a scope in messages.
+    /// Returns the word that messages use for this provider's scope, such as "project".
     fn scope_noun(&self) -> &'static str {
         "scope"
     }
 
-    /// Whether a value of the setting `scopes` is a real id, and no label.
+    /// Whether a value in the `scopes` setting is a real ID, as opposed to a user-chosen label.
     fn is_scope_id(&self, _value: &str) -> bool {
         false
     }
 
-    /// Whether an argument of a provider block names its scope.
+    /// Whether a provider block argument sets the scope.
     fn is_scope_argument(&self, name: &str) -> bool {
         self.placement_settings()
             .contains(&(PlacementPart::Account, name))
     }
 
-    /// The arguments of a provider block that choose a login, and with it usually the scope.
+    /// Lists the provider block's arguments that select the credentials, which usually determine
+    /// the scope too.
     fn login_arguments(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// The argument by which data sources find an object by its id.
+    /// Returns the argument with which the provider's data sources look up an object by ID.
     fn lookup_argument(&self) -> Option<&'static str> {
         None
     }
 
-    /// Whether the value of [`Self::lookup_argument`] certainly differs from a recorded id.
+    /// Whether a value of [`Self::lookup_argument`] is certain to refer to a different object than
+    /// the ID in the state.
     fn names_other_object(&self, _argument: &str, _recorded: &str) -> bool {
         false
     }
 }
 
-/// The behavior of a provider that has no hooks of its own.
+/// The behavior of a provider that doesn't override any hooks.
 pub(super) struct DefaultBehavior;
 
 impl ProviderBehavior for DefaultBehavior {}

@@ -1,4 +1,9 @@
-//! The objects that a provider leaves in the cloud when Terraform destroys their resources.
+//! Determines whether destroying a resource really deletes its object, or only removes it from the
+//! state.
+//!
+//! Providers leave some objects in place, such as a Google Cloud project's `_Default` log bucket or
+//! a DNS zone's own `NS` record. Destroying those resources doesn't break other stacks that use the
+//! objects. Each resource type declares its behavior in the `deletion` field of its table entry.
 
 use std::borrow::Cow;
 
@@ -8,29 +13,31 @@ use super::StateRow;
 use super::overlap::OverlapType;
 use super::template::{KeyInput, KeyValues, ValueTemplate, normalize};
 
-/// The provider's action when Terraform destroys a resource.
+/// What the provider does with the object when Terraform destroys a resource.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "kebab-case", bound(deserialize = "'de: 'static"))]
 pub enum Deletion {
     #[default]
     Deletes,
     Forgets,
-    /// The action depends on an argument that is not read from a state.
+    /// The behavior depends on an argument that we don't read from the state.
     Unknown,
-    /// It forgets the objects for which the template gives one of these names.
+    /// The provider keeps the object if the template evaluates to one of these names, and deletes
+    /// it otherwise.
     KeepsNames(ValueTemplate, Vec<&'static str>),
-    /// It forgets the `SOA` and `NS` records with the name of their zone.
+    /// The provider keeps `SOA` records and the `NS` records at the zone's apex, and deletes all
+    /// others.
     KeepsApex(Box<DnsRecordFields>),
 }
 
-/// Reads a DNS record and its zone from a state.
+/// Templates that read a DNS record and its zone from the state.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DnsRecordFields {
     #[serde(rename = "type")]
     record_type: ValueTemplate,
     name: ValueTemplate,
-    /// Equals `zone_key` of the record's zone.
+    /// Identifies the record's zone, which is the one whose `zone_key` has the same value.
     zone: ValueTemplate,
     zone_type: &'static str,
     zone_key: ValueTemplate,
@@ -38,8 +45,8 @@ pub struct DnsRecordFields {
 }
 
 impl Deletion {
-    /// Whether the object stays when Terraform destroys the resource, or `None` if that is unknown.
-    /// `state` has all rows of the stack.
+    /// Whether the object survives when Terraform destroys the resource instance `row`, or `None`
+    /// if that is unknown. `state` yields all resource instances in the same stack.
     pub(super) fn keeps_object<'a>(
         &self,
         row: &StateRow,
@@ -60,8 +67,8 @@ impl Deletion {
 }
 
 impl DnsRecordFields {
-    /// Whether a DNS record has the domain of its zone as its name. Returns `None` unless the state
-    /// has the zone, as a resource or a data source.
+    /// Whether a DNS record's name is its zone's domain. Returns `None` if the state doesn't
+    /// contain the zone as a resource or data source, or if the answer is ambiguous.
     fn is_at_apex<'a>(
         &self,
         record: &StateRow,
@@ -73,7 +80,7 @@ impl DnsRecordFields {
             *row.address.resource_type == *self.zone_type
                 && read_value(&self.zone_key, row).is_some_and(|it| it == key)
         });
-        // Zones of several projects can have one key.
+        // Zones in different projects can have the same key, so all matches must agree.
         let mut answers =
             zones.filter_map(|zone| Some(read_value(&self.zone_domain, zone)? == name));
         let first = answers.next()?;
@@ -81,7 +88,8 @@ impl DnsRecordFields {
     }
 }
 
-/// The value of a template for a recorded row. `None` if it is missing or hidden.
+/// Evaluates a template against a resource instance in the state. Returns `None` if the value is
+/// missing or redacted.
 fn read_value<'a>(template: &ValueTemplate, row: &'a StateRow) -> Option<Cow<'a, str>> {
     let source = |input| match input {
         KeyInput::Attribute(name) => OverlapType::recorded_values(&row.attributes, name),

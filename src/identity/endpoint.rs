@@ -1,7 +1,10 @@
-//! Decides whether a provider configuration talks to its cloud, an emulator or another server.
+//! Classifies a provider configuration's custom endpoints as the real cloud, an emulator or some
+//! other server.
 //!
-//! Each user needs a proof: a finding needs [`EndpointKind::Emulator`], and keys and predicted ids
-//! need [`EndpointKind::Cloud`].
+//! This matters because an emulator such as LocalStack at `http://localhost:4566` can produce the
+//! same IDs as the cloud for unrelated objects. Callers need positive evidence either way: a
+//! finding about emulators requires [`EndpointKind::Emulator`], while predicting IDs and matching
+//! up overlapping resources require [`EndpointKind::Cloud`].
 
 use std::net::IpAddr;
 
@@ -9,7 +12,7 @@ use arcstr::ArcStr;
 use gantrycd_language::eval::Value;
 use serde::{Deserialize, Serialize};
 
-/// Each network has its own servers below these domains.
+/// Domains whose host names can refer to different servers in each network.
 const PRIVATE_DOMAINS: [&str; 10] = [
     "consul",
     "default",
@@ -23,25 +26,26 @@ const PRIVATE_DOMAINS: [&str; 10] = [
     "test",
 ];
 
-/// The server behind an endpoint.
+/// The kind of server behind an endpoint.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EndpointKind {
-    /// The cloud of the provider.
+    /// The provider's real cloud.
     Cloud,
     /// A server on this machine or in a private network.
     Emulator,
-    /// The address is unknown, or another public one. It can be a proxy, an emulator or another cloud.
+    /// The address is unknown, or is some other public one. It could be a proxy, an emulator or a
+    /// different cloud.
     Unknown,
 }
 
-/// The server that has the object of a resource. Two servers can have objects with one id.
+/// The server that hosts a resource's object. Objects on different servers can have the same ID.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 pub enum Server {
-    /// Its address is unknown or private.
+    /// The server's address is unknown or private.
     #[default]
     Unknown,
     Cloud,
-    /// A public server with the API of one service, such as S3.
+    /// Another public server that implements the API of one service, such as S3.
     Other {
         service: ArcStr,
         address: ArcStr,
@@ -49,7 +53,8 @@ pub enum Server {
 }
 
 impl Server {
-    /// Whether the two are certainly different. One operator can have an address for each service.
+    /// Whether two servers are known to be different. Addresses for different services prove
+    /// nothing, because one operator can use a separate address for each service.
     pub fn is_apart_from(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Unknown, _) | (_, Self::Unknown) => false,
@@ -61,17 +66,17 @@ impl Server {
     }
 }
 
-/// The way in which a provider block sets endpoints.
+/// Describes how a provider block configures custom endpoints.
 pub struct EndpointRules {
-    /// The nested block in which each argument is an endpoint.
+    /// The nested block whose arguments are all endpoints, such as `endpoints` for AWS.
     pub block: Option<&'static str>,
     pub is_endpoint_argument: fn(&str) -> bool,
-    /// Whether a host name in lower case serves the cloud's own API.
+    /// Whether a lowercase host name serves the cloud's own API.
     pub(super) is_own_host: fn(&str) -> bool,
-    /// The argument in `block` that serves a resource type, given the id of the object if it has
-    /// one.
+    /// Given a resource type and, if available, the object's ID, returns the argument in `block`
+    /// that sets its endpoint.
     pub service: for<'a> fn(&'a str, Option<&'a str>) -> Option<&'a str>,
-    /// Whether the identity rules refuse the objects of other servers.
+    /// Whether the identity rules reject objects that are on other servers.
     pub refuses_other_ids: bool,
 }
 
@@ -89,7 +94,8 @@ impl EndpointRules {
         }
     }
 
-    /// The server of a service. `blocks` is the value of the nested blocks, as a list of objects.
+    /// Determines which server a service uses. `blocks` is the value of the nested endpoint blocks,
+    /// as a list of objects.
     pub fn find_server(&self, blocks: &Value, service: &str) -> Server {
         let is_cloud = |address: &Value| self.classify(address) == EndpointKind::Cloud;
         let address = match blocks.elements() {
@@ -105,7 +111,8 @@ impl EndpointRules {
                     address: address.into(),
                 })
             }
-            // A service can have several names.
+            // The service's endpoint may be set under another name, so only assume the cloud if all
+            // endpoints point there.
             None if blocks.is_wholly_known()
                 && blocks.children().flat_map(Value::children).all(is_cloud) =>
             {
@@ -116,7 +123,8 @@ impl EndpointRules {
     }
 }
 
-/// The host, the port and the path of a URL, in one spelling. `None` if the host is not public.
+/// Normalizes a URL to its host, port and path, omitting ports 80 and 443. Returns `None` unless
+/// the host is a public domain name.
 pub(super) fn public_address(url: &str) -> Option<String> {
     let host = host(url);
     if !host.contains('.')
@@ -132,7 +140,8 @@ pub(super) fn public_address(url: &str) -> Option<String> {
     Some(format!("{host}{port}{}", path.trim_end_matches('/')))
 }
 
-/// The host with its port, and the path. Drops the scheme, a login and a query.
+/// Splits a URL into its host (with the port) and its path, dropping the scheme, credentials, query
+/// and fragment.
 fn split_url(address: &str) -> (&str, &str) {
     let rest = address.split_once("://").map_or(address, |(_, it)| it);
     let rest = rest.split(['?', '#']).next().unwrap_or("");
@@ -143,13 +152,13 @@ fn split_url(address: &str) -> (&str, &str) {
     )
 }
 
-/// Whether a host is this domain, or below it.
+/// Whether `host` is `domain` or one of its subdomains.
 pub(super) fn is_in_domain(host: &str, domain: &str) -> bool {
     let rest = host.strip_suffix(domain);
     rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
 }
 
-/// The host of a URL or of a domain name, in lower case.
+/// Extracts the lowercase host from a URL or domain name.
 pub fn host(address: &str) -> String {
     let (host, _) = split_url(address);
     let host = match host.strip_prefix('[') {

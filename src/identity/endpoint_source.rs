@@ -1,7 +1,10 @@
-//! Describes how a provider block names its cluster or server: `endpoint` in a provider file.
+//! Describes how a provider such as `kubernetes` or `postgresql` selects its cluster or server.
+//! This is the `endpoint` entry in the provider's JSON file.
 //!
-//! An endpoint is a scope. Its text is the id of a cloud object, a public address without its scheme,
-//! or the stand-in for a label. No text has two of these forms.
+//! For these providers, the endpoint is the *scope*, like an account in AWS: two resources with the
+//! same name only conflict if they use the same endpoint. An endpoint is represented as the ID of a
+//! cloud object, a public address without its scheme, or a placeholder for a user-chosen label,
+//! such as `‹prod›`. No string can be more than one of these.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -15,48 +18,58 @@ use super::placeholder::{has_placeholder, placeholder};
 use super::template::{KeySource, KeyValues, ValueTemplate, normalize};
 use super::{ProviderBehavior, ProviderRules, normalize_azure_id};
 
-/// Starts an entry of `objects` that names the attribute with the id of a data source.
+/// The prefix of an entry in `objects` that names the attribute holding a data source's ID, as in
+/// `id:db_instance_arn`.
 pub(super) const ID_ENTRY: &str = "id:";
 
+/// The rules for deriving a provider's endpoint from its provider block or the `scopes` setting.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EndpointSource {
-    /// Its key in the setting `scopes`. Providers of one kind can meet.
+    /// The provider's key in the `scopes` setting. Providers of the same kind, such as `kubernetes`
+    /// and `helm`, can share an endpoint.
     pub kind: &'static str,
-    /// The word for it in messages.
+    /// The word that messages use for the endpoint, such as "cluster". Defaults to "server".
     noun: Option<&'static str>,
-    /// The path of the address in the provider block. Without it, only the setting counts.
+    /// The path of the provider block argument that holds the address. If there is none, the
+    /// endpoint can only come from the `scopes` setting.
     pub argument: Option<&'static str>,
-    /// The address if the argument is not set.
+    /// The address to use if `argument` isn't set.
     pub default: Option<&'static str>,
-    /// The port, from the arguments of the provider block.
+    /// A template that reads the port from the provider block, for addresses that don't include
+    /// one.
     pub(super) port: Option<ValueTemplate>,
-    /// The customer on the server, from the arguments of the provider block. It ends the endpoint.
+    /// A template that reads the tenant on the server, such as a GitHub organization, from the
+    /// provider block. The result is appended to the endpoint.
     owner: Option<ValueTemplate>,
-    /// A start of the host that selects no other server.
+    /// A host prefix, such as `api.`, that is ignored because it doesn't select a different server.
     optional_prefix: Option<&'static str>,
-    /// The starts of the hosts that serve many customers.
+    /// Prefixes of hosts that serve many customers, and therefore don't identify a scope.
     #[serde(default)]
     shared: Vec<&'static str>,
-    /// The cloud types that can be the endpoint, each with the attributes that have its address.
+    /// The cloud resource types that can be the endpoint, each with the attributes that hold its
+    /// address.
     #[serde(default)]
     pub(super) objects: BTreeMap<&'static str, Vec<&'static str>>,
 }
 
 impl EndpointSource {
-    /// The endpoint for a value of the setting `scopes`.
+    /// Converts a value from the `scopes` setting to an endpoint. Anything other than a public URL
+    /// or a cloud ID is treated as a label.
     pub fn declared_scope(&self, value: &str) -> String {
         self.find_global_scope(value)
             .unwrap_or_else(|| placeholder(value))
     }
 
-    /// The value of the setting for an endpoint. `None` if it has a label.
+    /// Converts an endpoint back to a value for the `scopes` setting. Returns `None` if it contains
+    /// a placeholder, or if no value would produce it.
     pub fn to_setting(&self, scope: &str) -> Option<String> {
         let mut values = [scope.to_owned(), format!("https://{scope}")].into_iter();
         values.find(|it| !has_placeholder(it) && self.declared_scope(it) == scope)
     }
 
-    /// The owner that a provider block names. `None` if its server has no owners.
+    /// Reads the owner (the tenant on the server) from a provider block. Returns `None` if the
+    /// provider has no concept of owners.
     pub fn find_owner<'a>(&self, block: KeySource<'_, 'a>) -> Option<KeyValues<'a>> {
         Some(self.owner.as_ref()?.evaluate(block, normalize))
     }
@@ -75,10 +88,10 @@ impl EndpointSource {
             .then(|| id.to_string())
     }
 
-    /// The endpoint for an address. `None` unless all networks reach one server through it.
-    /// `block` finds the arguments of the provider block.
+    /// Converts an address to an endpoint. Returns `None` unless the address identifies the same
+    /// server from every network. `block` looks up the provider block's arguments.
     pub fn public_scope(&self, address: &str, block: KeySource) -> Option<String> {
-        // A query can select a customer.
+        // A query string can select a tenant.
         if address.contains('?') {
             return None;
         }
@@ -105,7 +118,7 @@ impl EndpointSource {
         Some(scope)
     }
 
-    /// Whether an object of a cloud type can be an endpoint of this kind.
+    /// Whether an object of the given cloud resource type can be an endpoint of this kind.
     pub fn has_object(&self, resource_type: &str) -> bool {
         ProviderRules::built_in()
             .filter_map(ProviderRules::endpoint)
@@ -113,11 +126,12 @@ impl EndpointSource {
     }
 }
 
-/// The attributes of a cloud type whose objects can be endpoints.
+/// Lists the attributes that identify a cloud object, such as a database instance, as another
+/// provider's endpoint.
 #[derive(Clone, Copy)]
 pub struct EndpointObject(pub(super) &'static [&'static str]);
 
-/// By their type.
+/// The cloud resource types whose objects can be endpoints, by type name.
 pub static ENDPOINT_OBJECTS: LazyLock<FxHashMap<&str, EndpointObject>> = LazyLock::new(|| {
     let sources = ProviderRules::built_in().filter_map(ProviderRules::endpoint);
     let objects = sources.flat_map(|source| &source.objects);
@@ -131,7 +145,7 @@ impl EndpointObject {
         ENDPOINT_OBJECTS.get(resource_type).copied()
     }
 
-    /// The paths of the attributes with its address.
+    /// Lists the paths of the attributes that hold the object's address.
     pub fn addresses(self) -> impl Iterator<Item = &'static str> {
         self.0
             .iter()
@@ -139,14 +153,15 @@ impl EndpointObject {
             .filter(|it| !it.starts_with(ID_ENTRY))
     }
 
-    /// Hashes the host of a URL, so all URLs with one host are equal. Returns `None` for a text
-    /// without a host.
+    /// Hashes a URL's host, so that all URLs with the same host compare equal. Returns `None` if
+    /// the host doesn't contain a dot.
     pub fn hash_address(text: &str) -> Option<String> {
         let host = host(text);
         host.contains('.').then(|| hash_name(&host))
     }
 
-    /// The attribute with the id, if its data source has another one than its resource.
+    /// Returns the attribute that holds the object's ID in the data source, if it isn't the same
+    /// one as in the resource.
     pub fn data_id(self) -> Option<&'static str> {
         self.0.iter().find_map(|it| it.strip_prefix(ID_ENTRY))
     }

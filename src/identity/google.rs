@@ -1,4 +1,10 @@
-//! The identity rules for hashicorp/google and hashicorp/google-beta.
+//! Defines how we identify the objects that hashicorp/google and hashicorp/google-beta resources
+//! manage, so that two stacks managing the same object can be detected.
+//!
+//! `RULES` is tried in order. Unless an earlier rule decides, for example because of a gantrycd
+//! label, the identity is the resource's ID, such as `projects/shop-prod/topics/orders`, provided
+//! that it identifies a single object. Knowledge about individual resource types is in the JSON
+//! tables that `PROVIDER` includes.
 
 mod behavior;
 pub(crate) mod ids;
@@ -32,12 +38,13 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     behavior: &GoogleBehavior,
 };
 
-/// Whether a host belongs to Google's own universe.
+/// Whether a host is in Google's default universe domain, `googleapis.com`.
 fn is_google(host: &str) -> bool {
     is_in_domain(host, "googleapis.com")
 }
 
-/// `effective_labels` is never read: it also has the labels of other tools and other stacks.
+/// How Google Cloud labels serve as tags. Values aren't read from `effective_labels`, because it
+/// also contains labels set by other tools and stacks.
 const LABELS: TagScheme = TagScheme {
     noun: "label",
     identity_key: "gantrycd_resource-identity",
@@ -45,7 +52,8 @@ const LABELS: TagScheme = TagScheme {
     own: "labels",
     all: Some("terraform_labels"),
     sent: "effective_labels",
-    // For example, the `labels` of a notification channel are its address.
+    // `labels` can mean something else. On a notification channel, for example, it holds the
+    // address.
     own_needs_all: true,
     defaults: DefaultTagsSyntax::Argument("default_labels"),
     has_strict_values: true,
@@ -54,7 +62,7 @@ const LABELS: TagScheme = TagScheme {
     may_have_blocks: false,
 };
 
-/// The `id` of this type is only a name, so `self_link` takes its place.
+/// The bucket resource type. Its `id` is just a name, so `self_link` is used instead.
 const BUCKET: &str = "google_storage_bucket";
 
 const RULES: &[IdentityRule] = &[
@@ -88,7 +96,9 @@ const RULES: &[IdentityRule] = &[
     },
 ];
 
-/// Accepts `SCOPE/SEGMENT[/SEGMENT…]`, and the link of a bucket.
+/// Checks that an ID identifies a single object, and returns the reason if it doesn't. It must have
+/// the form `SCOPE/SEGMENT[/SEGMENT…]`, be the ID of a project or folder resource, or be a bucket's
+/// self link.
 fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     if id.contains(char::is_whitespace) || id.contains(['"', '\'', '\\']) {
         return Err("it contains whitespace, a quote or a backslash");
@@ -124,12 +134,13 @@ fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     }
 }
 
-/// Whether a segment names one object: it is neither empty nor `-`, which is Google's "any".
+/// Whether a path segment names one object, meaning that it is neither empty nor Google's wildcard
+/// `-`.
 fn is_name(segment: &str) -> bool {
     !matches!(segment, "" | "-")
 }
 
-/// `[a-z][a-z0-9-]{4,28}[a-z0-9]`
+/// Whether `text` is a valid project ID: `[a-z][a-z0-9-]{4,28}[a-z0-9]`.
 fn is_project_id(text: &str) -> bool {
     (6..=30).contains(&text.len())
         && text.starts_with(|c: char| c.is_ascii_lowercase())
@@ -139,14 +150,14 @@ fn is_project_id(text: &str) -> bool {
             .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
 }
 
-/// `[1-9][0-9]{0,18}`
+/// Whether `text` is a project, folder or organization number: `[1-9][0-9]{0,18}`.
 fn is_number(text: &str) -> bool {
     (1..=19).contains(&text.len())
         && !text.starts_with('0')
         && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// `XXXXXX-XXXXXX-XXXXXX`, hexadecimal in upper case.
+/// Whether `text` is a billing account ID: `XXXXXX-XXXXXX-XXXXXX` in uppercase hexadecimal.
 fn is_billing_account(text: &str) -> bool {
     text.split('-').map(str::len).eq([6; 3])
         && text

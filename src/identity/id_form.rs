@@ -1,7 +1,14 @@
-//! Builds an id from the arguments of a resource, and finds them again in a recorded id.
+//! Builds an object's ID from a resource's arguments, and splits an ID from the state back into
+//! those arguments. The first direction predicts a new resource's ID before the apply, and the
+//! second reveals whether an edit renames an existing object.
 //!
-//! A form is an ARN or a path, in which each `{…}` is a [`ValueTemplate`]. In a path, a name is one
-//! segment, and its case does not count: Azure records one name in different case.
+//! Both use an [`IdForm`], which is an ARN or path pattern in which each `{…}` is a
+//! [`ValueTemplate`]. For example, an SQS queue has `arn:{@partition, =aws}:sqs:{region,
+//! @region}:{@account}:{name}`. Terms with `@` come from the provider's *placement* (its account,
+//! region and so on), `=` marks a constant, and commas separate alternatives.
+//!
+//! In a path, each name is one segment and is compared case-insensitively, because Azure doesn't
+//! record a name's case consistently.
 
 use std::borrow::Cow;
 
@@ -18,7 +25,7 @@ use super::template::{
 
 const ARN_PREFIX: &str = "arn:";
 
-/// The arguments from which a provider generates the name, if the block has none.
+/// The arguments from which a provider generates a name if the block doesn't set one.
 const PREFIX_ARGUMENTS: [&str; 4] = [
     "bucket_prefix",
     "cluster_identifier_prefix",
@@ -26,32 +33,33 @@ const PREFIX_ARGUMENTS: [&str; 4] = [
     "name_prefix",
 ];
 
-/// The number of hexadecimal digits that Terraform's SDK appends to such a prefix.
+/// The number of hexadecimal digits that Terraform's SDK appends to a name prefix.
 const SUFFIX_LENGTH: usize = 26;
 
 pub type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
 
-/// The fixed text before a template, and that template.
+/// A template and the literal text that precedes it.
 type FormPart = (&'static str, ValueTemplate);
 
+/// A pattern for a resource type's IDs, made of literal text and `{…}` templates.
 #[derive(Deserialize)]
 #[serde(try_from = "&'static str")]
 pub struct IdForm {
     pub parts: Vec<FormPart>,
-    /// The fixed text after the last template.
+    /// The literal text after the last template.
     pub end: &'static str,
     is_path: bool,
 }
 
-/// Why a form gives no id.
+/// Why a form didn't produce an ID.
 #[derive(PartialEq, Debug)]
 pub enum FormMiss {
-    /// An argument is not set. The next form may fit.
+    /// An argument that the form needs isn't set. The resource type's next form may still apply.
     Mismatch,
     Unknown,
 }
 
-/// The value that an argument had in the last apply, as the id of the object spells it.
+/// The value that an argument had in the last apply, as it appears in the object's ID.
 pub struct RecordedName<'a> {
     pub argument: &'static str,
     pub text: &'a str,
@@ -86,7 +94,7 @@ impl IdForm {
         self.parts.iter().map(|(_, template)| template)
     }
 
-    /// Whether each id of this form shows the account or the project of its object.
+    /// Whether IDs of this form include the object's scope, such as its account or project.
     pub(super) fn has_scope(&self) -> bool {
         self.templates()
             .map(placement_part)
@@ -109,7 +117,7 @@ impl IdForm {
             .any(|term| matches!(term, TemplateTerm::Generated(_)))
     }
 
-    /// The argument in the form that has no default, if there is exactly one.
+    /// Returns the form's required argument, if exactly one argument has no default.
     pub(super) fn only_name(&self) -> Option<&'static str> {
         let required = self.templates();
         let required = required.filter(|it| it.attributes().count() == it.terms().count());
@@ -118,9 +126,11 @@ impl IdForm {
         names.next().is_none().then_some(name)
     }
 
+    /// Builds an ID from the values in `source`. Fails unless each template has exactly one known
+    /// value.
     pub fn fill(&self, source: KeySource) -> Result<String, FormMiss> {
         let mut id = self.end.to_owned();
-        // From the end, because the placement at the start can be slow to find.
+        // Work backward, because the placement at the start of the ID can be slow to determine.
         for (prefix, template) in self.parts.iter().rev() {
             match &evaluate(template, source, self.is_path)[..] {
                 [] => return Err(FormMiss::Mismatch),
@@ -140,7 +150,8 @@ impl IdForm {
         })
     }
 
-    /// Like [`Self::fill`], with a fixed text for each part that a data source need not know.
+    /// Like [`Self::fill`], but substitutes fixed text for each part that a data source lookup
+    /// doesn't need to know.
     pub(super) fn fill_lookup(&self, source: KeySource) -> Option<String> {
         let parts = self.parts.iter().map(|(prefix, template)| {
             let text = unasked_text(template)
@@ -150,7 +161,8 @@ impl IdForm {
         Some(parts.collect::<Option<String>>()? + self.end)
     }
 
-    /// Gives an id the same fixed texts.
+    /// Replaces the parts of an existing ID that a data source lookup doesn't need to know, so that
+    /// the result can be compared with that of [`Self::fill_lookup`].
     pub(super) fn to_lookup(&self, id: &str) -> Option<String> {
         let parts = self.parts.iter().zip(self.split(id)?);
         let parts = parts.map(|((prefix, _), (template, text))| {
@@ -159,9 +171,9 @@ impl IdForm {
         Some(parts.collect::<String>() + self.end)
     }
 
-    /// Joins the fixed texts and the values of the templates into an id. Unlike [`Self::fill`], it
-    /// takes any text as a value, and all elements of a list. Returns `None` if a template has no
-    /// value, or an unknown one.
+    /// Joins the literal text and the template values into an ID. Unlike [`Self::fill`], this
+    /// accepts any string as a value, and includes all elements of a list. Returns `None` if a
+    /// template's value is missing or unknown.
     pub(super) fn concatenate(&self, source: KeySource) -> Option<String> {
         let mut id = String::new();
         for (prefix, template) in &self.parts {
@@ -177,11 +189,11 @@ impl IdForm {
         Some(id + self.end)
     }
 
-    /// Adds the names in an id. The placement is left out: projects and regions have several
-    /// spellings.
+    /// Extracts the argument values from `id` and appends them to `names`. The placement is left
+    /// out, because projects and regions can be spelled in several ways.
     pub fn add_names<'a>(&'static self, id: &'a str, names: &mut RecordedNames<'a>) {
         for &(template, text) in self.split(id).as_deref().unwrap_or_default() {
-            // Providers before 3.0 added `:*` to the ARN of a log group.
+            // AWS provider versions before 3.0 appended `:*` to a log group's ARN.
             if placement_part(template).is_none()
                 && !text.ends_with(":*")
                 && let Some(name) = RecordedName::new(template, text, self.is_path)
@@ -197,17 +209,25 @@ impl IdForm {
             .find_map(|(template, text)| (placement_part(template) == Some(part)).then_some(text))
     }
 
-    /// Whether a known value differs from its segment in a path.
+    /// Whether a known value in `source` differs from the corresponding segment of `id`. Only
+    /// applies to path forms.
     pub(super) fn contradicts(&self, id: &str, source: KeySource) -> bool {
         self.is_path
-            && self.split(id).into_iter().flatten().any(|(template, recorded)| {
-                !takes_id(template)
-                    && matches!(&evaluate(template, source, true)[..], [Some(text)] if !is_same_without_case(text, recorded))
-            })
+            && self
+                .split(id)
+                .into_iter()
+                .flatten()
+                .any(|(template, recorded)| {
+                    !takes_id(template)
+                        && matches!(
+                            &evaluate(template, source, true)[..],
+                            [Some(text)] if !is_same_without_case(text, recorded)
+                        )
+                })
     }
 
-    /// The text of each template in an id. `None` if the id has another form, as those of old objects
-    /// and emulators do.
+    /// Splits `id` into the text that each template matches. Returns `None` if the ID doesn't fit
+    /// this form, which can happen with old objects and emulators.
     pub(super) fn split<'a>(
         &self,
         id: &'a str,
@@ -236,8 +256,8 @@ impl IdForm {
     }
 }
 
-/// The text for a part of an id that a lookup by name ignores: the suffix of a secret, or the path of
-/// a role.
+/// Returns the fixed text to substitute for a part of an ID that a lookup by name ignores, such as
+/// a secret's random suffix or a role's path. Returns `None` for all other parts.
 fn unasked_text<'a>(template: &ValueTemplate) -> Option<Cow<'a, str>> {
     match template.terms().next()? {
         TemplateTerm::Generated(Some(length)) => Some("?".repeat(*length).into()),
@@ -246,7 +266,8 @@ fn unasked_text<'a>(template: &ValueTemplate) -> Option<Cow<'a, str>> {
     }
 }
 
-/// The length of the value at the start of `text`, which `separator` follows.
+/// Measures the value at the start of `text` in a path, where `separator` is the literal text that
+/// follows it. Returns `None` if there is no valid value.
 fn length_in_path(template: &ValueTemplate, text: &str, separator: &str) -> Option<usize> {
     let is_separator = |window: &[u8]| window.eq_ignore_ascii_case(separator.as_bytes());
     let windows = || text.as_bytes().windows(separator.len());
@@ -258,7 +279,8 @@ fn length_in_path(template: &ValueTemplate, text: &str, separator: &str) -> Opti
     (length > 0 && (takes_id(template) || !text[..length].contains('/'))).then_some(length)
 }
 
-/// The length of the value at the start of `text`. `None` if its end is not certain.
+/// Measures the value at the start of `text` in an ARN. Returns `None` if it isn't clear where the
+/// value ends.
 fn length_in_arn(template: &ValueTemplate, text: &str, following: &[FormPart]) -> Option<usize> {
     if let Some(part) = placement_part(template) {
         let (field, _) = text.split_once(':')?;
@@ -266,7 +288,7 @@ fn length_in_arn(template: &ValueTemplate, text: &str, following: &[FormPart]) -
     }
     let (name, _) = match following {
         [] => (text, ""),
-        // A path ends with its own separator.
+        // With no separator before the next template, the value is a path that ends in its own `/`.
         [("", _), ..] => text.split_at(text.rfind('/').map_or(0, |at| at + 1)),
         [(separator, last)] => match last.terms().next()? {
             TemplateTerm::Generated(length) => text
@@ -291,7 +313,7 @@ fn placement_part(template: &ValueTemplate) -> Option<PlacementPart> {
     })
 }
 
-/// Whether the value is a whole id, and no name.
+/// Whether the template expects a whole ID instead of a name.
 fn takes_id(template: &ValueTemplate) -> bool {
     template
         .inputs()
@@ -302,8 +324,8 @@ fn is_id(text: &str, is_in_path: bool) -> bool {
     text.starts_with(ARN_PREFIX) || is_in_path && text.contains('/')
 }
 
-/// Evaluates the template for one part of an id. An id in place of a name is unknown, because
-/// providers shorten it in many ways.
+/// Evaluates the template for one part of an ID. If an ID is given where a name is expected, the
+/// result is unknown, because providers shorten IDs in many different ways.
 fn evaluate<'a>(
     template: &ValueTemplate,
     source: KeySource<'_, 'a>,
@@ -320,8 +342,9 @@ fn evaluate<'a>(
 }
 
 impl<'a> RecordedName<'a> {
-    /// Pairs a part of an id with the argument that its template reads. Returns `None` if the text
-    /// cannot be compared with an argument. Of ids, only ARNs have one spelling.
+    /// Pairs a part of an ID with the argument that its template reads. Returns `None` if the text
+    /// can't be compared with the argument. If the argument takes an ID, only ARNs are comparable,
+    /// because other IDs have several spellings.
     pub(super) fn new(
         template: &'static ValueTemplate,
         text: &'a str,
@@ -339,8 +362,8 @@ impl<'a> RecordedName<'a> {
         })
     }
 
-    /// The value that the argument had. `None` if another value gives the same id, and the provider
-    /// may tell the two apart.
+    /// Returns the exact value that the argument had. Returns `None` if a different value would
+    /// produce the same ID, and the provider might treat the two as different.
     pub(super) fn spelling(&self) -> Option<&'a str> {
         let (path, _) = self.template.attributes().next()?;
         let is_exact = match self.forms {
@@ -352,7 +375,8 @@ impl<'a> RecordedName<'a> {
         (is_exact && path == self.argument).then_some(self.text)
     }
 
-    /// Whether the object keeps this name if the argument has a value. `None` if that is unknown.
+    /// Whether the object keeps this name when the argument is set to `value`, or `None` if that is
+    /// unknown.
     pub fn fits_value(&self, value: &Value) -> Option<bool> {
         if value.as_text() == Some(self.text) {
             return Some(true);
@@ -360,7 +384,8 @@ impl<'a> RecordedName<'a> {
         if self.differs_from(value) {
             return Some(false);
         }
-        // A secret and an id in place of the name prove no change, but they can confirm the name.
+        // A sensitive value, or an ID given instead of a name, can confirm the name but can't prove
+        // that it changes.
         let has_other_id = value.as_text().is_some_and(|text| {
             is_id(text, self.is_in_path) && !text.to_lowercase().contains(&self.text.to_lowercase())
         });
@@ -369,8 +394,8 @@ impl<'a> RecordedName<'a> {
         (value.is_wholly_known() && !has_other_id && !has_other_secret).then_some(true)
     }
 
-    /// Whether the object keeps this name if the argument has these known parts, or `None` if that
-    /// is unknown.
+    /// Whether the object keeps this name when the argument's value matches `pattern`, which may
+    /// have unknown parts. Returns `None` if that can't be decided.
     pub fn fits_pattern(&self, pattern: TextPattern) -> Option<bool> {
         match pattern.as_whole_text() {
             Some(text) if text == self.text => Some(true),
@@ -385,7 +410,7 @@ impl<'a> RecordedName<'a> {
             .find(|name| name.strip_suffix("_prefix") == Some(self.argument))
     }
 
-    /// Whether the provider has generated the name from this prefix. `None` if that is unknown.
+    /// Whether the provider generated this name from `prefix`, or `None` if that is unknown.
     pub fn fits_prefix(&self, mut prefix: TextPattern) -> Option<bool> {
         let Some(suffix) = prefix
             .as_whole_text()
@@ -398,12 +423,12 @@ impl<'a> RecordedName<'a> {
             SUFFIX_LENGTH => Some(true),
             _ if !prefix.has_text() => Some(true),
             0 => Some(false),
-            // Some types have shorter suffixes.
+            // Some resource types use shorter suffixes.
             _ => None,
         }
     }
 
-    /// Whether a value of the argument certainly gives another name.
+    /// Whether setting the argument to `value` is certain to produce a different name.
     pub fn differs_from(&self, value: &Value) -> bool {
         let mut terms = self.template.terms();
         let keeps_name =
@@ -427,7 +452,7 @@ impl<'a> RecordedName<'a> {
         }
     }
 
-    /// Whether every value with this pattern certainly gives another name.
+    /// Whether every value that matches `pattern` is certain to produce a different name.
     pub(crate) fn is_excluded_by(&self, mut pattern: TextPattern) -> bool {
         if let Some(text) = pattern.as_whole_text() {
             return text != self.text && self.differs_from(&Value::text(text));
@@ -443,7 +468,7 @@ impl<'a> RecordedName<'a> {
             }
             [] => true,
             [NormalForm::LeadingSlash] => !pattern.may_match(self.text.trim_start_matches('/')),
-            // Many values give the same name.
+            // With other normalizations, many different values can produce the same name.
             _ => false,
         }
     }
@@ -457,9 +482,10 @@ fn is_same_without_case(one: &str, other: &str) -> bool {
     one == other || one.to_lowercase() == other.to_lowercase()
 }
 
-/// Whether two names differ in every zone. `www` may be `www.example.com`.
+/// Whether two DNS names are different no matter which zone they are in. For example, `www` may be
+/// the same as `www.example.com`.
 fn are_different_domains(one: &str, other: &str) -> bool {
-    // Route 53 escapes special characters.
+    // Route 53 escapes special characters, so names that contain any can't be compared.
     [one, other]
         .iter()
         .all(|it| it.is_ascii() && !it.contains(['\\', '@']))

@@ -1,7 +1,10 @@
-//! Builds the `id` of an `import` block from a recorded row.
+//! Builds the `id` for an `import` block from a row (a resource instance in the state), so that a
+//! fix can hand the object over to another stack.
 //!
-//! The attribute `id` is often not that text: a route has the id `r-rtb-1234567`, and its import takes
-//! `rtb-1_10.0.0.0/8`. So each type has a template, and a type without one is refused.
+//! The import ID often differs from the `id` attribute: a route with the `id` `r-rtb-1234567` is
+//! imported as `rtb-1_10.0.0.0/8`. Each resource type therefore needs a template, and we refuse to
+//! produce an ID for types without one. This module also selects the extra attributes that have to
+//! be kept when state is read, so that the template can be filled in later.
 
 mod effects;
 
@@ -19,27 +22,32 @@ use super::{Mode, PlacementPart, ProviderRules, ResourceType, RowAttributes, SEN
 
 pub use effects::{ImportEffect, ImportEffects, UnreadArgument};
 
-/// Finds the values of an argument, or of a path such as `condition.title`, in a block.
+/// Looks up the values of an argument, or of a path such as `condition.title`, in a `resource`
+/// block.
 type BlockValues<'a> = &'a dyn Fn(&str) -> KeyValues<'static>;
 
-/// The field `import` in the row of a type.
+/// How to import a resource type. This is the `import` field of the type's table entry.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ImportRule {
-    /// All values of a template stand one after the other. Without it, the type is refused.
+    /// The template for the import ID. If an attribute has several values, they are concatenated.
+    /// Without a template, no import ID is produced.
     pub(super) id: Option<IdForm>,
-    /// Whether the provider has no import for the type.
+    /// Whether the provider doesn't support importing this type.
     unsupported: bool,
-    /// The harm of an import, as a clause. Beside `id`, it counts for the values that `id` refuses.
+    /// The damage that an import would do, phrased as a clause. If `id` is also set, this only
+    /// applies to resources for which the template produces no ID.
     harm: Option<&'static str>,
-    /// The arguments that say where the object is, and that an import does not use.
+    /// Arguments that say where the object is, but that an import ignores. If the block sets one of
+    /// them, no import ID is produced.
     pub refused_with: Vec<&'static str>,
-    /// Only for a provider without `imports.json`.
+    /// The side effects of an import. Only used for providers without an `imports.json`.
     effects: ImportEffects,
     pub evidence: RuleEvidence,
 }
 
-/// Why a row gets no import id. Its text can follow a list of addresses and a colon.
+/// Why we can't provide an import ID for a resource instance. The message is phrased to follow a
+/// list of addresses and a colon.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub enum ImportRefusal {
     #[error("the import ID format for this type is unknown")]
@@ -63,26 +71,29 @@ pub enum ImportRefusal {
 }
 
 impl StateRow {
-    /// The text for `id` in an `import` block of this row, without escapes and without a region.
+    /// Returns the `id` to use in an `import` block for this resource instance, unescaped and
+    /// without a region suffix.
     ///
     /// # Errors
-    /// If the id is not certain or must not be shown, or if the import would do harm.
+    ///
+    /// Fails if the ID is uncertain or must not be revealed, or if the import would do damage.
     pub fn import_id(&self) -> Result<String, ImportRefusal> {
         self.import_id_for_block(&|_| unknown())
     }
 
-    /// The id by which an `import` block names this row, whatever its resource block sets. It serves
-    /// only for comparisons.
+    /// Returns the ID that an `import` block would use for this resource instance, regardless of
+    /// what its `resource` block sets. Only suitable for comparisons.
     pub fn compared_import_id(&self) -> Option<String> {
         self.import_id_for_block(&|_| KeyValues::new()).ok()
     }
 
-    /// Like [`Self::import_id`], with the values that the new block has for an argument or a path.
-    /// They avoid refusals: a value that an older inventory lacks only matters if the block sets it,
-    /// and the block has the name behind a hash.
+    /// Like [`Self::import_id`], but also consults the new `resource` block through `block`. This
+    /// avoids some refusals: a value missing from older cached state only matters if the block sets
+    /// it, and the block can supply a name that we only store as a hash.
     ///
     /// # Errors
-    /// As for [`Self::import_id`].
+    ///
+    /// See [`Self::import_id`].
     pub fn import_id_for_block(&self, block: BlockValues) -> Result<String, ImportRefusal> {
         let known_type = ResourceType::find(&self.address.resource_type);
         let rule = known_type.import.as_deref();
@@ -94,7 +105,8 @@ impl StateRow {
         if let Some(name) = rule.refused_with.iter().find(|it| !block(it).is_empty()) {
             return Err(ImportRefusal::RefusedWith(name));
         }
-        // The provider copies a name into `arn` and `id` without its mark. `sg-1a2b` has no name.
+        // The provider copies a sensitive name into `arn` and `id` without marking them as
+        // sensitive. Generated IDs such as `sg-1a2b` don't contain the name.
         if self.attributes.has_sensitive_name && !known_type.has_short_id() {
             return Err(ImportRefusal::Sensitive);
         }
@@ -108,7 +120,8 @@ impl StateRow {
             };
             let values = known_type.read_import_value(&self.attributes, name, block);
             values.unwrap_or_else(|reason| {
-                // The id must fit the new block, so an argument that it lacks is no part of the id.
+                // The ID has to match the new block, so an argument that the block doesn't set
+                // isn't part of it.
                 let is_unset = reason == ImportRefusal::NotStored && block(name).is_empty();
                 refusal.set(reason);
                 if is_unset {
@@ -121,8 +134,8 @@ impl StateRow {
         id.ok_or_else(|| refusal.into_inner())
     }
 
-    /// The account or project of its object. Unlike the scope in an id, it says nothing about the
-    /// provider configuration.
+    /// Returns the account or project that this resource instance's object is in. The resource may
+    /// have chosen it, so it says nothing about the provider configuration.
     pub fn object_scope(&self) -> Option<&str> {
         let behavior = ProviderRules::for_type(&self.address.resource_type).behavior;
         if let Some(scope) = behavior.recorded_scope(self) {
@@ -134,10 +147,11 @@ impl StateRow {
         behavior.is_scope_id(scope).then_some(scope)
     }
 
-    /// Whether its provider only shares the names of its types with the one that the tables describe.
+    /// Whether this resource instance comes from a provider that merely uses the same type names as
+    /// the one our tables describe.
     fn has_foreign_provider(&self) -> bool {
         let described = ProviderRules::for_type(&self.address.resource_type);
-        // Terraform 0.12 recorded no source.
+        // Terraform 0.12 didn't record the provider's source address.
         self.provider.contains('/')
             && !described.sources.is_empty()
             && !described.has_source(&self.provider)
@@ -154,7 +168,8 @@ impl ImportRule {
         templates.flat_map(ValueTemplate::attributes)
     }
 
-    /// The template, unless all resources of the type are refused.
+    /// Returns the import ID template, or the reason why no resource of this type gets an import
+    /// ID.
     pub fn form(&self) -> Result<&IdForm, ImportRefusal> {
         match (&self.id, self.harm) {
             (Some(form), _) => Ok(form),
@@ -166,14 +181,15 @@ impl ImportRule {
 }
 
 impl ResourceType {
-    /// Whether the argument with this path is a part of the import id.
+    /// Whether the argument at `path` is part of the import ID.
     pub fn is_imported_by(&self, path: &str) -> bool {
         let mut attributes = self.import.iter().flat_map(|rule| rule.attributes());
         attributes.any(|attribute| attribute == path)
     }
 
-    /// The [import values](RowAttributes::import_values) of a managed row whose other attributes are
-    /// `kept`. `texts` looks at the whole resource in its state.
+    /// Selects the [import values](RowAttributes::import_values) to store for a managed resource
+    /// instance. `kept` holds the attributes that are already being stored, and `texts` looks up an
+    /// attribute in the complete state entry.
     pub fn select_import_values<'a, T: Iterator<Item = &'a str>>(
         &'static self,
         kept: &RowAttributes,
@@ -189,7 +205,8 @@ impl ResourceType {
             }
             let text = match (self.find_kept_text(kept, name), forms) {
                 (None, _) => {
-                    // The template applies its other forms when the id is built.
+                    // Only hashing is needed now. The template applies its other normalizations
+                    // when the ID is built.
                     let is_personal = forms.contains(&NormalForm::Hash);
                     let forms: &[_] = if is_personal {
                         &[NormalForm::Hash]
@@ -198,7 +215,8 @@ impl ResourceType {
                     };
                     Some(OverlapType::store_values(texts(name), forms).unwrap_or_default())
                 }
-                // Keys hash each member of a grant, but `serviceAccount:…` names no person.
+                // Overlap keys store every member of an IAM grant as a hash, but `serviceAccount:…`
+                // doesn't identify a person and can be kept as is.
                 (Some(hash), [NormalForm::Only(start)]) if is_hashed(hash) => {
                     OverlapType::store_values(texts(name).filter(|it| it.starts_with(start)), &[])
                 }
@@ -216,8 +234,8 @@ impl ResourceType {
         values
     }
 
-    /// The text of an attribute wherever the row has it. Empty if the attribute is not set, and
-    /// `None` if the reader of the state did not look for it.
+    /// Finds an attribute's value in whichever field of `kept` stores it. Returns an empty string
+    /// if the attribute isn't set, and `None` if the state reader didn't look for it.
     fn find_kept_text<'a>(&'static self, kept: &'a RowAttributes, name: &str) -> Option<&'a str> {
         if let Some(text) = kept.import_values.get(name).or_else(|| kept.text(name)) {
             return Some(text);
@@ -230,7 +248,7 @@ impl ResourceType {
         }
         let is_in_id = name == "arn" || self.id_source(Mode::Managed).attributes().contains(&name);
         let is_in_key = (self.keys.stored_attributes(Mode::Managed)).any(|it| it == name);
-        // The releases without mentions also had fewer keys.
+        // Releases that didn't store mentions also stored fewer key attributes.
         let has_all_keys = !kept.missing.overlaps && !kept.missing.mentions;
         (is_in_id && !kept.missing.id || is_in_key && has_all_keys).then_some("")
     }
@@ -247,7 +265,8 @@ impl ResourceType {
             if text == SENSITIVE {
                 return Err(ImportRefusal::Sensitive);
             }
-            // `--since` assumes the rows of a stack without a state.
+            // For a stack without state, `--since` substitutes assumed resource instances, whose
+            // values can contain placeholders.
             if has_placeholder(text) {
                 return Err(ImportRefusal::NotStored);
             }

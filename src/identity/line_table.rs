@@ -1,4 +1,9 @@
-//! A generated table with one line of JSON for each type.
+//! Reads the generated per-provider tables that are compiled into the binary, such as
+//! `imports.json`.
+//!
+//! Each table is a JSON object with exactly one line per resource type. The tables are large and a
+//! workspace uses few of their types, so we only split the text into lines up front, and parse each
+//! line the first time it is needed.
 
 use std::sync::OnceLock;
 
@@ -7,14 +12,14 @@ use serde::Deserialize;
 
 use super::{CLOUDS, ProviderRules};
 
-/// A workspace uses few of the types, so each line is parsed at its first use.
+/// A table with one `Line` per resource type, each parsed on first use.
 pub struct LineTable<Line> {
-    /// The version of the provider that was asked.
+    /// The provider version that the table was generated from.
     pub version: &'static str,
     types: FxHashMap<&'static str, (&'static str, OnceLock<Line>)>,
 }
 
-/// The tables of one kind, one for each cloud.
+/// One kind of table for all clouds. Each cloud's table is loaded on first use.
 pub(super) struct CloudTables<Line> {
     text: fn(&ProviderRules) -> &'static str,
     tables: [OnceLock<LineTable<Line>>; CLOUDS.len()],
@@ -28,7 +33,8 @@ impl<Line> CloudTables<Line> {
         }
     }
 
-    /// Finds the table of the type's cloud. Returns `None` for a type of no cloud.
+    /// Returns the table for the cloud that a resource type belongs to, or `None` if it isn't a
+    /// cloud type.
     pub(crate) fn for_type(&self, resource_type: &str) -> Option<&LineTable<Line>> {
         let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
         let split = || LineTable::split((self.text)(&CLOUDS[position]));
@@ -63,7 +69,7 @@ impl<Line> LineTable<Line> {
         self.find_with(resource_type, |_| {})
     }
 
-    /// Like [`Self::find`]. `complete` can change the line once, after it is parsed.
+    /// Like [`Self::find`], but calls `complete` to adjust the line when it is first parsed.
     pub(crate) fn find_with(
         &self,
         resource_type: &str,
@@ -80,7 +86,7 @@ impl<Line> LineTable<Line> {
         }))
     }
 
-    /// A copy of a line, which the table does not keep.
+    /// Parses a fresh copy of a type's line without caching it.
     pub(crate) fn parse(&self, resource_type: &str) -> Option<Line>
     where
         Line: Deserialize<'static>,

@@ -1,8 +1,11 @@
-//! Finds the ids and names that a resource mentions, and those that it owns. Two stacks are linked if
-//! one of them mentions an id or a name of the other's object.
+//! Finds the IDs and names that a resource refers to, and the ones that belong to its own object.
+//! This reveals dependencies between stacks that Terraform doesn't know about.
 //!
-//! Only hashes are kept. A plain name can be guessed from its hash, so a row keeps it only with
-//! a reason: see `ReferringType::may_store`.
+//! A *mention* is an ID or plain name in one of a resource's attributes, such as a queue's ARN in
+//! an IAM policy. If it matches an object that another stack manages, the two stacks are linked.
+//!
+//! State can contain secrets, so only hashes are stored. A plain name can be guessed from its hash,
+//! so even that is only stored if there is a reason to; see `ReferringType::may_store`.
 
 mod attributes;
 mod document;
@@ -43,29 +46,30 @@ pub use plain_name::PlainName;
 pub use references::{ReferringType, is_found_object};
 pub use target_types::{Fit, TargetTypes, TypeWords, WordHash};
 
-/// Stands for an id or a name in its normal form. Inventories and the organization index store it, so it must
-/// never change.
+/// The hash of a normalized ID or name. It is stored in cached state and in the organization index,
+/// so the algorithm must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct IdHash(u64);
 
 impl IdHash {
-    /// Hashes an id by SipHash-1-3 with a zero key. `is_regional` replaces the lowest bit.
+    /// Hashes an ID using SipHash-1-3 with a zero key, and replaces the lowest bit with
+    /// `is_regional`.
     pub fn new(id: &str, is_regional: bool) -> Self {
         Self(SipHasher13::new().hash(id.as_bytes()) & !1 | u64::from(is_regional))
     }
 
-    /// Hashes a plain name. The key of the hash differs from that for ids, so a name never equals
-    /// an id.
+    /// Hashes a plain name. This uses a different key than for IDs, so that a name doesn't match an
+    /// ID with the same text.
     fn for_name(name: &[u8]) -> Self {
         Self(SipHasher13::new_with_keys(0, 1).hash(name) & !1)
     }
 
-    /// Whether the id is so short that it is unique only within one account and region.
+    /// Whether the ID is a short one that is only unique within one account and region.
     pub fn is_regional(self) -> bool {
         self.0 & 1 == 1
     }
 
-    /// Reads the text that [`fmt::Display`] writes.
+    /// Parses the 16 hexadecimal digits that [`fmt::Display`] writes.
     pub fn parse(text: &str) -> Option<Self> {
         let hash = u64::from_str_radix(text, 16).ok()?;
         (text.len() == 16).then_some(Self(hash))
@@ -90,14 +94,15 @@ impl fmt::Display for IdHash {
     }
 }
 
-/// How much a resource needs the object that it mentions.
+/// How strongly a resource depends on the object that it mentions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum MentionKind {
-    /// The resource is bound to this very object, so a new one with the same id does not serve it. For
-    /// example, a policy stores the hidden unique id of its principal.
+    /// The resource is bound to this particular object, so a replacement with the same ID won't
+    /// work. For example, a policy stores its principal's hidden unique ID.
     Binding,
     Use,
-    /// The id is the `Resource` of a statement that allows. The policy stays valid without it.
+    /// The ID is the `Resource` of an `Allow` statement. The policy remains valid if the object
+    /// disappears.
     Permission,
 }
 
@@ -113,7 +118,8 @@ impl MentionKind {
     }
 }
 
-/// The attributes by which the resources of a type are [bound](MentionKind::Binding) to an object.
+/// The attributes through which a resource type is [bound](MentionKind::Binding) to the objects it
+/// mentions.
 #[derive(Clone, Deserialize)]
 #[serde(rename_all = "lowercase", bound(deserialize = "'de: 'static"))]
 pub(super) enum BindingAttributes {
@@ -130,15 +136,16 @@ impl BindingAttributes {
     }
 }
 
-/// An id or a plain name in an attribute of a resource.
+/// An ID or plain name found in one of a resource's attributes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Mention {
     pub id: IdHash,
-    /// The name of the top-level attribute.
+    /// The name of the top-level attribute that contains the mention.
     #[serde(deserialize_with = "attributes::deserialize_shared")]
     pub attribute: ArcStr,
     pub kind: MentionKind,
-    /// `None` for an id, which needs no attribute to show its type.
+    /// The resource types that a plain name in this attribute can refer to. `None` for an ID, which
+    /// is unambiguous without that context.
     pub target_types: Option<TargetTypes>,
 }
 
@@ -147,26 +154,29 @@ impl Mention {
         self.target_types.is_none()
     }
 
-    /// Whether it is a plain name, and its attribute points to no type.
+    /// Whether this is a plain name in an attribute that doesn't suggest any resource type.
     pub fn is_bare_text(&self) -> bool {
         self.target_types.is_some_and(TargetTypes::is_empty)
     }
 }
 
-/// The ids of one provider.
+/// The rules for recognizing one provider's IDs.
 pub(super) struct IdRules {
-    /// `None` if the text is no id of the provider. It is called for each text of each state.
+    /// Normalizes a string, or returns `None` if it isn't one of the provider's IDs. This is called
+    /// for every string in every state, so it must be fast.
     pub normalize: fn(&str) -> Option<NormalId<'_>>,
-    /// The attributes in which each type has its own id.
+    /// The attributes that hold a resource's own ID, for all of the provider's types.
     pub own_attributes: &'static [&'static str],
-    /// The text of its `computed.json`, which has the attributes that no configuration can set.
+    /// The contents of the provider's `computed.json`, which lists the attributes that can't be set
+    /// in the configuration.
     pub computed: &'static str,
 }
 
-/// An id in the spelling by which it is compared.
+/// An ID in the normalized form used for comparisons.
 pub(super) struct NormalId<'a> {
     pub text: Cow<'a, str>,
-    /// Chooses the [suffixes](IdSuffix) within a provider. Empty if its ids name no service.
+    /// The service named in the ID, which determines the [suffixes](IdSuffix) that apply. Empty if
+    /// the provider's IDs don't name a service.
     pub service: &'a str,
     pub is_regional: bool,
 }
@@ -180,7 +190,8 @@ impl<'a> NormalId<'a> {
         }
     }
 
-    /// Hashes a start of the id, unless it stands for several objects or is a sentence.
+    /// Hashes the first `end` bytes of the ID. Returns `None` if they contain a wildcard, a `{` or
+    /// whitespace, which indicates a pattern or prose instead of a single object.
     fn hash_until(&self, end: usize) -> Option<IdHash> {
         let text = &self.text[..end];
         // Unlike `all`, `fold` lets the compiler test many bytes at once.
@@ -194,17 +205,19 @@ impl<'a> NormalId<'a> {
     }
 }
 
-/// One element of `id_suffixes` in `types.json`: the end of an id that names a part of an object.
+/// Describes an ID suffix that names part of an object, such as `/index/NAME` after a DynamoDB
+/// table's ARN. These come from `id_suffixes` in `types.json`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct IdSuffix {
     #[serde(default)]
     service: &'static str,
-    /// The text before the name of the object, in the normal form.
+    /// The text that precedes the object's name in the normalized ID.
     name_after: &'static str,
-    /// The start of the suffix.
+    /// The text that starts the suffix.
     cut_at: &'static str,
-    /// Whether the part can be removed alone, such as a stream. The whole id then counts too.
+    /// Whether the part can be removed on its own, like a table's stream. If so, the full ID is a
+    /// mention as well as the object's ID.
     #[serde(default)]
     is_object: bool,
 }
@@ -216,7 +229,8 @@ impl IdSuffix {
     }
 }
 
-/// Reports the ids that a text mentions. The text is one id, or a JSON document with ids.
+/// Calls `found` for each ID that `text` mentions. The text can be a single ID or a JSON document
+/// that contains IDs.
 pub fn find_ids(text: &str, found: &mut impl FnMut(IdHash, MentionKind)) {
     for id in IdFinder::search_text(text) {
         if let Some(kind) = id.kind_below("") {
@@ -225,7 +239,8 @@ pub fn find_ids(text: &str, found: &mut impl FnMut(IdHash, MentionKind)) {
     }
 }
 
-/// The ids that a text stands for as a whole: that of an object, and perhaps that of its part.
+/// Hashes a string that consists of a single ID. Returns the hash of the object's ID without any
+/// suffix and, if the suffix names a separately removable part, the hash of the full ID.
 fn hash_mentioned_id(text: &str) -> [Option<IdHash>; 2] {
     let mut forms = TABLES[..CLOUDS.len()]
         .iter()
@@ -244,8 +259,8 @@ fn hash_mentioned_id(text: &str) -> [Option<IdHash>; 2] {
     }
 }
 
-/// Hashes a text that is an id of any cloud. No suffix is cut: an object in a bucket does not own
-/// the id of the bucket.
+/// Hashes a string that is an ID in any of the clouds. Suffixes are kept, because an object in a
+/// bucket, for example, doesn't own the bucket's ID.
 pub(super) fn hash_whole_id(text: &str) -> Option<IdHash> {
     let mut rules = CLOUDS.iter().filter_map(|provider| provider.ids.as_ref());
     rules.find_map(|rules| (rules.normalize)(text))?.hash()

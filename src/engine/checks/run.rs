@@ -1,5 +1,9 @@
-//! Which findings does a workspace have? Runs the checks, applies `gantrycd.hcl` and the `allow`
-//! comments, and updates the result after an edit.
+//! Runs the checks to produce a workspace's findings, and keeps them up to date as files are
+//! edited.
+//!
+//! `CheckRunner` drives the process: it runs each enabled check, applies the settings from
+//! `gantrycd.hcl` and the editor, and hides findings that an `allow` comment suppresses.
+//! `FixLister` computes quick fixes for the findings on demand.
 
 pub(crate) mod allow;
 mod finding_cache;
@@ -22,8 +26,8 @@ pub use fix_lister::{FixLister, list_fixes};
 pub use runner::CheckRunner;
 pub use settings::{has_settings_errors, read_editor_settings};
 
-/// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
-/// an editor, which override `gantrycd.hcl`.
+/// Runs all enabled checks and returns the findings, sorted by file and location. The `editor`
+/// settings override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
     let mut findings = CheckRunner::new(snapshot, editor).into_vec();
     crate::remedies::confirm_advice(snapshot, findings.iter_mut().map(|it| (it, true)).collect());

@@ -1,4 +1,9 @@
-//! The behavior of hashicorp/azurerm in an apply.
+//! Implements `ProviderBehavior` for hashicorp/azurerm, so that the cloud-independent planner can
+//! predict the ID of a new Azure resource and tell which subscription a provider configuration
+//! uses.
+//!
+//! The *placement* is where a provider configuration puts its objects. For Azure, that is the
+//! subscription (`subscription_id`) and the cloud (`environment`).
 
 use crate::behavior::PlacementLookup;
 use crate::placeholder::is_placeholder;
@@ -42,8 +47,8 @@ impl ProviderBehavior for AzureBehavior {
         &["client_id", "tenant_id"]
     }
 
-    /// Reads the provider's subscription from the id of a row. A resource cannot choose its
-    /// subscription, unless it names the id of a parent.
+    /// Reads the provider's subscription from a resource instance's ID. This works because a
+    /// resource can't choose its own subscription, except by naming a parent's ID.
     fn recorded_placement<'a>(&self, row: &'a StateRow, part: PlacementPart) -> Option<&'a str> {
         let read = || ResourceType::find(&row.address.resource_type).placement_in_id(row, part);
         let subscription = (part == PlacementPart::Account).then(read)?;

@@ -1,4 +1,9 @@
-//! The forms in which a resource mentions an object of Azure. The normal form is in lower case.
+//! Recognizes Azure IDs in attribute values, so that we can tell when one stack refers to an object
+//! that another stack manages.
+//!
+//! Two forms are accepted: resource IDs (`/subscriptions/GUID/…`) and the URLs of Key Vault keys,
+//! secrets and certificates. Both are lowercased and stripped of trailing slashes before they are
+//! compared.
 
 use super::PREFIX;
 use crate::mention::{IdRules, NormalId};
@@ -14,7 +19,7 @@ pub(super) const ID_RULES: IdRules = IdRules {
 
 const GUID_LENGTH: usize = 36;
 
-/// Accepts `/subscriptions/GUID/…`.
+/// Returns `text` if it has the form `/subscriptions/GUID/…`.
 fn find_resource_id(text: &str) -> Option<&str> {
     let (prefix, path) = text.as_bytes().split_at_checked(PREFIX.len())?;
     let is_id = prefix.eq_ignore_ascii_case(PREFIX.as_bytes())
@@ -23,8 +28,8 @@ fn find_resource_id(text: &str) -> Option<&str> {
     is_id.then_some(text)
 }
 
-/// Finds the id of a key, a secret or a certificate: `https://VAULT/KIND/NAME`. Its version is cut:
-/// an update adds a version, and keeps the old ones.
+/// Extracts the ID of a Key Vault key, secret or certificate, `https://VAULT/KIND/NAME`. Any
+/// version is dropped, because an update adds a new version and keeps the old ones.
 fn find_vault_item(text: &str) -> Option<&str> {
     let (host, path) = text.strip_prefix("https://")?.split_once('/')?;
     let (kind, item) = path.split_once('/')?;

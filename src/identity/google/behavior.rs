@@ -1,7 +1,9 @@
-//! The behavior of hashicorp/google in an apply.
+//! Implements `ProviderBehavior` for hashicorp/google, so that the cloud-independent planner can
+//! predict the ID of a new resource and tell which project and region it is in.
 //!
-//! A recorded row alone does not show the project of a provider configuration, because most
-//! resources set their own.
+//! The *placement* is where a provider configuration puts its objects: its project, region and
+//! zone. Most Google resources can override these, so a resource instance in the state reveals its
+//! own project, but not necessarily the provider's.
 
 use crate::behavior::PlacementLookup;
 use crate::placeholder::{has_placeholder, is_placeholder};
@@ -25,7 +27,7 @@ impl ProviderBehavior for GoogleBehavior {
         let id = known.fill_id(arguments, placement)?;
         let is_certain = match resource_type {
             BUCKET => id.rsplit('/').next().is_some_and(is_bucket_name),
-            // Some services replace the number of a project with its id.
+            // Require a project ID, because some services replace a project number with the ID.
             _ => (id.split('/').nth(1)).is_some_and(|it| is_project_id(it) || is_placeholder(it)),
         };
         (is_certain && check_id(resource_type, &id).is_ok()).then(|| known.attributes_with_id(&id))
@@ -80,7 +82,8 @@ impl ProviderBehavior for GoogleBehavior {
     }
 }
 
-/// `us-east1` for this region and for its zone `us-east1-b`.
+/// Extracts the region from a region or zone name. Both `us-east1` and `us-east1-b` return
+/// `us-east1`.
 fn read_region(text: &str) -> Option<&str> {
     const DIRECTIONS: [&str; 5] = ["central", "east", "north", "south", "west"];
     let mut words = text.split('-');
@@ -92,8 +95,8 @@ fn read_region(text: &str) -> Option<&str> {
     is_region.then(|| &text[..area.len() + 1 + part.len()])
 }
 
-/// Whether a text can be the name of a bucket. Google refuses other names, such as the placeholders
-/// of a template.
+/// Whether `name` could be a bucket name, or contains one of our placeholders for an unknown part.
+/// Google rejects other names, such as a template's unfilled variables.
 fn is_bucket_name(name: &str) -> bool {
     let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
     name.len() >= 3 && name.bytes().all(is_allowed) || has_placeholder(name)

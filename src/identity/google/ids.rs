@@ -1,4 +1,9 @@
-//! The forms in which a resource mentions an object of Google Cloud. The normal form is the path.
+//! Recognizes Google Cloud IDs in attribute values, so that we can tell when one stack refers to an
+//! object that another stack manages.
+//!
+//! The same object can be written as a path, a self link or a full resource name. All of them are
+//! normalized to the path, so
+//! `https://www.googleapis.com/compute/v1/projects/shop-prod/global/networks/main` becomes `projects/shop-prod/global/networks/main`.
 
 use super::{is_google, is_number, is_project_id};
 use crate::mention::{IdRules, NormalId};
@@ -11,16 +16,17 @@ pub(super) const ID_RULES: IdRules = IdRules {
 
 const SCOPES: [&str; 3] = ["projects/", "folders/", "organizations/"];
 
-/// The path of a bucket, whose name is unique without a project.
+/// The path prefix for buckets, whose names are globally unique and need no project.
 const BUCKETS: &str = "projects/_/buckets/";
 
-/// Accepts a path, a self link of any version, and `//SERVICE.googleapis.com/PATH`.
+/// Normalizes a path, a self link for any API version, or `//SERVICE.googleapis.com/PATH`. Returns
+/// `None` if `text` isn't a Google Cloud ID.
 fn normalize(text: &str) -> Option<NormalId<'_>> {
     let slash = memchr::memchr(b'/', text.as_bytes())?;
     let link = match &text[..slash] {
         "projects" | "folders" | "organizations" => return normalize_path(text),
         "" | "https:" => text[slash..].strip_prefix("//")?,
-        // The destination of a log sink has no scheme.
+        // A log sink's destination has no scheme.
         _ => text,
     };
     let (host, mut path) = link.split_once('/').filter(|(host, _)| is_google(host))?;
@@ -30,14 +36,15 @@ fn normalize(text: &str) -> Option<NormalId<'_>> {
     if host == "storage.googleapis.com" && !path.starts_with(BUCKETS) {
         return Some(NormalId::new([BUCKETS, path].concat()));
     }
-    // Skips the name and the version of the API.
+    // Skip the API's name and version.
     while !SCOPES.iter().any(|scope| path.starts_with(scope)) {
         (_, path) = path.split_once('/')?;
     }
     normalize_path(path)
 }
 
-/// The id at the end of a self link, if that names an object of a project.
+/// Extracts the `projects/…` ID from the end of a self link, if the link refers to an object in a
+/// project.
 pub(crate) fn find_id_in_link(text: &str) -> Option<&str> {
     let (host, path) = text.strip_prefix("https://")?.split_once('/')?;
     if !is_google(host) {

@@ -1,8 +1,10 @@
-//! Knows the arguments that an import does not read.
+//! Describes the arguments that importing a resource doesn't populate ("unread" arguments), and
+//! what the apply then does to the object.
 //!
-//! The cloud does not return `snapshot_identifier` of a database. So an import records none, the
-//! block seems to add it, and the apply replaces the database. Each cloud has a generated
-//! `imports.json` with such arguments.
+//! For example, the cloud doesn't return a database's `snapshot_identifier`. After an import, the
+//! block therefore appears to add that argument, and the apply replaces the database. Each cloud
+//! has a generated `imports.json` that lists such arguments, which lets us warn about the import
+//! and suggest `ignore_changes`.
 
 use std::collections::BTreeMap;
 
@@ -16,52 +18,59 @@ use crate::{ResourceType, StateRow};
 
 static TABLES: CloudTables<ImportEffects> = CloudTables::new(|cloud| cloud.imports);
 
-/// One line of `imports.json`, or `effects` in the import rule of a type without that table.
+/// The side effects of importing one resource type. They come from a line of `imports.json` or, for
+/// providers without that table, from `effects` in the type's import rule.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ImportEffects {
-    /// By a path such as `access_config.bootstrap_cluster_creator_admin_permissions`.
+    /// The arguments that an import doesn't populate, keyed by a path such as
+    /// `access_config.bootstrap_cluster_creator_admin_permissions`.
     unread: BTreeMap<&'static str, UnreadRule>,
-    /// The further optional arguments that would do harm if an import did not read them. No real
-    /// import has shown that it does.
+    /// Other optional arguments that would cause damage if an import didn't populate them, and that
+    /// no real import has shown to be safe.
     pub unconfirmed: Vec<&'static str>,
-    /// Whether the real provider has imported the type with its optional arguments.
+    /// Whether importing this type with its optional arguments has been tested with the real
+    /// provider.
     pub run: bool,
-    /// The first version of the provider that takes the import id of the template.
+    /// The first provider version that accepts the import ID our template produces.
     pub since: Option<&'static str>,
-    /// Whether each new object gets other credentials.
+    /// Whether each newly created object gets different credentials.
     pub generates_secret: bool,
 }
 
-/// The action of the apply, if a block sets an argument that the import has not read.
+/// What the apply does if a block sets an argument that the import didn't populate.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ImportEffect {
-    /// The apply writes a secret or a content again, which a person or a rotation may have changed since.
+    /// The apply rewrites a secret or other content, which may have been rotated or edited by hand
+    /// in the meantime.
     Overwrites,
     Replaces,
 }
 
+/// Describes when an argument that an import doesn't populate causes damage, and how to prevent it.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct UnreadRule {
     pub effect: ImportEffect,
-    /// The values that do no harm, beside null and empty ones. A last `*` stands for any text.
+    /// The values that are harmless, in addition to null and empty ones. A trailing `*` matches any
+    /// text.
     #[serde(default)]
     imported: Vec<Json>,
-    /// Whether a block that leaves the argument out does the harm too.
+    /// Whether the damage also occurs if the block omits the argument.
     #[serde(default)]
     pub omitted: bool,
-    /// The top-level switch without which the argument does no harm.
+    /// A top-level flag that must be enabled for the argument to cause damage.
     pub with: Option<&'static str>,
-    /// The entries for `ignore_changes`, with commas between them, if that is not the top-level name.
+    /// The comma-separated entries for `ignore_changes`, if they differ from the argument's
+    /// top-level name.
     ignore: Option<&'static str>,
-    /// Whether the evidence for the harm is not certain.
+    /// Whether the damage is only possible, as opposed to confirmed.
     #[serde(default)]
     pub may: bool,
 }
 
-/// An argument that an import does not read.
+/// An argument that an import doesn't populate.
 #[derive(Clone, Copy, Debug)]
 pub struct UnreadArgument {
     pub path: &'static str,
@@ -86,14 +95,15 @@ impl ImportEffects {
 }
 
 impl UnreadArgument {
-    /// The entries of `ignore_changes` that keep the object.
+    /// Lists the `ignore_changes` entries that protect the object.
     pub fn ignore_entries(self) -> impl Iterator<Item = &'static str> {
         let entries = self.rule.ignore.unwrap_or(split_path(self.path).0);
         entries.split(", ")
     }
 
-    /// The paths that `ignore_changes` must cover. An import can put the value into another argument,
-    /// as it puts `user_data_base64` into `user_data`.
+    /// Lists the paths that `ignore_changes` must cover. There can be several, because an import
+    /// may store the value under a different argument, as it does with `user_data_base64` and
+    /// `user_data`.
     pub fn ignored_paths(self) -> impl Iterator<Item = &'static str> {
         let own = split_path(self.path).0;
         let others = self
@@ -106,7 +116,8 @@ impl UnreadArgument {
         !self.rule.imported.is_empty()
     }
 
-    /// Whether a block can set this value, because the import records it.
+    /// Whether a block can safely set the argument to `text`, because the import records that same
+    /// value.
     pub fn is_imported(self, text: &str) -> bool {
         self.rule.imported.iter().any(|value| match value {
             Json::String(imported) => match imported.strip_suffix('*') {
@@ -117,7 +128,8 @@ impl UnreadArgument {
         })
     }
 
-    /// Whether the block of a row had a harmful value. `None` if the state does not show it.
+    /// Whether a resource instance was last applied with a value that would be harmful after an
+    /// import. Returns `None` if the state doesn't show the value.
     pub fn is_harmful_in(self, row: &StateRow) -> Option<bool> {
         let (_, digests) = row
             .compared_arguments()

@@ -1,4 +1,9 @@
-//! Decides in which attributes an id counts as a mention.
+//! Decides which of a resource's attributes can contain a *mention*: an ID or name that shows that
+//! the resource depends on an object, possibly in another stack.
+//!
+//! Not every ID in the state is a dependency. The resource's own `id` isn't, for example, and
+//! neither are most values that the provider computes. Each cloud's `computed.json` lists the
+//! attributes that can't be set in the configuration.
 
 use std::cell::RefCell;
 use std::sync::OnceLock;
@@ -13,16 +18,16 @@ use crate::{CLOUDS, ProviderRules, ResourceType};
 use super::KeyMeaning;
 use super::references::join;
 
-/// The content of a `computed.json`. A name is `ATTRIBUTE`, or `BLOCK.ATTRIBUTE` for any depth below
-/// a top-level block.
+/// The contents of a cloud's `computed.json`. Each key is either `ATTRIBUTE`, or `BLOCK.ATTRIBUTE`
+/// for an attribute at any depth within a top-level block.
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'static"))]
 struct ComputedAttributes {
-    /// Names that no configuration can set, each with the types that are an exception.
+    /// Attributes that are read-only in all resource types except the listed ones.
     except: FxHashMap<&'static str, Vec<&'static str>>,
-    /// Names that no configuration can set in the listed types.
+    /// Attributes that are read-only in just the listed resource types.
     only: FxHashMap<&'static str, Vec<&'static str>>,
-    /// The top-level names that are optional and computed in these types.
+    /// Top-level attributes that are both optional and computed in the listed resource types.
     kept: FxHashMap<&'static str, Vec<&'static str>>,
 }
 
@@ -36,7 +41,7 @@ fn find_table(resource_type: &str) -> Option<&'static ComputedAttributes> {
     }))
 }
 
-/// Whether the schema of a type says that no configuration can set an attribute.
+/// Whether the provider's schema says that an attribute can't be set in the configuration.
 pub(super) fn is_computed(resource_type: &str, name: &str) -> bool {
     let has_type = |types: &Vec<&str>| types.contains(&resource_type);
     find_table(resource_type).is_some_and(|table| {
@@ -45,7 +50,8 @@ pub(super) fn is_computed(resource_type: &str, name: &str) -> bool {
     })
 }
 
-/// Whether the provider keeps or chooses the value of an argument that the configuration leaves out.
+/// Whether the provider keeps the existing value of an argument, or chooses one itself, when the
+/// configuration omits it.
 pub fn is_kept_if_unset(resource_type: &str, argument: &str) -> bool {
     let types = find_table(resource_type).and_then(|table| table.kept.get(argument));
     types.is_some_and(|types| types.contains(&resource_type))
@@ -61,8 +67,8 @@ pub fn can_mention(resource_type: &str, attribute: &str) -> bool {
         && has_objects(resource_type)
 }
 
-/// Whether an attribute only hints at a use: the trigger of a script or a timer, or the network that
-/// the provider derives from the subnets of a resource.
+/// Whether an attribute only hints at a dependency. This applies to the triggers of a script or
+/// timer, and to a `vpc_id` that the provider derives from the resource's subnets.
 pub fn is_hint(resource_type: &str, path: &str) -> bool {
     match path {
         "keepers" | "triggers" | "triggers_replace" => !has_objects(resource_type),
@@ -70,27 +76,27 @@ pub fn is_hint(resource_type: &str, path: &str) -> bool {
     }
 }
 
-/// Whether a type belongs to a provider with real objects, unlike `random_id` or `terraform_data`.
+/// Whether a resource type manages real objects, unlike `random_id` or `terraform_data`.
 pub fn has_objects(resource_type: &str) -> bool {
     ProviderRules::for_type(resource_type).has_identities()
         || !is_type_without_objects(resource_type)
 }
 
-/// Whether an attribute at any depth below a top-level block can mention an object.
+/// Whether an attribute at any depth within a top-level block can mention an object.
 pub(super) fn can_mention_nested(resource_type: &str, block: &str, attribute: &str) -> bool {
     !is_computed(resource_type, &join(block, attribute))
 }
 
-/// Whether the provider fills an attribute from other resources. It stays stale after they are
-/// deleted, so it counts only if the configuration sets it.
+/// Whether the provider populates an attribute from other resources. The value goes stale when
+/// those are deleted, so it is only treated as a mention if the configuration sets it.
 pub fn is_echo(resource_type: &str, attribute: &str) -> bool {
     let known = ResourceType::find(resource_type);
     let mut lists = known.keys.rules.iter().filter_map(|id| id.rule().list);
     known.echoes.contains(&attribute) || lists.any(|list| list == attribute)
 }
 
-/// Deserializes the name of an attribute. The cache has few attributes in a million mentions, so
-/// each thread keeps one copy of each.
+/// Deserializes and interns an attribute name. A cache can hold a million mentions with only a few
+/// distinct names, so each thread keeps a single copy of each.
 pub(super) fn deserialize_shared<'de, D: Deserializer<'de>>(source: D) -> Result<ArcStr, D::Error> {
     thread_local! {
         static KNOWN: RefCell<FxHashSet<ArcStr>> = RefCell::default();

@@ -1,5 +1,6 @@
-//! The help pages of the checks, for use outside of the manual, as in
-//! `gantrycd-ls explain data-loss`.
+//! Adapts each check's Markdown help page for use outside the manual, such as in
+//! `gantrycd-ls explain data-loss`. Relative links don't work there, so they are replaced by the
+//! path of the page they point to.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -29,13 +30,13 @@ static DESCRIPTIONS: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
 });
 
 impl Check {
-    /// The start of the help page, in Markdown: what the check finds, and why that matters.
+    /// Returns the opening of the help page as Markdown: what the check finds, and why it matters.
     pub fn description(&self) -> &'static str {
         DESCRIPTIONS[self.code].as_str()
     }
 
-    /// The help page for a terminal, an editor or a report. A relative link leads nowhere there, so
-    /// the text names the page of the manual instead.
+    /// Returns the help page for display in a terminal, editor or report. Relative links wouldn't
+    /// work there, so the text names the page of the manual instead.
     pub fn standalone_page(&self) -> &'static str {
         PAGES[self.code].as_str()
     }

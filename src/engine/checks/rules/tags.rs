@@ -1,5 +1,7 @@
-//! Checks of the tags that steer identities: `gantrycd:resource-identity` gives an object an id,
-//! and `gantrycd:resource-identity-realm` keeps equal ids apart.
+//! Checks for the two tags that control a resource's identity, which is how we recognize that two
+//! resources manage the same cloud object. `gantrycd:resource-identity` assigns a custom ID or opts
+//! the resource out, and `gantrycd:resource-identity-realm` distinguishes objects that have the
+//! same ID, such as those in separate emulators.
 
 pub(crate) mod bare_null;
 pub(crate) mod declaration_does_not_reach;

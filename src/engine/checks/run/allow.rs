@@ -1,7 +1,8 @@
-//! Decides whether `gantrycd-ls: allow` comments accept a finding.
+//! Decides whether `gantrycd-ls: allow` comments suppress ("accept") a finding.
 //!
-//! A comment counts at each [`Anchor`] of the finding, so it works above any line that shows the
-//! problem:
+//! One finding can be shown in several places, such as the resource block, a module call that leads
+//! to it, or the variable that caused the change. Each place is an [`Anchor`] where a comment can
+//! go, so the user can write it above whichever line shows the problem:
 //!
 //! ```hcl
 //! resource "aws_kinesis_stream" "events" {
@@ -9,6 +10,9 @@
 //!   count = 0
 //! }
 //! ```
+//!
+//! A finding can involve several *parties* (resource instances or stacks). A comment on a module
+//! call or a cause only applies to the party there, so each of them needs its own.
 
 use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::Span;
@@ -22,8 +26,9 @@ use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::calls::is_shown_at_calls;
 use crate::model::{Finding, codes};
 
+/// Whether comments suppress the finding entirely.
 pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
-    // An allowed duplicate is still reported if an apply destroys or renames its object.
+    // A duplicate can't be suppressed if an apply destroys or renames its object.
     if finding.is_loss_of_shared_object() {
         return false;
     }
@@ -36,8 +41,8 @@ pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
         || is_ignored_at_call(snapshot, finding, &finding.parties)
 }
 
-/// Whether a comment accepts a finding for the party of one location. Other parties may still have
-/// it.
+/// Whether a comment suppresses a finding for the party at one anchor. The finding may still be
+/// reported for its other parties.
 pub(crate) fn is_accepted_for(snapshot: &Snapshot, anchor: &Anchor) -> bool {
     let finding = anchor.finding;
     if finding.is_loss_of_shared_object() {
@@ -53,7 +58,7 @@ pub(crate) fn is_accepted_for(snapshot: &Snapshot, anchor: &Anchor) -> bool {
     }
 }
 
-/// Whether comments in other files can accept a finding.
+/// Whether a comment in another file could suppress the finding.
 pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
     finding.causes.locations().next().is_some()
         || finding.causes.deleted.is_some()
@@ -65,13 +70,15 @@ pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
 }
 
 fn is_accepted_at_block(snapshot: &Snapshot, finding: &Finding) -> bool {
-    // A comment at a call speaks only for that caller.
+    // A comment on a module call only applies to that caller.
     if Anchor::calls(finding).any(|call| call.location == finding.location) {
         return false;
     }
-    // Plain `check` shows a deleted block at the backend.
+    // Without `--since`, `check` shows a finding about a deleted block at the backend, so a comment
+    // there has to work too.
     let is_deleted = finding.causes.deleted.is_some() && finding.location.span.is_empty();
-    // An unknown scope concerns the whole stack, so one comment there covers all its resources.
+    // An unknown scope concerns the whole stack, so one comment on the backend covers all its
+    // resources.
     if (is_deleted || finding.asks_for_scope())
         && let Some(backend) = finding
             .stack()
@@ -83,7 +90,8 @@ fn is_accepted_at_block(snapshot: &Snapshot, finding: &Finding) -> bool {
     has_comment(snapshot, &Anchor::own(finding))
 }
 
-/// Whether each party that is to blame has a comment.
+/// Whether every party that causes the finding has an `allow` comment at one of its cause sites,
+/// such as a module call or variable file.
 fn is_accepted_at_causes(snapshot: &Snapshot, finding: &Finding) -> bool {
     let causes = &finding.causes;
     !causes.sites.is_empty()
@@ -100,7 +108,7 @@ fn has_comment_at_cause(snapshot: &Snapshot, finding: &Finding, party: RowOrStac
         .any(|cause| cause.party() == Some(party) && has_comment(snapshot, &cause))
 }
 
-/// Whether each reader or resource that an apply harms has a comment.
+/// Whether every consumer that the apply affects has an `allow` comment.
 fn is_accepted_by_consumers(snapshot: &Snapshot, finding: &Finding) -> bool {
     list_consumers(finding).is_some_and(|consumers| {
         consumers.iter().all(|consumer| {
@@ -114,7 +122,8 @@ fn is_accepted_by_consumers(snapshot: &Snapshot, finding: &Finding) -> bool {
 
 fn list_consumers(finding: &Finding) -> Option<&AffectedConsumers> {
     let conflict = finding.conflict.as_ref()?;
-    // Without a state, the removal of an output has victims, but no proven harm.
+    // Without state, removing an output still affects its consumers, although the breakage isn't
+    // proven.
     let removes_output = conflict
         .missing_output()
         .is_some_and(|output| !output.is_recorded && finding.stack() == Some(output.owner));
@@ -122,8 +131,9 @@ fn list_consumers(finding: &Finding) -> Option<&AffectedConsumers> {
         .then_some(&conflict.consumers)
 }
 
-/// Whether the change accepts a move, a shared state or a cycle in another stack. An older comment
-/// there was written for another problem.
+/// Whether the current change adds an `allow` comment in another stack involved in the same move,
+/// shared state or cycle. Older comments there are ignored, because they were written for a
+/// different problem.
 fn is_accepted_at_other_side(snapshot: &Snapshot, finding: &Finding) -> bool {
     let other = find_other_side(finding);
     if other.is_none() && finding.cycle.is_none() {
@@ -143,7 +153,8 @@ fn is_accepted_at_other_side(snapshot: &Snapshot, finding: &Finding) -> bool {
         })
 }
 
-/// The other stack, if two stacks each have a finding for one problem.
+/// Returns the other stack if the finding is one of a pair that describes the same move or shared
+/// state from both sides.
 fn find_other_side(finding: &Finding) -> Option<StackId> {
     let conflict = finding.conflict.as_ref()?;
     if conflict.subject != ConflictSubject::State && !finding.is_single_move() {
@@ -178,8 +189,8 @@ fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> boo
     if !is_deletion {
         return codes.iter().any(|code| file.allows(code, line.span.start));
     }
-    // Another block takes the line of a deleted one. Its old comment must not accept the deletion,
-    // unless it is the same block with a new label.
+    // When a block is deleted, another one moves up to its line. An existing comment on that block
+    // must not suppress the deletion, unless it is really the same block with a new name.
     list_comments_beside(snapshot, codes, line)
         .iter()
         .any(|comment| {
@@ -195,7 +206,8 @@ fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> boo
         })
 }
 
-/// The comments with one of the codes that no code separates from a line.
+/// Lists the `allow` comments that name one of `codes` and are separated from `line` by nothing but
+/// blank lines and other comments.
 fn list_comments_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) -> Vec<Location> {
     let Some(file) = snapshot.file(&line.path) else {
         return Vec::new();
@@ -206,7 +218,7 @@ fn list_comments_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) ->
         let end = source
             .line_start(comment.keyword.start)
             .max(line.span.start);
-        // A finding between stacks can be older than the text.
+        // A cross-stack finding can be older than the file's text, so its offsets may be invalid.
         source
             .text()
             .get(start as usize..end as usize)
@@ -229,13 +241,13 @@ fn list_comments_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) ->
         .collect()
 }
 
-/// Whether the change has written a text.
+/// Whether the text at a location was written in the editor or as part of the change under review.
 fn is_new(snapshot: &Snapshot, text: &Location) -> bool {
     snapshot.is_typed(text) || locate_edit(snapshot, text).is_some()
 }
 
-/// The codes with which a comment can name a finding. The owner's apply changes the code of some
-/// harm.
+/// Lists the check codes that can be used to suppress a finding. Some breaking changes have two,
+/// because they are reported under a different code once the owning stack has been applied.
 pub(crate) fn list_codes(finding: &Finding, is_deletion: bool) -> &[&'static str] {
     match finding.conflict.as_ref().map(|it| &it.subject) {
         Some(ConflictSubject::Output(_)) if is_deletion => {

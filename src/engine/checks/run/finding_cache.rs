@@ -1,8 +1,10 @@
-//! Takes the findings of single stacks from the cache, so that these stacks need no plan.
+//! Caches the results of single-stack checks between runs, so that an unchanged stack doesn't have
+//! to be planned again just to check it.
 //!
-//! After an edit of `live/shop/main.tf`, the next `check` reuses the findings of `live/orders`.
-//!
-//! Settings, `allow` comments and the clock apply afterwards.
+//! For example, after an edit to `live/shop/main.tf`, the next `check` reuses the findings for
+//! `live/orders`. The cache key is a digest of the stack's inputs and of a few workspace-wide
+//! facts. Settings, `allow` comments and anything that depends on the current time are applied
+//! afterward.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,13 +19,13 @@ use crate::model::{Check, StackFindings};
 #[derive(Clone)]
 pub(super) struct FindingCache {
     cache: Arc<Cache>,
-    /// The enabled checks, the symbolic links, and the files that git ignores. No fix edits those,
-    /// and the help of a finding can depend on its fix.
+    /// A digest of the enabled checks, the symbolic links and Git's ignore patterns. The last two
+    /// affect which files a fix may edit, and a finding's help text can depend on its fix.
     workspace: Digest,
 }
 
 impl FindingCache {
-    /// Opens the cache for the enabled checks. Returns `None` if no finding can be cached.
+    /// Opens the cache for the enabled checks. Returns `None` if the snapshot has no cache.
     pub(super) fn new(snapshot: &Snapshot, checks: &[&Check]) -> Option<Self> {
         let cache = snapshot.cache.clone()?;
         let codes: Vec<_> = checks.iter().map(|check| check.code).collect();
@@ -42,7 +44,8 @@ impl FindingCache {
         check: impl FnOnce() -> StackFindings,
     ) -> StackFindings {
         match snapshot.stacks.get_lazy(stack).and_then(|it| it.digest) {
-            // Unsaved edits move the finding about a deleted block.
+            // Bypass the cache once a block has been deleted in the editor, because the location of
+            // findings about that block then depends on the edits.
             Some(digest) if !snapshot.has_deleted_blocks() => {
                 let key = Digest::new((self.workspace, digest));
                 self.cache.get_or_insert(key, check)

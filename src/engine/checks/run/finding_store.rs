@@ -1,10 +1,9 @@
-//! The findings of each file, and what each of them was found in.
+//! Stores findings by file and by source, so that they can be updated incrementally after an edit.
 //!
-//! When a file, a stack or a shared object is checked again, its new findings replace the old
-//! ones.
-//!
-//! For example, a new name for a new bucket in one stack also removes its duplicate from the file
-//! of the other stack.
+//! A *source* is whatever was checked to produce a finding, such as one file or one object that
+//! several stacks share. When a source is checked again, its new findings replace its old ones in
+//! every file. For example, renaming a new bucket in one stack also removes the duplicate finding
+//! from the other stack's file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -21,25 +20,26 @@ use crate::model::Finding;
 use crate::model::stack_findings::FindingKey;
 use crate::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
 
-/// The part of the workspace that a finding was found in.
+/// The part of the workspace that was checked to produce a finding.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(super) enum FindingSource {
-    /// One file.
+    /// A single file.
     File(Arc<Path>),
-    /// All stacks that report a finding with this key.
+    /// All the stacks that report a finding with this key, whose reports are merged.
     Stacks(FindingKey),
-    /// The users of one object or state.
+    /// The resources and stacks that use one shared object or state.
     Shared(SharedKey),
-    /// All stacks together.
+    /// The workspace as a whole.
     Workspace,
 }
 
-/// For each file, the findings with a location in it, sorted by their locations. Cheap to clone.
+/// Maps each file to the findings that are located or may be caused there, sorted by location.
+/// Cheap to clone.
 #[derive(Clone, Default)]
 pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
 
 impl FindingsByFile {
-    /// The findings for which `is_wanted` is true.
+    /// Returns a copy with only the findings that satisfy `is_wanted`.
     pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.0.iter().map(|(path, findings)| {
             let wanted = findings.iter().filter(|it| is_wanted(it));
@@ -48,7 +48,7 @@ impl FindingsByFile {
         Self(files.filter(|(_, wanted)| !wanted.is_empty()).collect())
     }
 
-    /// The findings of one file.
+    /// Returns the findings whose primary location is in a file.
     pub fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
         self.list(path)
             .iter()
@@ -56,17 +56,19 @@ impl FindingsByFile {
             .filter(move |finding| *finding.location.path == *path)
     }
 
-    /// The findings of one file, and the findings of other files that this one may cause.
+    /// Returns the findings located in a file, plus those in other files that this file may be
+    /// causing.
     pub fn list(&self, path: &Path) -> &[Arc<Finding>] {
         self.0.get(path).map_or(&[], |it| it)
     }
 
-    /// The files that have findings, sorted by path. See [`Self::list`].
+    /// Iterates over the files that have findings, sorted by path. Each comes with the same
+    /// findings as in [`Self::list`].
     pub fn files(&self) -> impl Iterator<Item = (&Arc<Path>, &[Arc<Finding>])> {
         self.0.iter().map(|(path, findings)| (path, &**findings))
     }
 
-    /// All findings, sorted by file and location.
+    /// Returns every finding once, sorted by file and location.
     pub fn all(&self) -> impl Iterator<Item = &Finding> {
         self.all_shared().map(Arc::as_ref)
     }
@@ -80,7 +82,8 @@ impl FindingsByFile {
     }
 }
 
-/// The files that have a location of a finding.
+/// Lists the files in which a finding can be shown: the one it is located in, and those that
+/// contain its causes.
 pub(crate) fn list_files(finding: &Finding) -> BTreeSet<&Arc<Path>> {
     finding
         .causes
@@ -92,7 +95,8 @@ pub(crate) fn list_files(finding: &Finding) -> BTreeSet<&Arc<Path>> {
 
 type FindingsBySource = BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>;
 
-/// Findings that can be replaced by source. Changes are visible in `by_file` after a `commit`.
+/// Holds the current findings and lets them be replaced one source at a time. Changes only appear
+/// in `by_file` after `commit`.
 #[derive(Clone, Default)]
 pub(super) struct FindingStore {
     pub(super) by_file: FindingsByFile,
@@ -100,29 +104,30 @@ pub(super) struct FindingStore {
     files_of_source: FxHashMap<Arc<FindingSource>, Vec<Arc<Path>>>,
     uncommitted_files: FxHashSet<Arc<Path>>,
 
-    /// The files with a finding that a comment in another file can hide.
+    /// The files with a finding that a comment in another file could suppress.
     files_allowed_elsewhere: BTreeSet<Arc<Path>>,
-    /// The files whose findings changed since the last `take_changed`.
+    /// The files whose findings have changed since the last call to `take_changed`.
     changed_files: FxHashSet<Arc<Path>>,
 }
 
-/// The result of a commit for one file.
+/// The result of `commit` for one file.
 struct FileCommit {
     path: Arc<Path>,
-    /// Allowed findings count too.
+    /// Whether the file has any findings, including suppressed ones.
     has_findings: bool,
     may_be_allowed_elsewhere: bool,
-    /// `None` if the list stays as it is.
+    /// The file's new list of findings, or `None` if it is unchanged.
     new_list: Option<Arc<[Arc<Finding>]>>,
 }
 
 impl FindingStore {
-    /// Whether the source had or has findings. Few do.
+    /// Whether storing this result could change anything. Most sources have no findings either
+    /// before or after, and can be skipped.
     pub(super) fn is_changed_by(&self, (source, findings): &(FindingSource, Vec<Finding>)) -> bool {
         !findings.is_empty() || self.files_of_source.contains_key(source)
     }
 
-    /// Replaces all findings of a source.
+    /// Replaces all the findings from one source.
     pub(super) fn replace(&mut self, source: &FindingSource, findings: Vec<Finding>) {
         for path in self.files_of_source.remove(source).unwrap_or_default() {
             if let Some(sources) = self.by_source.get_mut(&path) {
@@ -138,7 +143,7 @@ impl FindingStore {
         for finding in findings.into_iter().map(Arc::new) {
             for path in list_files(&finding) {
                 let sources = self.by_source.entry(path.clone()).or_default();
-                // Nearly all sources have one finding in a file.
+                // Nearly every source has just one finding per file.
                 let list = sources.entry(source.clone()).or_insert_with(|| {
                     files.push(path.clone());
                     Vec::with_capacity(1)
@@ -150,7 +155,8 @@ impl FindingStore {
         self.files_of_source.insert(source, files);
     }
 
-    /// Changes or removes the findings that a source has in one file.
+    /// Applies `update` to a source's findings in one file, removing those for which it returns
+    /// `None`.
     pub(super) fn update_in_file(
         &mut self,
         source: &FindingSource,
@@ -171,7 +177,7 @@ impl FindingStore {
         }
     }
 
-    /// Estimates how many rows and stacks the findings of a source concern.
+    /// Estimates how many resource instances and stacks a source's findings involve.
     pub(super) fn party_count(&self, source: &FindingSource) -> usize {
         let files = self
             .files_of_source
@@ -186,13 +192,15 @@ impl FindingStore {
             .max(conflict.map_or(0, |conflict| conflict.consumers.len()))
     }
 
-    /// Makes the next commit update the files whose lists depend on a comment in another file.
+    /// Makes the next `commit` recompute the files whose findings could be suppressed from another
+    /// file.
     pub(super) fn outdate_dependent_files(&mut self) {
         self.uncommitted_files
             .extend(std::mem::take(&mut self.files_allowed_elsewhere));
     }
 
-    /// The findings of all other sources, including uncommitted and suppressed ones.
+    /// Returns the findings from all sources except `source`, including uncommitted and suppressed
+    /// ones.
     pub(super) fn all_except(&self, source: &FindingSource) -> impl Iterator<Item = &Finding> {
         let lists = self.by_source.values().flatten();
         lists
@@ -201,7 +209,8 @@ impl FindingStore {
             .map(Arc::as_ref)
     }
 
-    /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
+    /// Rebuilds the entries in `by_file` for the files with uncommitted changes, leaving out
+    /// suppressed findings.
     pub(super) fn commit(&mut self, snapshot: &Snapshot) {
         let paths: Vec<_> = std::mem::take(&mut self.uncommitted_files)
             .into_iter()
@@ -243,7 +252,7 @@ impl FindingStore {
         }
     }
 
-    /// The sources of the findings in a file.
+    /// Lists the sources that have findings in a file.
     pub(super) fn sources(&self, path: &Path) -> impl Iterator<Item = &FindingSource> {
         self.by_source
             .get(path)
@@ -251,8 +260,9 @@ impl FindingStore {
             .flat_map(|it| it.keys().map(Arc::as_ref))
     }
 
-    /// Notes the edit of a file. It can change comments, and decide at which location a finding is
-    /// shown.
+    /// Records that a file was edited. The edit may have changed `allow` comments, or which of a
+    /// finding's locations it is shown at, so the other files of its findings are marked as changed
+    /// too.
     pub(super) fn mark_edited(&mut self, path: &Arc<Path>) {
         self.uncommitted_files.insert(path.clone());
         let files = self
@@ -263,7 +273,8 @@ impl FindingStore {
         self.changed_files.extend(files.cloned());
     }
 
-    /// Marks the files that show the findings of their links as changed.
+    /// Marks the target of each symbolic link with findings as changed, because the target shows
+    /// those findings too.
     pub(super) fn mark_link_targets(&mut self, snapshot: &Snapshot) {
         let targets = self
             .by_file
@@ -273,8 +284,8 @@ impl FindingStore {
         self.changed_files.extend(targets.cloned());
     }
 
-    /// Compares this store with the one that it replaces, and marks the files whose findings
-    /// differ.
+    /// Marks the files whose findings differ from those in `before`, the store that this one
+    /// replaces.
     pub(super) fn mark_differences(&mut self, before: FindingStore) {
         let paths = before.by_file.0.keys().chain(self.by_file.0.keys());
         let differing = paths.filter(|path| before.by_file.list(path) != self.by_file.list(path));
@@ -282,7 +293,7 @@ impl FindingStore {
         self.changed_files.extend(before.changed_files);
     }
 
-    /// The files whose findings changed or moved since the last call.
+    /// Returns the files whose findings have changed or moved since the last call.
     pub(super) fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
         std::mem::take(&mut self.changed_files)
             .into_iter()

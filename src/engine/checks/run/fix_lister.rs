@@ -1,9 +1,12 @@
-//! Computes the fixes of many findings.
+//! Computes the quick fixes for many findings at once, for the editor and for reports.
 //!
-//! Many findings can have one fix that concerns them all: the instances of a block, the resources
-//! of a file, or the readers of an output. Such a fix is computed once.
+//! Findings often share a fix, which is then computed only once. For example, a block with
+//! `for_each` can have 50 duplicates but needs a single ignore comment. The same goes for fixes
+//! that cover all resources in a file or all consumers of an output.
 //!
-//! For example, a block with `for_each` can have 50 duplicates, but needs only one ignore comment.
+//! A fix is only offered after `FixValidator` has confirmed that it does no damage, and is called
+//! *untried* until then. Validation can mean planning stacks again, so reports limit how many fixes
+//! they validate.
 
 use crate::remedies;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -23,31 +26,37 @@ use crate::fixes::validator::{FixValidator, needs_no_plan, try_fix};
 use crate::model::{Check, Edit, Finding, Fix, FixData, Severity};
 use crate::rules::tags::declaration_does_not_reach;
 
-/// The number of fixes for which a report plans stacks: for one file with their findings or edits,
-/// and in all. Without these limits, its time would grow with the square of the size of a stack, or
-/// of the number of stacks.
+/// The maximum number of fixes per file that a report validates by planning stacks. A fix counts
+/// toward the file with its finding and each file that it edits. Without this limit and
+/// `MAX_TRIALS`, the running time would be quadratic in the size of a stack or in the number of
+/// stacks.
 const MAX_TRIALS_PER_FILE: usize = 32;
+/// The maximum number of fixes in total that a report validates by planning stacks.
 const MAX_TRIALS: usize = 256;
 
-/// The part of them for findings that fail no check. A pending change can give thousands of these.
+/// How much of `MAX_TRIALS` may be spent on findings that are less severe than a warning. A pending
+/// change can produce thousands of those.
 const MAX_TRIALS_FOR_NOTES: usize = 16;
 
-/// A larger fix is listed only for the first of its findings. Otherwise, the output would grow with
-/// the square of their number.
+/// The maximum size of a fix that is repeated for every finding that shares it. A larger fix is
+/// only listed for the first one, because the output would otherwise be quadratic in the number of
+/// findings.
 const MAX_REPEATED_BYTES: usize = 4096;
 
-/// The size of an edit in the output, without its text.
+/// The approximate size of an edit in the output, excluding its replacement text.
 const BYTES_PER_EDIT: usize = 64;
 
-/// The check, the location, and the link through which a stack uses the file.
+/// Identifies findings that share their fixes: the check code, the location, and the symbolic link
+/// through which the stack uses the file.
 type FixSource = (&'static str, Location, Option<Arc<Path>>);
 
-/// Lists the fixes of findings. Computes a fix only once if several findings share it.
+/// Lists the fixes for findings, computing a fix only once if several findings share it.
 pub struct FixLister<'a> {
     snapshot: &'a Snapshot,
     repeated: HashMap<FixSource, Vec<Fix>>,
     validator: FixValidator<'a>,
-    /// One stack for each resource of the file that a tag does not reach.
+    /// The stacks to search when building the fix that ignores all of a file's resources that can't
+    /// inherit a tag. Contains one stack for each finding about such a resource.
     unreached: BTreeSet<StackId>,
 }
 
@@ -61,7 +70,8 @@ impl<'a> FixLister<'a> {
         }
     }
 
-    /// Creates a lister that also lists the fixes which cover all these findings of one file.
+    /// Creates a lister for the findings in one file. Unlike `new`, it also offers the fixes that
+    /// cover all those findings at once.
     pub fn for_file<'f>(
         snapshot: &'a Snapshot,
         findings: impl Iterator<Item = &'f Finding>,
@@ -75,15 +85,15 @@ impl<'a> FixLister<'a> {
         }
     }
 
-    /// Lists the fixes of a finding. Unlike [`Finding::fixes`], it leaves out large fixes that an
-    /// earlier finding had.
+    /// Lists the validated fixes for a finding. Unlike [`Finding::fixes`], this leaves out large
+    /// fixes that were already listed for an earlier finding.
     pub fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         let mut fixes = self.untried_fixes(finding);
         fixes.retain(|fix| self.validator.passes(fix));
         fixes
     }
 
-    /// The fixes that an editor offers at one location of a finding.
+    /// Lists the fixes that an editor offers at one of the locations where a finding is shown.
     pub fn fixes_at(&mut self, anchor: &Anchor) -> Vec<Fix> {
         let snapshot = self.snapshot;
         let finding = anchor.finding;
@@ -94,7 +104,7 @@ impl<'a> FixLister<'a> {
             let comment =
                 call_fix(snapshot, finding, &call.location).and_then(|fix| finish(snapshot, fix));
             fixes.extend(comment.filter(|fix| self.validator.passes(fix)));
-            // A local module takes the ignore comment only at its resource.
+            // For a local module, the ignore comment only works on the resource itself.
             has_own_block = finding.is_harmful()
                 || call.location == finding.location
                 || call
@@ -107,21 +117,22 @@ impl<'a> FixLister<'a> {
         }
         redirect_edits(snapshot, &mut fixes, path);
         if matches!(anchor.role, Role::Cause(_)) && !finding.lacks_block(snapshot) {
-            // At a call, a fix for the block would silently change the module of other stacks.
+            // When offered at a module call, a fix that only edits the resource's file would
+            // silently change a module that other stacks use.
             fixes.retain(|fix| fix.edits.iter().any(|edit| edit.location.path == *path));
         }
         fixes
     }
 
-    /// The first fix that can be applied without asking.
+    /// Returns the first validated fix that is safe to apply without confirmation.
     pub fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
         self.untried_fixes(finding)
             .into_iter()
             .find(|fix| fix.is_safe && self.validator.passes(fix))
     }
 
-    /// Returns the first fix that can be applied without asking. It edits a linked file under the
-    /// name that the location has.
+    /// Returns the first validated fix that is safe to apply without confirmation. If symbolic
+    /// links give the anchor's file several paths, the edits use the anchor's path.
     pub fn safe_fix_at(&mut self, anchor: &Anchor) -> Option<Fix> {
         let mut fix = self.safe_fix(anchor.finding)?;
         redirect_edits(
@@ -145,8 +156,8 @@ impl<'a> FixLister<'a> {
             return [own, shared].concat();
         }
         let group = finding.duplicate(self.snapshot);
-        // The fixes of a loss are specific to one object. Those of other duplicates depend only on
-        // the block.
+        // If an apply destroys or renames the object, the fixes are specific to that object. For
+        // other duplicates they only depend on the block, and can be shared.
         if group.is_none_or(|group| group.is_loss()) {
             return list_untried(self.snapshot, finding);
         }
@@ -164,7 +175,9 @@ impl<'a> FixLister<'a> {
         )
     }
 
-    /// The fixes that all findings at a location have after their `own_count` first ones.
+    /// Returns the fixes that all findings at `location` share, which are those after the finding's
+    /// first `own_count`. Later calls reuse the result, minus any fix larger than
+    /// `MAX_REPEATED_BYTES`.
     fn shared_fixes(
         &mut self,
         finding: &Finding,
@@ -186,7 +199,8 @@ impl<'a> FixLister<'a> {
 }
 
 impl Finding {
-    /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
+    /// Returns this finding's validated quick fixes, most likely first. `snapshot` must be the one
+    /// that the finding came from.
     pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
         let mut fixes = list_untried(snapshot, self);
         let mut validator = FixValidator::new(snapshot);
@@ -197,7 +211,7 @@ impl Finding {
 
 fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     if let Some(link) = &finding.link {
-        // A check knows the file only by the name that its stack uses.
+        // Checks only know the file by the path of the link that their stack uses.
         let in_link = Finding {
             link: None,
             location: Location::new(link, finding.location.span),
@@ -222,14 +236,17 @@ fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         .collect()
 }
 
-/// The fix as a user gets it. Returns `None` if a tool would overwrite its edits.
+/// Prepares a fix for the user by mapping edits of generated code back to their source, and noting
+/// in the title if several stacks use the file. Returns `None` if the edits can't be mapped or
+/// wouldn't last, for example because a generator would overwrite them.
 fn finish(snapshot: &Snapshot, fix: Fix) -> Option<Fix> {
     let fix = into_written(snapshot, fix)?;
     fix.is_lasting(snapshot)
         .then(|| fix.with_stack_count(snapshot))
 }
 
-/// Makes fixes edit a file under the name `path`, and not through another symbolic link.
+/// Rewrites edits that reach the same file as `path` through a different symbolic link, so that
+/// they use `path` itself.
 fn redirect_edits(snapshot: &Snapshot, fixes: &mut [Fix], path: &Arc<Path>) {
     for edit in fixes.iter_mut().flat_map(|fix| &mut fix.edits) {
         if snapshot.resolve_symlink(&edit.location.path) == snapshot.resolve_symlink(path) {
@@ -243,15 +260,16 @@ fn has_unreached_tag(finding: &Finding) -> bool {
         || finding.fix_data == FixData::UnreachedTag
 }
 
-/// The fixes of a report.
+/// The fixes to include in a report.
 pub struct ListedFixes {
-    /// One list for each finding.
+    /// The fixes for each finding, in the same order as the findings.
     pub by_finding: Vec<Vec<Fix>>,
-    /// The number of fixes that exceed the limits of trials. No list has them.
+    /// The number of fixes that were left out because the validation limits had been reached.
     pub untried_count: usize,
 }
 
-/// Computes the fixes in parallel. The findings must be sorted by location.
+/// Computes and validates the fixes for a report, in parallel. `findings` must be sorted by
+/// location.
 pub fn list_fixes(snapshot: &Snapshot, findings: &[Finding]) -> ListedFixes {
     let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
     let untried: Vec<_> = by_file
@@ -270,13 +288,16 @@ pub fn list_fixes(snapshot: &Snapshot, findings: &[Finding]) -> ListedFixes {
     }
 }
 
-/// The fixes of one finding. Each says whether it passes the trial without a plan.
+/// The fixes for one finding, each with a flag that is true if it passes validation without
+/// planning any stack.
 type MarkedFixes = Vec<(Fix, bool)>;
 
-/// Lists the fixes of findings before their trials. All findings must be in one file.
+/// Lists the fixes for findings without planning any stack to validate them. All findings must be
+/// in the same file.
 fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
     let path = &findings[0].location.path;
-    // The fixes would otherwise leave a third of all rows unpacked.
+    // Work on a temporary copy of the stack. Otherwise, computing the fixes would leave a third of
+    // all rows unpacked in memory.
     let temporary = findings[0]
         .stack()
         .map(|stack| snapshot.with_temporary(stack));
@@ -288,7 +309,8 @@ fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
     marked
 }
 
-/// The first fixes that need plans, each once, and the number of the others.
+/// Selects the distinct fixes to validate by planning, in order and up to the limits. Also returns
+/// how many were left out.
 fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&'a Fix>, usize) {
     let mut selected = Vec::new();
     let mut seen = HashSet::new();
@@ -325,12 +347,13 @@ fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&
     (selected, omitted.difference(&seen).count())
 }
 
-/// Adds to each fix whether it passes the trial without a plan.
+/// Flags each fix with whether it passes validation without planning any stack.
 fn mark_contained(
     snapshot: &Snapshot,
     by_finding: impl Iterator<Item = Vec<Fix>>,
 ) -> Vec<MarkedFixes> {
-    // The instances of a block repeat their edits, and each proof parses the whole block.
+    // Memoize the result, because all instances of a block produce the same edits and
+    // `needs_no_plan` parses the whole block each time.
     let mut proofs = HashMap::new();
     let mut mark = |fix: Fix| {
         let prove = || needs_no_plan(snapshot, &fix);
@@ -342,7 +365,8 @@ fn mark_contained(
         .collect()
 }
 
-/// Whether the finding is at one of many readers of an output, but not at the first.
+/// Whether the finding is on a consumer of a missing output, other than the first, and there are
+/// too many consumers to repeat their shared fix for each one.
 fn is_further_reader(finding: &Finding) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|conflict| {

@@ -1,4 +1,5 @@
-//! The ignore comment at the call of a downloaded module, whose blocks the user cannot edit.
+//! Supports the ignore comment on the call of a downloaded module, where the user can't put it on
+//! the resource blocks themselves.
 //!
 //! ```hcl
 //! # Another stack manages the queue "jobs" too. The comment hides that in both stacks.
@@ -9,8 +10,9 @@
 //! }
 //! ```
 //!
-//! gantrycd, the deployment system, reads the comment only at a resource. So at a call it changes no identity and no
-//! dependency. It hides the duplicates of the module's resources, but never a removal.
+//! gantrycd, the deployment system, only reads the comment on a resource. On a module call, it
+//! therefore doesn't change any identity or dependency, and just hides findings. It hides
+//! duplicates of the module's resources, but not the removal of an object.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
@@ -19,7 +21,8 @@ use crate::fixes::download_calls::{calls_download, find_ignored_calls};
 use crate::model::Finding;
 use crate::rules::tags::{declaration_does_not_reach, emulator_without_realm};
 
-/// Whether ignore comments at calls hide a finding for some of its parties.
+/// Whether ignore comments on module calls hide a finding for `parties`, which are some or all of
+/// the resource instances and stacks involved.
 pub(super) fn is_ignored_at_call(
     snapshot: &Snapshot,
     finding: &Finding,
@@ -48,7 +51,7 @@ pub(super) fn is_ignored_at_call(
     if !parties.is_empty() && parties.iter().all(is_ignored) {
         return true;
     }
-    // As with a comment at a resource, one side is enough to end the conflict.
+    // As with a comment on a resource, ignoring one side is enough to resolve the conflict.
     let Some(duplicate) = duplicate else {
         let mut consumers = conflict.consumers.iter();
         return conflict.causes.iter().all(is_ignored) && !conflict.causes.is_empty()
@@ -62,7 +65,8 @@ pub(super) fn is_ignored_at_call(
     duplicate.claimants().rows.len() > 1 && remaining.nth(1).is_none()
 }
 
-/// The conflict, if it is about one object with several owners, and no apply removes the object.
+/// Returns the finding's conflict if an ignore comment may hide it: several resources manage the
+/// same object, and no apply removes or renames it.
 pub(super) fn ignorable_conflict(finding: &Finding) -> Option<&Conflict> {
     let is_removal = |harm: Harm| harm.is_loss() || harm == Harm::Breaks;
     let conflict = finding.conflict.as_deref()?;

@@ -1,19 +1,20 @@
-//! Gives the help of an unfinished move to the other findings about its objects.
+//! Copies the advice from an `unfinished-move` finding to the other findings that the same move
+//! causes.
 //!
 //! ```hcl
-//! # orders: the user has cut this block from shop, whose next apply destroys the table.
+//! # In stack `orders`. The user moved this block here from `shop`, whose next apply destroys the table.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //!
-//! # reports
+//! # In stack `reports`.
 //! data "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! The reader only suffers because the move destroys the table. So the user must finish the move,
-//! and not undo it.
+//! The data source only breaks because the move destroys the table, so its finding should tell the
+//! user to finish the move instead of undoing it.
 
 use crate::model::{Finding, codes};
 
-/// Whether the harm of a finding ends once the move of `unfinished` is finished.
+/// Whether finishing the move that `unfinished` reports would also resolve `finding`.
 pub(crate) fn ends_with_move(finding: &Finding, unfinished: &Finding) -> bool {
     let Some(conflict) = &finding.conflict else {
         return false;

@@ -1,10 +1,12 @@
-//! Runs the checks and updates their findings after an edit.
+//! Runs the checks on a workspace, and updates their findings incrementally after each edit.
 //!
-//! An edit causes only these to be checked again: changed files, stacks that were analysed again,
-//! and the objects and states that they share. The result is the same as that of a full run.
+//! An update rechecks the changed files, the stacks that were analyzed again, the objects and
+//! states that those stacks share with others, and the workspace-wide checks. The result is the
+//! same as for a full run.
 //!
-//! For example, a key press in `bucket = "acme-logs"` checks that file and its stacks at once. The
-//! search for another stack with the new name waits until the user pauses.
+//! Updates have two phases to keep typing responsive. A keystroke in `bucket = "acme-logs"`
+//! immediately rechecks that file and its stacks (`update_single_stack`), while the search for
+//! other stacks that use the new name waits until the user pauses (`update_cross_stack`).
 
 use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashSet};
@@ -41,30 +43,32 @@ use crate::remedies::UnreadyStacks;
 use crate::rules::inputs::{syntax, unreadable_file};
 use crate::rules::stacks::breaks_reader;
 
-/// A finding that needs more stacks than this is not recomputed before the user stops typing.
+/// A finding that involves more stacks than this isn't recomputed until the user stops typing.
 const MAX_STACKS_WHILE_TYPING: usize = 32;
 
-/// Runs the checks on a workspace, and keeps their findings current after each change.
+/// Runs the checks on a workspace and keeps their findings up to date as it changes.
 #[derive(Clone)]
 pub struct CheckRunner {
     settings: MergedSettings,
-    /// The checks that the settings leave on.
+    /// The checks that are enabled in the settings.
     checks: Vec<&'static Check>,
     cache: Option<FindingCache>,
     store: FindingStore,
     merged: MergedFindings,
-    /// Objects and states that changed since the last [`Self::update_cross_stack`].
+    /// The shared objects and states that have changed since the last [`Self::update_cross_stack`].
     pending_keys: BTreeSet<SharedKey>,
-    /// The stacks that changed since then. Evaluating their arguments would delay each key press.
+    /// The stacks that have changed since the last cross-stack update. Evaluating their arguments
+    /// is deferred until the next one, because it would slow down every keystroke.
     pending_stacks: BTreeSet<StackId>,
-    /// The snapshot of the last update.
+    /// The snapshot used by the most recent update.
     snapshot: Snapshot,
-    /// After it has stopped an update, the findings are useless.
+    /// Cancels an update that has become outdated. After a cancellation, this runner's findings are
+    /// incomplete and must be discarded.
     pub interrupt: Interrupt,
 }
 
 impl CheckRunner {
-    /// Runs all checks. `editor` are the settings of an editor, which override `gantrycd.hcl`.
+    /// Runs all enabled checks. The `editor` settings override `gantrycd.hcl`.
     pub fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
         Self::empty(snapshot, editor).check_all(snapshot)
     }
@@ -79,7 +83,9 @@ impl CheckRunner {
         self
     }
 
-    /// Checks only the objects, keys, states and moves for which a stack is to blame.
+    /// Runs just enough checks to find where one stack's apply harms another, as the graph needs.
+    /// This covers moves, and the shared objects, keys and states with a conflict for which a
+    /// particular stack is to blame.
     pub fn for_caused_harm(snapshot: &Snapshot) -> Self {
         let mut runner = Self::empty(snapshot, &Settings::default());
         let mut keys: BTreeSet<_> = snapshot.claim_indexes().flat_map(shared_keys).collect();
@@ -96,8 +102,8 @@ impl CheckRunner {
         runner
     }
 
-    /// Checks some files, and each stack alone. Leaves out the findings that further stacks could
-    /// change.
+    /// Checks `files`, and each stack in isolation. Leaves out the findings that could change once
+    /// more stacks are loaded.
     pub fn without_comparison(
         snapshot: &Snapshot,
         files: impl IntoIterator<Item = Arc<Path>>,
@@ -128,11 +134,11 @@ impl CheckRunner {
         }
     }
 
-    /// The findings of `check`, sorted by file and location.
+    /// Returns the findings as the `check` command reports them, sorted by file and location.
     pub fn into_vec(self) -> Vec<Finding> {
         let all: Vec<_> = self.by_file().all_shared().cloned().collect();
         let snapshot = self.snapshot.clone();
-        // Dropping `self` leaves one `Arc` for each finding, so none is cloned.
+        // Once `self` is dropped, each `Arc` has a single owner, so no finding has to be cloned.
         drop(self);
         let mut findings = all.into_iter().map(Arc::unwrap_or_clone).collect();
         join_links(&snapshot, &mut findings);
@@ -140,10 +146,11 @@ impl CheckRunner {
         findings
     }
 
-    /// Updates the findings after an edit, except those that need several stacks: these may change
-    /// with every letter of an id, and wait for [`Self::update_cross_stack`]. Those
-    /// already shown in an edited file are updated here, because the edit may have moved or fixed
-    /// them.
+    /// Updates the file and single-stack findings after an edit.
+    ///
+    /// Cross-stack findings can change with every letter of an ID, so they normally wait for
+    /// [`Self::update_cross_stack`]. Those already shown in an edited file are updated right away,
+    /// because the edit may have moved or resolved them.
     pub fn update_single_stack(
         &mut self,
         snapshot: &Snapshot,
@@ -154,7 +161,8 @@ impl CheckRunner {
         if diff.stack_list_changed || !Arc::ptr_eq(&snapshot.symlinks, &self.snapshot.symlinks) {
             self.store.mark_link_targets(&self.snapshot);
         }
-        // Any finding can name the age of a state that is too old.
+        // Any finding can mention the age of outdated state, so everything is rechecked when that
+        // age changes.
         let has_other_age = diff.renewed.iter().any(|id| {
             let versions = [&self.snapshot, snapshot].map(|it| it.stacks.get_lazy(*id));
             versions
@@ -174,7 +182,7 @@ impl CheckRunner {
                 self.update_former_owners(snapshot);
             }
             if diff.stack_list_changed {
-                // The findings of a file depend on the stacks that exist and use it.
+                // A file's findings depend on which stacks exist and use it.
                 self.check_all_files(snapshot);
             }
             self.check_files(snapshot, diff.files.iter().cloned());
@@ -196,8 +204,8 @@ impl CheckRunner {
         self.snapshot = snapshot.clone();
     }
 
-    /// Checks destroyed objects again after a fetch, because their note depends on which of two
-    /// states was fetched first.
+    /// Rechecks findings about destroyed objects after state has been fetched, because their note
+    /// depends on which stack's state was fetched first.
     fn update_former_owners(&mut self, snapshot: &Snapshot) {
         let has_other_owner = |finding: &Arc<Finding>| {
             find_former_owner(&self.snapshot, finding).is_some()
@@ -215,8 +223,9 @@ impl CheckRunner {
         self.check_shared(snapshot, keys.into_iter().collect::<Vec<_>>());
     }
 
-    /// Updates the findings between stacks that an edited file shows. A finding that needs many
-    /// stacks only moves with the text. So a key press costs the same in any workspace.
+    /// Updates the cross-stack findings shown in the edited files. If a finding involves many
+    /// stacks and the edit is simple enough, its locations are just shifted along with the text,
+    /// which keeps the cost of a keystroke independent of the workspace's size.
     fn update_edited_files(&mut self, snapshot: &Snapshot, diff: &SnapshotDiff) {
         let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
         let sources: HashSet<_> = sources.cloned().collect();
@@ -248,7 +257,8 @@ impl CheckRunner {
         }
     }
 
-    /// Updates the findings that need several stacks.
+    /// Updates the findings that involve several stacks, catching up on all changes since the last
+    /// call.
     pub fn update_cross_stack(&mut self, snapshot: &Snapshot) {
         let mut keys = std::mem::take(&mut self.pending_keys);
         keys.extend(find_configured_losses(
@@ -265,15 +275,15 @@ impl CheckRunner {
         &self.snapshot
     }
 
-    /// The findings of each file.
+    /// Returns the current findings, grouped by file.
     pub fn by_file(&self) -> &FindingsByFile {
         &self.store.by_file
     }
 
-    /// The files whose findings changed or moved since the last call.
+    /// Returns the files whose findings have changed or moved since the last call.
     pub fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
         let changed = self.store.take_changed();
-        // A file also shows the findings of its links.
+        // A file also shows the findings of the symbolic links that point to it.
         let targets = changed
             .iter()
             .filter_map(|path| self.snapshot.symlinks.get(path));
@@ -309,8 +319,8 @@ impl CheckRunner {
         self.store_all(findings);
     }
 
-    /// Checks single files without their stacks. These findings count only for code that no stack
-    /// evaluates.
+    /// Runs the file-level version of the `StackOrFile` checks, which doesn't evaluate any stack.
+    /// Its findings are only used for code that no stack evaluates.
     fn check_files_alone(&mut self, snapshot: &Snapshot, paths: &[Arc<Path>]) {
         let check_file = |path: &Arc<Path>| {
             let mut findings = StackFindings::new(None);
@@ -358,7 +368,7 @@ impl CheckRunner {
                 });
             }
             if is_bulk_change {
-                // The parsed bodies of that many stacks would need too much memory.
+                // Keeping the parsed block bodies of this many stacks would use too much memory.
                 planned.drop_root_bodies();
             }
             findings
@@ -415,7 +425,8 @@ impl CheckRunner {
             CheckScope::Workspace(check) => check(snapshot),
             _ => Vec::new(),
         });
-        // A review decides this later, once it has settled the severities.
+        // Don't advise applying a stack that other findings show isn't ready. When there is a base
+        // revision, the review does this later, once the severities are final.
         if snapshot.revision.is_none() && findings.iter().any(Finding::advises_apply) {
             let all = self
                 .store
@@ -433,14 +444,16 @@ impl CheckRunner {
         }
     }
 
-    /// Each scope of each enabled check.
+    /// Lists each enabled check once for every scope (such as file, stack or workspace) that it
+    /// runs in.
     fn scopes(&self) -> impl Iterator<Item = (&'static Check, &'static CheckScope)> {
         self.checks
             .iter()
             .flat_map(|&check| check.scopes().iter().map(move |scope| (check, scope)))
     }
 
-    /// Calls `run` with each enabled check and applies the settings to what it finds.
+    /// Calls `run` for each scope of each enabled check, and applies the settings to the resulting
+    /// findings.
     fn run_checks(
         &self,
         snapshot: &Snapshot,
@@ -450,8 +463,8 @@ impl CheckRunner {
         self.apply_settings(snapshot, findings.collect())
     }
 
-    /// Drops the findings that the settings turn off. Gives the others their severity, the notes
-    /// about their states, and their cause sites.
+    /// Drops the findings that the settings disable. For the rest, applies the configured severity,
+    /// adds notes about outdated state, and locates the code that causes them.
     pub(crate) fn apply_settings(
         &self,
         snapshot: &Snapshot,
@@ -461,7 +474,7 @@ impl CheckRunner {
             move_to_written_text(snapshot, finding);
         }
         findings.retain(|it| !self.settings.excludes(it) && !is_provider_off(snapshot, it));
-        // The search for a cause evaluates the stack again.
+        // Run in parallel, because locating a cause evaluates the stack again.
         findings
             .par_iter_mut()
             .with_min_len(16)
@@ -481,8 +494,8 @@ impl CheckRunner {
     }
 }
 
-/// Moves the locations of a finding with an edit of a file. Returns `None` if the edit changed the
-/// text of its location.
+/// Shifts a finding's locations to account for a text change in `path`. Returns `None` if the
+/// change touches the text at the primary location.
 fn follow_edit(finding: &Finding, path: &Path, change: TextChange) -> Option<Finding> {
     let follow = |location: &mut Location| {
         if *location.path == *path {
@@ -504,14 +517,16 @@ fn follow_edit(finding: &Finding, path: &Path, change: TextChange) -> Option<Fin
         .causes
         .calls
         .retain_mut(|call| follow(&mut call.location).is_some());
-    // A prepared fix belongs to the old text.
+    // Precomputed fixes refer to the old text.
     if matches!(finding.fix_data, FixData::Prepared(_) | FixData::Choices(_)) {
         finding.fix_data = FixData::None;
     }
     Some(finding)
 }
 
-/// The edit between two snapshots, if it changes one file and all rows keep their numbers.
+/// Returns the text change between two snapshots if existing findings can simply be shifted to
+/// match it. That requires a single changed file, few affected stacks, and unchanged row IDs for
+/// their resource instances.
 fn find_text_edit(
     old: &Snapshot,
     new: &Snapshot,
@@ -534,8 +549,9 @@ fn find_text_edit(
         .then(|| (path.clone(), TextChange::new(before, after)))
 }
 
-/// Whether a file is also checked without its stacks. Text in a Terragrunt file counts only if it
-/// reaches a unit. No apply reads a test file.
+/// Whether a file is checked on its own, in addition to being checked through its stacks.
+/// Terragrunt files aren't, because their contents only matter once they reach a unit. Neither are
+/// test files, which no apply reads.
 fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
     !is_skipped(snapshot, path)
         && !snapshot.is_terragrunt_file(path)

@@ -1,7 +1,8 @@
-//! Applies settings to checks and their findings.
+//! Applies the user's settings to checks and their findings.
 //!
-//! `gantrycd.hcl` can turn off a check such as `bare-null`, change its severity, or exclude paths
-//! from it. For a finding in a nested repository, the innermost setting counts.
+//! `gantrycd.hcl` can disable a check such as `bare-null`, change its severity, or exclude paths
+//! from it, and editor settings override that file. A workspace can contain nested repositories
+//! with their own settings, in which case the innermost one that sets a value wins.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,7 +18,8 @@ use gantrycd_inputs::settings::{Settings, SeveritySetting, StateSettings};
 use crate::model::{Check, Finding, Severity};
 use crate::rules::{ALL, CHECK_CODES};
 
-/// The settings of each repository of a workspace, with those of an editor on top.
+/// The root and settings of each repository in a workspace, with the editor's settings applied on
+/// top. The first entry is the workspace root.
 #[derive(Clone)]
 pub(super) struct MergedSettings(Vec<(Arc<Path>, Settings)>);
 
@@ -39,7 +41,7 @@ impl MergedSettings {
             && pairs.all(|(a, b)| a.0 == b.0 && a.1.has_same_checks(&b.1, CHECK_CODES))
     }
 
-    /// Whether the stored state of a stack is too old for any repository.
+    /// Whether a stack's cached state exceeds the age limit of any repository.
     pub(super) fn is_old(&self, stack: &StackDefinition) -> bool {
         let now = SystemTime::now();
         self.0
@@ -47,14 +49,14 @@ impl MergedSettings {
             .any(|(_, settings)| settings.states.is_old(stack, now).is_some())
     }
 
-    /// The checks that any repository leaves on.
+    /// Lists the checks that are enabled in at least one repository.
     pub(super) fn enabled_checks(&self) -> impl Iterator<Item = &'static Check> {
         ALL.iter()
             .filter(|check| !self.0.iter().all(|(_, it)| is_off(it, check.code)))
     }
 
-    /// The innermost value that the repositories around a finding set. `read` gets the root and the
-    /// settings of each.
+    /// Looks up a setting in the repositories that contain a finding, from the innermost outward.
+    /// `read` receives each repository's root and settings, and the first `Some` is returned.
     fn find<'a, T>(
         &'a self,
         finding: &Finding,
@@ -73,14 +75,15 @@ impl MergedSettings {
         })
     }
 
-    /// The settings that limit the age of the states behind a finding.
+    /// Returns the state settings with the `max_age_days` that applies to a finding, if a limit is
+    /// set.
     pub(super) fn age_limit(&self, finding: &Finding) -> Option<&StateSettings> {
         self.find(finding, |_, Settings { states, .. }| {
             states.max_age_days.is_some().then_some(states)
         })
     }
 
-    /// Whether its check is turned off for the file of a finding.
+    /// Whether the finding's check is disabled, or excludes the finding's file.
     pub(super) fn excludes(&self, finding: &Finding) -> bool {
         let is_excluded = self.find(finding, |root, settings| {
             let globs = settings.check(finding.code)?.exclude.as_ref()?;
@@ -90,9 +93,9 @@ impl MergedSettings {
     }
 }
 
-/// Whether the nested repository of a finding turns off the provider of its resource. Such a
-/// finding can exist, because an editor window plans with each provider that any of its
-/// repositories leaves on.
+/// Whether the finding is in a nested repository that disables the provider of its resource. Such
+/// findings arise because an editor window plans with every provider that any of its repositories
+/// enables.
 pub(super) fn is_provider_off(snapshot: &Snapshot, finding: &Finding) -> bool {
     let top = snapshot.top_of(&finding.location.path);
     if *top != *snapshot.root
@@ -104,8 +107,8 @@ pub(super) fn is_provider_off(snapshot: &Snapshot, finding: &Finding) -> bool {
     false
 }
 
-/// Whether `gantrycd.hcl` cannot be read, or has a mistake. The name of a stack that this checkout
-/// does not know is none.
+/// Whether `gantrycd.hcl` is unreadable or invalid. Naming a stack that doesn't exist in this
+/// checkout isn't considered an error.
 pub fn has_settings_errors(snapshot: &Snapshot) -> bool {
     let has_errors = |file: &Arc<ConfigFile>| {
         !file.syntax_errors().is_empty() || Settings::has_problems(file, CHECK_CODES)
@@ -113,7 +116,7 @@ pub fn has_settings_errors(snapshot: &Snapshot) -> bool {
     snapshot.unread_workspace_file().is_some() || snapshot.workspace_file().is_some_and(has_errors)
 }
 
-/// Reads the settings of an editor. Also returns a sentence for each mistake in them.
+/// Parses an editor's settings, and also returns a message for each mistake in them.
 pub fn read_editor_settings(json: &serde_json::Value) -> (Settings, Vec<String>) {
     Settings::read_editor(json, CHECK_CODES)
 }
@@ -126,8 +129,8 @@ fn severity_setting(settings: &Settings, code: &str) -> Option<SeveritySetting> 
     settings.check(code)?.severity
 }
 
-/// Gives a finding the severity that is set for its check. A finding that is less severe than
-/// its check never becomes more severe.
+/// Applies the severity configured for a finding's check. If the finding is tentative or already
+/// below the check's default severity, the setting can lower its severity but not raise it.
 pub(super) fn apply_severity(settings: &MergedSettings, finding: &mut Finding) {
     let severity = settings.severity(finding).and_then(Severity::from_setting);
     let (Some(severity), Some(check)) = (severity, Check::by_code(finding.code)) else {
@@ -142,7 +145,7 @@ pub(super) fn apply_severity(settings: &MergedSettings, finding: &mut Finding) {
 }
 
 impl Severity {
-    /// Converts the severity of a setting. Returns `None` if the check is off.
+    /// Converts a configured severity. Returns `None` if the setting disables the check.
     pub fn from_setting(setting: SeveritySetting) -> Option<Severity> {
         match setting {
             SeveritySetting::Off => None,

@@ -1,7 +1,7 @@
-//! Lists the findings of a file once, although stacks use it through symbolic links.
+//! Merges the repeated findings for a file that several stacks use through symbolic links.
 //!
-//! If `dev/providers.tf` and `prod/providers.tf` link to `shared/providers.tf`, a wrong tag there
-//! gives one finding, in the shared file.
+//! For example, if `dev/providers.tf` and `prod/providers.tf` both link to `shared/providers.tf`, a
+//! malformed tag is reported once, in the shared file.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -11,7 +11,8 @@ use gantrycd_analysis::Snapshot;
 
 use crate::model::Finding;
 
-/// Removes the findings that links repeat, and prefers the real path.
+/// Merges findings that repeat the same code and location through different symbolic links,
+/// preferring the one at the file's real path.
 pub(super) fn join_links(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
     if snapshot.symlinks.is_empty() {
         return;
@@ -29,7 +30,7 @@ pub(super) fn join_links(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
         }
     }
     let is_repeated = |finding: &mut Finding| paths[&key(finding)] != finding.location.path;
-    // The finding that stays also stands for the stacks of the others.
+    // The remaining finding takes over the resource instances and stacks of the removed ones.
     let mut parties: HashMap<_, Vec<_>> = HashMap::new();
     for repeated in findings.extract_if(.., is_repeated) {
         parties
@@ -48,8 +49,8 @@ pub(super) fn join_links(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
         .sort_by(|a, b| (&a.location.path, a.sort_key()).cmp(&(&b.location.path, b.sort_key())));
 }
 
-/// Moves a finding from a link to its target. A folder of shared files is no stack, so checks see
-/// only the links. But the user edits the file.
+/// Moves a finding from a symbolic link to its target. A directory of shared files isn't a stack,
+/// so checks only see the links, but the target is the file that the user edits.
 fn move_to_shared_file(snapshot: &Snapshot, finding: &mut Finding) {
     let path = &mut finding.location.path;
     if let Some(file) = snapshot.symlinks.get(path)

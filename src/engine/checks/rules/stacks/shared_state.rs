@@ -77,7 +77,9 @@ pub(crate) const CHECK: Check = Check {
     fixes: conflict_fixes,
 };
 
-/// Builds one finding for each stack, about the worst conflict that it causes or suffers.
+/// Builds one finding for each stack that shares its state, describing the worst conflict that the
+/// stack causes or is affected by. Conflicts with a stack in another repository are reported
+/// separately.
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let (between_repositories, local): (Vec<_>, Vec<_>) = (conflicts.iter())
         .filter(|conflict| conflict.subject == ConflictSubject::State)
@@ -108,6 +110,9 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         .collect()
 }
 
+/// Builds the finding that stack `id` shows for `conflict`. `destructions` lists the local
+/// conflicts in which one stack's apply destroys another's resources, which helps to decide which
+/// stack should switch to a different state.
 fn describe(
     snapshot: &Snapshot,
     id: StackId,
@@ -178,7 +183,8 @@ fn describe(
     Some(finding)
 }
 
-/// The `workspace_key_prefix` of a stack, unless a state shows that it uses `default`.
+/// Returns a stack's `workspace_key_prefix`, unless its state contains resources, which shows that
+/// the stack really uses the `default` workspace.
 fn prefix_in_use(stack: &StackInput) -> Option<&str> {
     if stack.real_state().is_some() && stack.record_count() > 0 {
         return None;
@@ -186,7 +192,8 @@ fn prefix_in_use(stack: &StackInput) -> Option<&str> {
     stack.workspace_key_prefix()
 }
 
-/// The `remote_state` of a unit, or else the backend block.
+/// Locates the configuration of a stack's state address: a Terragrunt unit's `remote_state` block
+/// if there is one, otherwise the `backend` block.
 fn locate_address(stack: &StackInput) -> Option<Location> {
     let of_unit = stack
         .unit

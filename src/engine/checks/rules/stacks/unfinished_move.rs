@@ -105,8 +105,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             problems: &problems,
             handover: MoveAdvisor::new(snapshot, found),
         };
-        // The gate of the old stack must see its destruction, also if the new stack has a worse
-        // problem.
+        // The old stack's CI check must report the object that it destroys, even if the new stack
+        // has a worse problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
         if !found.is_absorbed {
             findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
@@ -128,7 +128,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     }
 }
 
-/// Whether a check for duplicates or slots says that the old stack destroys the imported object.
+/// Whether the new stack imports `object`, and another check already reports that the old stack
+/// destroys it. That check sees a duplicate, or a conflict over a slot such as a unique name.
 fn has_other_finding(snapshot: &Snapshot, found: &StackMove, object: &MovedObject) -> bool {
     let row = found.old_row(object);
     let duplicates = snapshot
@@ -140,7 +141,7 @@ fn has_other_finding(snapshot: &Snapshot, found: &StackMove, object: &MovedObjec
         && conflicts.any(|it| it.harm == Some(Harm::Destroys))
 }
 
-/// The problems of one move, the worst first.
+/// Builds the findings for one move. `problems` is sorted from worst to mildest.
 struct MoveReport<'a> {
     snapshot: &'a Snapshot,
     found: &'a StackMove,
@@ -149,7 +150,8 @@ struct MoveReport<'a> {
 }
 
 impl MoveReport<'_> {
-    /// The finding in one of the two stacks. It speaks about `main`, and lists the other objects.
+    /// Builds the finding for `stack`, which is the source or the destination of the move. The
+    /// finding describes `main` and lists the other objects in a note.
     fn finding(&self, stack: StackId, main: &MoveProblem) -> Option<Finding> {
         let snapshot = self.snapshot;
         let StackMove { from, to, .. } = self.found;
@@ -215,7 +217,8 @@ impl MoveReport<'_> {
                 .offer(finding)
                 .with_conflict(snapshot, &self.conflict(main), vec![party]);
         finding.address.get_or_insert_with(|| address.to_string());
-        // A mere guess must not replace the help of other findings.
+        // Other findings about `moved_rows` inherit this finding's help text, so leave the list
+        // empty if the move is only a guess.
         if stack == *from && (finding.severity >= Severity::Warning || main.object.is_certain()) {
             finding.causes.moved_rows = self
                 .found
@@ -227,8 +230,8 @@ impl MoveReport<'_> {
         Some(finding)
     }
 
-    /// Builds the conflict of the move. It has each object with the harm of `main`, so that a
-    /// baseline accepts no further one.
+    /// Builds the move's `Conflict`. It lists every object that suffers the same harm as `main`, so
+    /// that a baseline entry doesn't also suppress objects that join the move later.
     fn conflict(&self, main: &MoveProblem) -> Conflict {
         let &StackMove { from, to, .. } = self.found;
         let alike = self.problems.iter().filter(|it| it.harm() == main.harm());

@@ -82,8 +82,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut marked = BTreeMap::<StackId, Vec<&TypedBlock>>::new();
     for block in &blocks {
-        // The claims also know states, and settings without a name. But they have only proven
-        // values.
+        // Try the claim index first, because it also covers state, and settings that have no name
+        // of their own. It only contains proven values, though, so fall back to comparing the names
+        // in the configuration.
         let finding = match find_typed_collision(snapshot, &names, block) {
             Some(collision) => {
                 Some(ScopeWording::new(snapshot, &collision, &taken).finding_at(block))
@@ -103,7 +104,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .iter_lazy()
         .filter(|it| it.completeness.is_tentative());
     let is_sample_collection = tentative.count() > MAX_SCRATCH_STACKS;
-    // The note at a typed block stands for both ends, so untouched code gets none because of it.
+    // The note on a block that the user just typed represents both sides of the collision, so that
+    // block shouldn't cause notes in untouched code.
     let stacks: Vec<_> = snapshot.stacks.ids().collect();
     let collisions = stacks.into_par_iter().flat_map_iter(|stack| {
         let own = marked.get(&stack).map_or(&[][..], Vec::as_slice);
@@ -132,7 +134,8 @@ fn is_deployed(snapshot: &Snapshot, stack: StackId) -> bool {
     snapshot.stacks.lazy(stack).completeness.is_deployed()
 }
 
-/// Adds the ignore comment to the resource, or to the call of the downloaded module that declares it.
+/// Builds the fix that adds an ignore comment to the resource or, if the resource is in a
+/// downloaded module, to the module call.
 fn ignore_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let tree = snapshot.stacks.get_lazy(finding.stack()?)?.tree.as_ref()?;
     let (id, resource) = tree.find_resource(&Address::parse(finding.address.as_ref()?)?)?;
@@ -149,7 +152,8 @@ fn find_typed_collision<'a>(
         names.find_collision(
             stack,
             |address| block.declares(stack, address),
-            // Environments share their blocks on purpose, so their logins tell them apart.
+            // Environments share blocks on purpose, so two stacks that use this same block only
+            // collide if they also select the same credentials.
             |key, other, scope| {
                 !block.is_in(other) || has_same_login(snapshot, (stack, key), (other, scope))
             },
@@ -157,8 +161,8 @@ fn find_typed_collision<'a>(
     })
 }
 
-/// Computes an id that is equal for both ends of a collision, and for further copies of the same
-/// resources. `all` is sorted by both stacks.
+/// Computes a problem ID that is the same for both sides of a collision, and for any further copies
+/// of the same resources. `all` must be sorted by `(stack, other)`.
 fn identify_problem(own: &PossibleCollision, all: &[PossibleCollision]) -> Digest {
     let position = all.binary_search_by_key(&(own.other, own.stack), |it| (it.stack, it.other));
     let end = match position.map(|position| &all[position]) {
@@ -168,8 +172,8 @@ fn identify_problem(own: &PossibleCollision, all: &[PossibleCollision]) -> Diges
     Digest::new((end.other, &end.addresses))
 }
 
-/// Whether the providers of two stacks log in the same way. If the other scope is known, any
-/// configuration of the other stack can have it.
+/// Whether two stacks' provider configurations select their credentials in the same way. If the
+/// other stack's scope is known, any of its configurations for that provider may match.
 fn has_same_login(
     snapshot: &Snapshot,
     (stack, key): (StackId, &ScopeKey),

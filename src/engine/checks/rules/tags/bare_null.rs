@@ -76,8 +76,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Reports a tag whose value is written as `null`. Returns `None` for another expression whose
-/// result is null.
+/// Builds the finding for a tag whose value is a literal `null`. Returns `None` for other
+/// expressions that evaluate to null, and for files that the user can't edit.
 fn finding(
     snapshot: &Snapshot,
     scheme: &TagScheme,
@@ -117,7 +117,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let key = found.entry().key.span();
     (is_unescaped(file, key) && may_opt_out_at(snapshot, &finding.location)).then(|| {
         let title = "Write \"null\" in quotes to opt out";
-        // In default tags, it would opt out a whole stack.
+        // In a provider's default tags, this edit would opt out every resource that inherits them.
         let is_safe = !tag_keys::reaches_default_tags(snapshot, &Location::new(path, key));
         Fix::replacing(title, finding.location.clone(), &string_literal("null")).safe_if(is_safe)
     })

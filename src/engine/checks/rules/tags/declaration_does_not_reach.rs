@@ -78,7 +78,8 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         .iter()
         .any(|it| !it.provider.default_tags.is_empty())
     {
-        // Each row is then read, and that is faster for all at once.
+        // With default tags, the loop below reads every row, and unpacking them all at once is
+        // faster.
         stack.rows.unpack_all();
     }
     for configured in &stack.resource_configs {
@@ -91,7 +92,8 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
                     .base()
                     .header_location(),
             );
-            // `untaggable-type` reports a key that has no effect in any stack.
+            // If a key in a shared map has no effect in any stack, `untaggable-type` reports it
+            // instead.
             match tag.shared_key.filter(|key| !effective.contains(key)) {
                 Some(key) => findings.report_if_effective(finding, block, key),
                 None => findings.report_about(finding, block),
@@ -103,13 +105,15 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Drops the findings of this check at blocks that also have a harmful duplicate, because only the
-/// duplicate knows whether an ignore comment is the right advice. `findings` are those of one file.
+/// Drops this check's findings for blocks that also have a harmful duplicate, because only the
+/// duplicate's finding can tell whether an ignore comment is the right advice. `findings` must
+/// belong to a single file.
 pub(crate) fn drop_notes_at_duplicates(findings: &mut Vec<&Arc<Finding>>) {
     if findings.iter().all(|finding| finding.code != CHECK.code) {
         return;
     }
-    // The call of a module has the findings of several blocks.
+    // Findings for several blocks can be shown on the same module call, so the location alone
+    // doesn't identify a block.
     let block = |finding: &Finding| {
         let address = Address::parse(finding.address.as_deref()?)?;
         Some((
@@ -205,7 +209,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     fixes
 }
 
-/// Adds ignore comments to all resources of a file with such a finding, if there are several.
+/// Builds a fix that adds an ignore comment to every resource in the finding's file that can't
+/// inherit the realm or opt-out tag. Returns `None` unless there are at least two.
 pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let path = &finding.location.path;
     let stacks = match &finding.fix_data {

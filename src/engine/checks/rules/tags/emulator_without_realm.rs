@@ -75,8 +75,8 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     endpoints.into_iter().for_each(|it| findings.report(it));
 }
 
-/// Reports the first endpoint on this machine or in a private network, if its resources have no
-/// realm.
+/// Reports a provider's first local or private endpoint, unless its default tags may set a realm or
+/// opt out, or all of the stack's identities already have a realm.
 fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding> {
     let (endpoint, location) = provider.emulator.as_ref()?;
     let location = tag_keys::editable_location(location, provider)?;
@@ -114,7 +114,7 @@ fn advise_realm(scheme: &TagScheme) -> String {
     )
 }
 
-/// Whether default tags certainly have neither a realm nor an opt-out.
+/// Whether a provider's default tags are known to contain neither a realm nor an opt-out.
 fn has_no_declaration(tags: &SectionTags) -> bool {
     tags.realm.is_absent() && tags.identity.opts_out() == Some(false)
 }
@@ -123,7 +123,8 @@ fn is_in_emulator(identity: &Identity) -> bool {
     Arn::split(&identity.id).is_some_and(|arn| arn.account == EMULATOR_ACCOUNT)
 }
 
-/// Reports the first resource of a stack that is in the account of emulators and has no realm.
+/// Reports the stack's first resource instance, by address, that is in the AWS account used by
+/// emulators and has no realm.
 fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
     let resolved = &snapshot.stacks.plan(stack).rows;
     let rows = snapshot.stacks.plan(stack).records_enumerated();
@@ -157,11 +158,13 @@ fn lacks_realm(snapshot: &Snapshot, row_ref: RowRef) -> bool {
     recorded.origin == IdOrigin::Discovered
         && recorded.realm.is_none()
         && planned.realm.is_none()
-        // If default_tags have a realm, declaration-does-not-reach reports the resource.
+        // If `default_tags` sets a realm, `declaration-does-not-reach` reports the resource
+        // instead.
         && configured.is_none_or(|it| has_no_declaration(&it.provider.default_tags))
 }
 
-/// The provider block of a resource, or else the block of the resource.
+/// Locates the provider block that a resource instance uses. Falls back to the resource's own
+/// location if there is no such block or the user can't edit it.
 fn provider_location(snapshot: &Snapshot, row_ref: RowRef) -> Option<Location> {
     let stack = snapshot.stack(row_ref);
     let resource_id = snapshot.row(row_ref).resource_id?;

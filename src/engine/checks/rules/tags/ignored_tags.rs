@@ -80,7 +80,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Reports a tag that `ignore_tags` of the provider removes.
+/// Reports a tag that the provider's `ignore_tags` keeps out of the state.
 fn ignored_tag(ignored: &IgnoredTags, key: &str, location: &Location) -> Option<Finding> {
     let (entry, entry_location) = ignored.matching_entry(key)?;
     let mut finding = CHECK
@@ -94,7 +94,8 @@ fn ignored_tag(ignored: &IgnoredTags, key: &str, location: &Location) -> Option<
     Some(finding)
 }
 
-/// Reports a new value of a tag that `ignore_changes` of the resource keeps from being applied.
+/// Reports a tag whose new value is never applied because the resource's `ignore_changes` covers
+/// it.
 fn ignored_change(
     stack: &Stack,
     configured: &ResourceConfig,

@@ -60,7 +60,8 @@ pub(crate) const CHECK: Check = Check {
     fixes: |snapshot, finding| fix(snapshot, finding).into_iter().collect::<Vec<_>>(),
 };
 
-/// Shorter realms, such as `eu` and `au`, are often one edit apart on purpose.
+/// The minimum length of the realms to compare. Shorter ones, such as `eu` and `au`, often differ
+/// by one character on purpose.
 const MIN_LENGTH: usize = 3;
 
 /// The stacks that use a realm.
@@ -95,8 +96,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// Finds the realm that most stacks use among those that differ from `realm` in one letter. Realms
-/// that differ in a digit, such as `emulator-1` and `emulator-2`, are different on purpose.
+/// Finds the realm that `realm` is most likely a typo of: the most widely used one that is a single
+/// edit away and shared by several stacks. Realms that only differ in digits, such as `emulator-1`
+/// and `emulator-2`, are assumed to be distinct on purpose.
 fn similar_realm<'a>(
     usages: &'a BTreeMap<&str, RealmUsage>,
     realm: &str,
@@ -141,13 +143,14 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let usages = find_usages(snapshot);
     let written = snapshot.file(&location.path)?.source().slice(location.span);
-    // A computed realm is not written there.
+    // If the realm is computed, the source text isn't a realm name, and no fix is offered.
     let (realm, _) = usages.get_key_value(written)?;
     let (similar, _) = similar_realm(&usages, realm)?;
     realm_fix(snapshot, location, similar)
 }
 
-/// The locations of a realm in a stack: where it is written, or else the blocks that have it.
+/// Locates each place where a stack sets `realm`. If the value can't be traced to its source text,
+/// the location of the resource is used instead.
 fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Location> {
     let stack = snapshot.stacks.plan(id).temporary();
     let of_rows = stack

@@ -63,7 +63,7 @@ pub(crate) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-/// The search for the sensitive variable stops after this many references.
+/// The recursion limit when searching expressions and their references for the sensitive variable.
 const MAX_DEPTH: usize = 16;
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
@@ -71,7 +71,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     for configured in &stack.resource_configs {
         let scheme = configured.scheme;
         for (key, tag) in configured.own_tags.with_keys(scheme) {
-            // Only tags that are written to the state count.
+            // Only report tags that end up in the state.
             if matches!(tag.value, ResolvedTagValue::Sensitive)
                 && !configured.provider.ignored_tags.may_ignore(key)
                 && let Some(tags) = stack.resource(configured.resource_id).attribute(scheme.own)
@@ -87,7 +87,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Reports a tag at its value, or at `fallback` if the key is not written as text.
+/// Builds the finding for a sensitive tag. It is shown at the tag's value, or at `fallback` if the
+/// tag's entry can't be found in the source.
 fn finding(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -120,7 +121,8 @@ fn finding(
     Some(finding)
 }
 
-/// Finds the variable that makes the expression at a location sensitive.
+/// Finds the `sensitive = true` argument of the variable that makes the expression at `location`
+/// sensitive.
 fn sensitive_variable(snapshot: &Snapshot, stack: &Stack, location: &Location) -> Option<Location> {
     let file = snapshot.file(&location.path)?;
     let directory = file.path.parent()?;
@@ -138,7 +140,8 @@ fn expression_at(file: &Arc<ConfigFile>, span: Span) -> Option<Arc<Expression>> 
     values.find(|value| value.span == span).cloned()
 }
 
-/// Follows the references of an expression to the first variable with `sensitive = true`.
+/// Follows an expression's references through local values and module inputs, and locates the first
+/// `sensitive = true` on a variable.
 fn follow_references(
     stack: &Stack,
     node: NodeId,
@@ -176,7 +179,7 @@ fn follow_references(
     }
 }
 
-/// The attribute of a block that has the value at this span.
+/// Locates the whole `name = value` attribute in `block` whose value has the span `value`.
 fn attribute_location(block: &BlockRef, value: Span) -> Option<Location> {
     let body = block.body();
     let attribute = body

@@ -1,8 +1,9 @@
-//! Helpers for checks of the two gantrycd tags: where to report a tag, and whether gantrycd reads
-//! it.
+//! Shared helpers for the checks on gantrycd's identity and realm tags. They list the tag keys in a
+//! stack, choose where to report them, and count the resources they apply to.
 //!
-//! With `tags = local.tags`, one written key can reach many resources, and work for only some of
-//! them. A section is the `tags` of a resource or the `default_tags` of a provider.
+//! This takes some care because, with `tags = local.tags`, one key in the source can apply to many
+//! resources and work for only some of them. A *section* is either a resource's `tags` or a
+//! provider's `default_tags`.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -17,7 +18,7 @@ use gantrycd_plan::{Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack
 use crate::fixes::tag_reach::{check_tags_read, is_in_block, known_keys};
 use crate::model::{Finding, RelatedLocation, StackFindings};
 
-/// The keys of the gantrycd tags in a section that are not null.
+/// Lists the non-null gantrycd tags in a section, each as its key and the key's location.
 fn declared_keys<'a>(
     tags: &'a SectionTags,
     scheme: &TagScheme,
@@ -27,13 +28,13 @@ fn declared_keys<'a>(
         .filter_map(|(key, tag)| Some((key, tag.key.as_ref().filter(|_| !tag.is_absent())?)))
 }
 
-/// The locations of the [`known_keys`] and of the misspelt keys in a section.
+/// Lists the locations of a section's [`known_keys`] and misspelled gantrycd keys.
 fn all_keys(tags: &SectionTags) -> impl Iterator<Item = &Location> {
     known_keys(tags).chain(tags.unrecognized_keys.iter().map(|it| &it.location))
 }
 
-/// The keys of the gantrycd tags that are written in a provider block itself and are not null. Tags
-/// written elsewhere may have an effect on other providers.
+/// Lists the non-null gantrycd tags that are written directly in an editable provider block. Tags
+/// defined elsewhere are left out, because they may work for other providers.
 pub(super) fn declared_default_keys(
     provider: &ProviderConfig,
 ) -> impl Iterator<Item = (&'static str, &Location)> {
@@ -41,7 +42,8 @@ pub(super) fn declared_default_keys(
         .filter(|(_, key)| is_in_block(&provider.block, key) && is_editable(&key.path))
 }
 
-/// All sections of tags in a stack, each with its spelling and the source of its provider.
+/// Lists the tag sections of all resources and providers in a stack, each with its cloud's tag
+/// scheme and the provider's source address.
 pub(super) fn sections(
     stack: &Stack,
 ) -> impl Iterator<Item = (&SectionTags, &'static TagScheme, Option<&str>)> {
@@ -52,7 +54,8 @@ pub(super) fn sections(
     own.chain(defaults)
 }
 
-/// Names a resource as related to a finding, unless the finding is inside its block.
+/// Builds a related location that points to the resource, unless the finding is already inside its
+/// block.
 pub(super) fn related_resource(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -79,13 +82,14 @@ pub(super) fn related_resource(
     Some(RelatedLocation::new(message, location))
 }
 
-/// Names the provider block as related to a finding.
+/// Builds a related location that points to the provider block.
 pub(super) fn related_provider(provider: &ProviderConfig) -> RelatedLocation {
     RelatedLocation::new("the provider block", provider.block.header_location())
 }
 
-/// Chooses where to report a key: at the key itself if it is in the block of the resource, and
-/// otherwise at the `tags` argument, because other resources may need the key.
+/// Chooses where to report a tag key. That is the key itself if it is inside the resource's block.
+/// A key defined elsewhere may be needed by other resources, so the resource's `tags` argument is
+/// used instead.
 fn finding_location(stack: &Stack, configured: &ResourceConfig, key: &Location) -> Location {
     let resource = stack.resource(configured.resource_id);
     match resource.attribute(configured.scheme.own) {
@@ -96,8 +100,8 @@ fn finding_location(stack: &Stack, configured: &ResourceConfig, key: &Location) 
     }
 }
 
-/// Calls `check_key` with the declared keys of every resource of a stack. Reports a key only if
-/// `check_key` finds a problem for every resource that the key applies to.
+/// Calls `check_key` for each non-null gantrycd tag on each resource in a stack. A finding is only
+/// kept if `check_key` finds a problem for every resource that is reported at the same location.
 pub(super) fn check_each_key(
     stack: &Stack,
     findings: &mut StackFindings,
@@ -120,15 +124,17 @@ pub(super) fn check_each_key(
     }
 }
 
-/// The number of resources of a stack that each gantrycd key reaches, also a misspelt one.
+/// Counts how many of a stack's resources each gantrycd tag key applies to, including misspelled
+/// keys.
 #[derive(Default)]
 pub(super) struct ResourceCounts<'a> {
-    /// Computed for the first finding.
+    /// The counts by key location, computed when the first finding needs them.
     by_key: Option<HashMap<&'a Location, usize>>,
 }
 
 impl<'a> ResourceCounts<'a> {
-    /// The count of a key. Later calls return 0, so that merged findings count each resource once.
+    /// Returns the number of resources that `key` applies to. Later calls for the same key return
+    /// 0, so that merged findings count each resource once.
     pub(crate) fn take(&mut self, snapshot: &Snapshot, stack: &'a Stack, key: &Location) -> usize {
         let by_key = self.by_key.get_or_insert_with(|| {
             let mut by_key = HashMap::new();
@@ -151,7 +157,7 @@ impl<'a> ResourceCounts<'a> {
     }
 }
 
-/// Whether a tag key ends up in the default tags of a provider.
+/// Whether the tag key at `key` ends up in any provider's default tags.
 pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool {
     let mut providers = snapshot
         .stacks_affected_by(&key.path)
@@ -160,8 +166,8 @@ pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool 
     providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 
-/// Words a label such as "`aws_kms_alias` doesn't support tags", with the evidence if it comes
-/// from the user's workspace.
+/// Builds a label such as "`aws_kms_alias` doesn't support tags". If the evidence comes from the
+/// user's state or provider schema, the label says so.
 pub(super) fn describe_support(
     resource_type: &str,
     support: TagSupport,
@@ -176,7 +182,7 @@ pub(super) fn describe_support(
     }
 }
 
-/// The provider blocks of a stack that gantrycd has identity rules for.
+/// Lists a stack's provider configurations for which gantrycd has identity rules.
 pub(super) fn supported_providers<'a>(
     snapshot: &'a Snapshot,
     stack: &'a Stack,
@@ -187,8 +193,8 @@ pub(super) fn supported_providers<'a>(
         .filter(|provider| snapshot.supports(provider.source.as_deref()))
 }
 
-/// A location in the settings of a provider, or the provider block if that location is not
-/// editable. `None` if neither is.
+/// Returns `location` if the user can edit its file, and otherwise the header of the provider
+/// block. Returns `None` if neither is editable.
 pub(super) fn editable_location(
     location: &Location,
     provider: &ProviderConfig,
@@ -198,7 +204,7 @@ pub(super) fn editable_location(
     candidates.into_iter().find(|it| is_editable(&it.path))
 }
 
-/// The help for a resource that no tag can opt out.
+/// Returns the help text for a resource that can't be opted out with a tag.
 pub(super) fn advise_ignore_comment() -> String {
     format!("if the resource is wrongly reported as a duplicate, add `# {IGNORE_TRUE}` above it")
 }

@@ -61,7 +61,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 findings.report_for_resources(finding, counts.take(snapshot, stack, location));
             }
         }
-        // The same entry may also reach a provider with another spelling.
+        // A shared map can apply to providers that spell the key differently. Don't report an entry
+        // that is correct for one of them.
         for key in tag_reach::known_keys(tags) {
             if snapshot.supports(source) {
                 findings.suppress(key.clone());
@@ -89,15 +90,16 @@ fn finding(unrecognized: &UnrecognizedKey, scheme: &TagScheme) -> Finding {
         .with_help(advice)
 }
 
-/// Whether a syntax error touches the key, such as a quote that is still open.
+/// Whether a syntax error, such as an unclosed quote, touches the key.
 fn is_being_typed(snapshot: &Snapshot, location: &Location) -> bool {
     let file = snapshot.file(&location.path);
     let mut errors = file.into_iter().flat_map(|it| it.syntax_errors());
     errors.any(|error| location.span.touches(error.span().start))
 }
 
-/// Replaces the key, unless another entry has or means the correct one, or the entry reaches
-/// providers with different spellings.
+/// Builds the fix that corrects a misspelled key. No fix is offered if, for example, another entry
+/// already has the correct key or a misspelling of it, other code refers to either key, or the
+/// entry applies to providers that spell the key differently.
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;
@@ -134,7 +136,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         Some(object) => object.replace_key(found.index, &new_text),
         None => vec![Edit::new(location.clone(), new_text)],
     };
-    // In default tags, an id would take the identity from every resource of the provider.
+    // A custom ID in default tags would leave every resource that inherits it without an identity.
     let is_safe =
         intended != scheme.identity_key || !tag_keys::reaches_default_tags(snapshot, location);
     Some(Fix::new(format!("Write {intended}"), edits).safe_if(is_safe))

@@ -1,4 +1,6 @@
-//! The finding for a state that a stack of another repository writes too.
+//! Builds the `shared-state` finding for a state that a stack in another repository also writes to.
+//! We learn about that stack from the organization index, the database that repositories publish
+//! their stacks to.
 //!
 //! ```hcl
 //! # The organization index shows the same bucket and key for a stack of acme/payments.
@@ -10,7 +12,8 @@
 //! }
 //! ```
 //!
-//! An apply here destroys each resource of the other team that this configuration does not declare.
+//! Applying this stack destroys every resource in the other team's state that this configuration
+//! doesn't declare.
 
 use crate::remedies::own_state::StackToRelocate;
 use gantrycd_analysis::Snapshot;

@@ -1,14 +1,16 @@
-//! Reports the blocks of a deleted stack whose state is not known, in the stack that has got them.
+//! Reports `unfinished-move` when a stack is deleted and another stack takes over (absorbs) its
+//! blocks without importing the objects. This handles deleted stacks for which no state is
+//! available, and shows the finding in the stack that received the blocks.
 //!
 //! ```hcl
-//! # shop: the change deletes the directory of the stack files, and pastes its block here.
+//! # In stack `shop`. The change deletes the directory of stack `files` and pastes its block here.
 //! resource "aws_s3_bucket" "invoices" {
 //!   bucket = "invoices"
 //! }
 //! ```
 //!
-//! No apply destroys the old object. But without an `import` block, the apply of `shop` fails, or
-//! creates an empty object beside it.
+//! Nothing destroys the old object, because the deleted stack is never applied again. Without an
+//! `import` block, however, applying `shop` either fails or creates an empty object alongside it.
 
 use crate::remedies::moves::advise_on_absorbed_stack;
 use gantrycd_analysis::{AbsorbedStack, Snapshot, declaration_locations, find_absorbed_stacks};

@@ -1,6 +1,6 @@
-//! An import whose apply replaces the object or overwrites its secret, and which belongs to no
-//! known move. For example, the old stack has forgotten the object already, or is in another
-//! repository.
+//! Reports `unfinished-move` for an import after which the same apply replaces the object or
+//! overwrites its secret. This covers imports that aren't part of a detected move, for example
+//! because the old stack has already forgotten the object or is in another repository.
 //!
 //! ```hcl
 //! import {
@@ -10,8 +10,8 @@
 //! resource "aws_db_instance" "shop" { snapshot_identifier = "shop-seed" }
 //! ```
 //!
-//! The import does not read `snapshot_identifier`, so Terraform sees a change and replaces the
-//! database. The fix adds the argument to `ignore_changes`.
+//! Importing doesn't populate `snapshot_identifier`, so Terraform sees a change and replaces the
+//! database. The quick fix adds the argument to `ignore_changes`.
 
 use std::collections::BTreeSet;
 
@@ -53,7 +53,7 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// The fix for an import with arguments that it cannot read.
+/// Builds the fix that adds the arguments an import doesn't populate to `ignore_changes`.
 pub(super) fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let stack = snapshot.stacks.plan(finding.stack()?);
     let address = Address::parse(finding.address.as_deref()?)?;
@@ -91,7 +91,8 @@ fn finding(
         .with_severity(harm.severity())
         .with_label(harm.describe_cause(stack, address))
         .with_step(harm.to_step(stack, address));
-    // The imports into one block or module call are one problem, if they have one remedy.
+    // Group the imports into the same block or module call as one problem if they need the same
+    // fix.
     let unread: Vec<_> = import
         .risks
         .unread
@@ -105,7 +106,8 @@ fn finding(
         import.replacement.is_some(),
         unread,
     )));
-    // An `import` block has no effect once its address is in the state, and is often left in place.
+    // An `import` block has no effect once its address is in the state, and is often left behind.
+    // Without state, we therefore can't be sure that the import is still pending.
     let is_pending = snapshot.knows_all_rows(stack);
     let is_added = is_import_added(snapshot, stack, address, import);
     if !is_pending {

@@ -1,7 +1,8 @@
-//! The words for an import whose apply harms the object, within a move or alone.
+//! Provides the severity, wording and advice for an import that damages the object in the same
+//! apply. Findings about moves and about standalone imports share this code.
 //!
-//! For example, an import does not read the `password` of an `aws_db_instance`, so the title ends
-//! in "may then overwrite its secret".
+//! For example, importing an `aws_db_instance` doesn't populate its `password`, so the finding's
+//! title ends in "may then overwrite its secret".
 
 use gantrycd_base::text::quote;
 use gantrycd_base::text::secrets::is_secret_name;
@@ -13,11 +14,14 @@ use crate::fixes::ignore_changes_fix::{describe_paths, list_entries};
 use crate::model::Severity;
 use crate::model::steps::{Add, Revision, Step, Target};
 
+/// Why an apply replaces or overwrites an object right after importing it.
 #[derive(Clone, Copy)]
 pub(super) enum ImportHarm<'a> {
-    /// The block does not fit the object. Has the cause, as a clause after "because".
+    /// The `resource` block doesn't match the imported object. Holds the reason, phrased as a
+    /// clause that can follow "because".
     OtherValues(&'a str),
-    /// The block fits, but the import does not read these arguments. Never empty, the worst first.
+    /// The block matches the object, but importing doesn't populate these arguments. The list is
+    /// never empty, and starts with the most serious one.
     Unread(&'a [UnreadUse]),
 }
 
@@ -29,12 +33,14 @@ impl ImportHarm<'_> {
         }
     }
 
-    /// The end of a title, after "imports this table and".
+    /// Returns the end of the finding's title, which follows a phrase such as "imports this table
+    /// and".
     pub(super) fn describe_result(self) -> &'static str {
         let Self::Unread([worst, ..]) = self else {
             return "then destroys it";
         };
-        // An unread argument can also restore a backup over the data.
+        // What gets overwritten isn't necessarily a secret: an argument can also restore a backup
+        // over the data.
         let path = worst.argument.path;
         let is_secret = path.ends_with("_wo_version") || is_secret_name(path);
         match (worst.argument.rule.effect, worst.is_certain) {

@@ -1,4 +1,5 @@
-//! The result of the next applies for one moved object, with its severity and its words.
+//! Works out what the next applies do to one object whose block moved between stacks, and chooses
+//! the severity and wording of the `unfinished-move` finding.
 //!
 //! ```hcl
 //! # shop
@@ -11,8 +12,9 @@
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!
-//! The old stack forgets or destroys the object, and the new stack imports or creates it. Here the
-//! creation fails, because the table still exists. Without the `removed` block, its data is lost.
+//! The outcome depends on whether the old stack forgets or destroys the object, and on whether the
+//! new stack imports or creates it. Here, creating the table fails because it still exists. Without
+//! the `removed` block, its data would be lost.
 
 use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
 use gantrycd_base::text::{capitalize, quote, with_article};
@@ -27,37 +29,43 @@ use gantrycd_plan::{OnConflict, object_noun};
 use super::import_harm::ImportHarm;
 use crate::model::{FindingNote, Severity};
 
-/// The mildest comes first.
+/// What happens to an object whose move is unfinished, ordered from mildest to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum MoveOutcome {
-    /// The old stack forgets the object, and the creation adopts it.
+    /// The old stack forgets the object, and the new stack's attempt to create it takes over the
+    /// existing one.
     Adopted,
-    /// The old stack forgets the object, and the creation fails or gives a second one.
+    /// The old stack forgets the object, and the new stack either fails to create it or creates a
+    /// second one.
     Abandoned,
-    /// The old stack forgets the object, and the creation fails.
+    /// The old stack forgets the object, and the new stack fails to create it because it already
+    /// exists.
     Blocked,
     /// The old stack destroys the object, and the new stack creates another one.
     Recreated,
     /// The old stack destroys the object that the new stack imports.
     Destroyed,
-    /// The new stack imports the object, and replaces it or overwrites its secret.
+    /// The new stack imports the object, and then replaces it or overwrites its secret or data.
     Replaced,
 }
 
+/// One object whose move is unfinished, along with the facts that determine how serious that is.
 pub(super) struct MoveProblem<'a> {
     found: &'a StackMove,
     pub object: &'a MovedObject,
     outcome: MoveOutcome,
-    /// A resource of another stack that makes the cloud refuse to delete the object.
+    /// A resource instance in another stack that makes the cloud refuse to delete the object.
     holder: Option<RowRef>,
-    /// Whether other stacks use the object, so that a second one cannot stand in for it.
+    /// Whether other stacks use the object, so that a newly created one is no substitute.
     is_needed: bool,
-    /// Whether the tool or the provider decides if the old stack destroys the object.
+    /// Whether the old stack may either keep or destroy the object, depending on the provider or on
+    /// whether it is applied with Terraform or OpenTofu.
     is_removal_open: bool,
 }
 
 impl<'a> MoveProblem<'a> {
-    /// Decides the outcome for a moved object. Returns `None` if its move is finished.
+    /// Determines the outcome for a moved object. Returns `None` if the move is finished: the old
+    /// stack forgets the object, and the new stack imports it safely.
     pub(super) fn new(
         snapshot: &Snapshot,
         found: &'a StackMove,
@@ -90,8 +98,8 @@ impl<'a> MoveProblem<'a> {
         })
     }
 
-    /// The harm that the new stack does to the object after importing it. Returns `None` without an
-    /// import, and for a harmless one.
+    /// Returns the damage that the new stack does to the object after importing it, or `None` if
+    /// there is no import or it is harmless.
     pub(super) fn import_harm(&self) -> Option<ImportHarm<'a>> {
         match &self.object.arrival {
             DestinationAction::Replaced(cause) => Some(ImportHarm::OtherValues(cause)),
@@ -102,8 +110,8 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
-    /// The key that orders problems from mild to severe. The problem with the highest rank stands
-    /// for its move.
+    /// Returns a sort key that orders problems from mild to severe. The highest-ranked problem
+    /// represents the whole move.
     pub(super) fn rank(&self) -> impl Ord + use<> {
         (
             self.severity(),
@@ -113,14 +121,16 @@ impl<'a> MoveProblem<'a> {
         )
     }
 
-    /// The severity in the stack that causes the problem.
+    /// Returns the severity to report in the stack that causes the problem.
     fn severity(&self) -> Severity {
         let object = self.object;
         let is_new = self.found.is_new;
         let is_harm = match self.outcome {
-            // The creation writes the values of the block, which `ignore_changes` does not prevent.
+            // Creating the resource writes the block's values over any that were set by hand, and
+            // `ignore_changes` doesn't prevent that.
             MoveOutcome::Adopted => self.found.seems_new() && self.has_outside_value(),
-            // If the unknown state has the object already, the `removed` block ends a duplicate.
+            // If the new stack's state is unknown, it may already contain the object. In that case,
+            // the `removed` block just resolves a duplicate.
             MoveOutcome::Abandoned | MoveOutcome::Blocked => {
                 self.found.seems_new()
                     && (object.is_certain() || object.is_irreplaceable() || self.is_needed)
@@ -141,19 +151,22 @@ impl<'a> MoveProblem<'a> {
         matches!(self.object.loss, Some(Loss::OutsideValue(_)))
     }
 
+    /// Whether the damage is certain enough to be reported as an error.
     fn is_proven(&self) -> bool {
         let object = self.object;
         match (self.outcome, self.import_harm()) {
-            // The harm follows from the block and its import, whichever object that is.
+            // The damage follows from the block and its import alone, whichever object is imported.
             (MoveOutcome::Replaced, Some(harm @ ImportHarm::Unread(_))) => {
                 harm.severity() == Severity::Error
             }
-            // Only the table of replacements shows this one.
+            // The only evidence here is our table of arguments that force replacement.
             (MoveOutcome::Replaced, _) if object.mismatch == Some(Mismatch::OtherValues) => false,
-            // In any account, an import by the old name is replaced by a block with another name.
+            // If the import uses the old name and the block sets a different one, the object is
+            // replaced no matter which account it is in.
             (MoveOutcome::Replaced, _) => object.evidence >= MoveEvidence::Name,
             _ if self.is_removal_open => false,
-            // The object may have no credentials or messages, and no value may be set by hand.
+            // Only the loss of data is considered proven. The object may not hold any credentials
+            // or messages, and nobody may have set a value by hand.
             (MoveOutcome::Recreated | MoveOutcome::Adopted, _) => {
                 object.is_certain() && object.loss == Some(Loss::Data)
             }
@@ -180,14 +193,15 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
-    /// The stack whose apply must not come first.
+    /// Returns the stack that must not be applied first, if there is one.
     pub(super) fn waiting_stack(&self) -> Option<StackId> {
         match self.outcome {
-            // The id is taken until the old stack has destroyed the object.
+            // The ID is taken until the old stack has destroyed the object.
             MoveOutcome::Recreated if self.object.is_certain() && self.found.seems_new() => {
                 Some(self.found.to)
             }
-            // Once the old stack has forgotten the object, no state shows the problem.
+            // Once the old stack has forgotten the object, the problem can no longer be detected
+            // from any state.
             _ if !self.object.is_destroyed && self.harm().is_some() => Some(self.found.from),
             _ => None,
         }
@@ -196,7 +210,8 @@ impl<'a> MoveProblem<'a> {
     pub(super) fn title(&self) -> String {
         let StackMove { from, to, .. } = self.found;
         let noun = object_noun(&self.object.new_address.resource_type);
-        // The block in the old stack is gone, so "this" would point to another block.
+        // The old stack's block is gone, so "this bucket" would seem to refer to another block
+        // there. Say "a bucket" instead.
         let object = with_article(noun);
         let known = ResourceType::find(&self.object.new_address.resource_type);
         let title = match self.outcome {
@@ -246,7 +261,8 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
-    /// The reason why a new object is worse than the old one, unless the title shows it.
+    /// Explains what is lost or what fails when the object is created again. Returns `None` if
+    /// there is nothing to add to the title.
     pub(super) fn describe_harm(&self, snapshot: &Snapshot) -> Option<String> {
         let is_overwritten = self.outcome == MoveOutcome::Adopted && self.has_outside_value();
         if self.outcome != MoveOutcome::Recreated && !is_overwritten {

@@ -1,5 +1,6 @@
-//! Marks a block that the user has just typed with the name of another stack's resource, if more
-//! than its scope (such as the account) is unproven.
+//! Reports `unknown-scope` in the editor when the user types a block with the same name as a
+//! resource in another stack. It compares the names written in the configuration, so it works even
+//! if more than the scope (the account, project or subscription) is unknown.
 //!
 //! ```hcl
 //! # The user adds this block to web. The stack shop has a record with the same name and type.
@@ -10,7 +11,7 @@
 //! }
 //! ```
 //!
-//! The zone is unknown, so the finding only says that the records may collide.
+//! The zone is unknown here, so the finding only says that the records may conflict.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -25,10 +26,11 @@ use super::{CHECK, ScopeWording, TypedBlock};
 use crate::model::Finding;
 use crate::model::steps::{Revision, Target};
 
-/// A block of a shared module is compared only for its first stacks.
+/// The maximum number of stacks for which a block in a shared module is compared.
 const MAX_STACKS: usize = 16;
 
-/// The written names of all stacks. Those of a type are read when a block first needs them.
+/// The configured resource names of all stacks, by resource type. The names for a type are
+/// collected the first time a block needs them.
 pub(super) struct NameIndex<'a> {
     snapshot: &'a Snapshot,
     by_type: HashMap<&'a str, Vec<NamedResource<'a>>>,
@@ -48,18 +50,20 @@ impl<'a> NameIndex<'a> {
         }
     }
 
-    /// Reports a typed block if a resource of another stack may have its name. `taken` has the
-    /// scopes in the settings.
+    /// Returns a finding if a resource in another stack may have the same name as the newly typed
+    /// `block`. `taken` contains the scope values that the settings already use.
     pub(super) fn check(&mut self, block: &TypedBlock, taken: &BTreeSet<&str>) -> Option<Finding> {
         let snapshot = self.snapshot;
         let stacks = block.stacks().map(|id| &**snapshot.stacks.lazy(id));
-        // A state shows the scope and the parents, so the exact comparison decides.
+        // Skip stacks with state. It reveals the scope and the parent objects, so the exact
+        // comparison applies instead.
         let stacks =
             stacks.filter(|it| it.state.is_none() && it.completeness.predicts_identities());
         for own in stacks.take(MAX_STACKS).flat_map(NamedResource::list) {
             if own.is_from(block)
                 && let Some(other) = self.find_other(block, own)
-                // Beside an error, a further suspect is noise.
+                // If the resource is already a known duplicate, reporting another possible one is
+                // just noise.
                 && own.rows().all(|row| snapshot.duplicate_of(row).is_none())
             {
                 return Some(describe(snapshot, block, own, other, taken));
@@ -68,8 +72,8 @@ impl<'a> NameIndex<'a> {
         None
     }
 
-    /// Finds a resource of another stack that may have the same name. If there are several, the one
-    /// with the fewest unknown parts wins.
+    /// Finds a resource in another stack that may have the same name as `own`. If there are
+    /// several, the one with the fewest unknown parts wins.
     fn find_other(
         &mut self,
         block: &TypedBlock,
@@ -86,14 +90,14 @@ impl<'a> NameIndex<'a> {
             .copied()
             .filter(|other| {
                 own.name.may_repeat(other.name)
-                // Environments share their blocks on purpose.
+                // Environments share blocks on purpose.
                 && !other.is_from(block)
                 && other.stack.directory != own.stack.directory
                 && !snapshot.claims.facts(other.stack.id).state.is_same(state)
             })
             .collect();
         others.sort_by_cached_key(|other| other.name.list_unknown_parts().len());
-        // Other checks compare two rows.
+        // If both blocks have resource instances in their plans, other checks compare them.
         others
             .into_iter()
             .find(|other| own.rows().next().is_none() || other.rows().next().is_none())
@@ -156,7 +160,8 @@ fn describe(
         .find(|it| it.stack.completeness.is_tentative());
     match (uncertainty, tentative) {
         (Some(uncertainty), _) => finding.with_caveats([uncertainty]),
-        // Declaring the scopes wouldn't tell these two apart.
+        // Declaring the scopes wouldn't distinguish these two resources, so don't offer those
+        // fixes.
         (None, Some(named)) => finding.tentative_in(named.stack.id).with_choices([]),
         (None, None) => {
             finding.with_caveats(["the match depends on a default or an unknown value"])
@@ -193,8 +198,9 @@ impl<'a> NamedResource<'a> {
         }
     }
 
-    /// Builds the collision whose fixes declare the scope of this resource. Returns `None` if that
-    /// scope is known, or if no setting can name the scopes of both resources.
+    /// Builds a collision from which to derive the fixes that declare this resource's scope.
+    /// Returns `None` if that scope is already known, or if the `scopes` setting can't express the
+    /// scopes of both resources.
     fn ask_for_scope(self, other: Self) -> Option<PossibleCollision<'a>> {
         Some(PossibleCollision {
             stack: self.stack.id,

@@ -1,7 +1,9 @@
-//! The blocks that the user of an editor has added, or has given another name.
+//! Finds the `resource` and `module` blocks that the user has added or renamed in the editor, which
+//! we call typed blocks. `unknown-scope` checks them more eagerly than untouched code, and shows
+//! its note on the block itself.
 //!
-//! If the user pastes an `aws_iam_role` or edits its `name`, the note about a possible collision
-//! appears at that block instead of the backend. An edit of its `description` does not count.
+//! For example, pasting an `aws_iam_role` or editing its `name` makes it a typed block, but editing
+//! its `description` doesn't.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,12 +16,14 @@ use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-/// For each stack, the names of the calls that lead to each use of a module.
+/// Where each stack uses a module. Every use is a path of module call names, starting at the root
+/// module.
 type CallPaths = BTreeMap<StackId, Vec<Vec<Box<str>>>>;
 
+/// A `resource` or `module` block that the user has added or renamed in the editor.
 pub(super) struct TypedBlock<'a> {
     pub(super) header: Location,
-    /// The name of a module call, or the type and the name of a resource.
+    /// The block's labels: a module call's name, or a resource's type and name.
     labels: Vec<&'a str>,
     paths: Arc<CallPaths>,
 }
@@ -47,6 +51,8 @@ impl<'a> TypedBlock<'a> {
         self.paths.contains_key(&stack)
     }
 
+    /// Whether this block declares the resource at `address` in `stack`, either directly or as a
+    /// module call that contains it.
     pub(super) fn declares(&self, stack: StackId, address: &Address) -> bool {
         self.paths.get(&stack).into_iter().flatten().any(|path| {
             let mut calls = address.module.steps().iter().map(|(call, _)| &**call);
@@ -75,7 +81,8 @@ fn list_call_paths(snapshot: &Snapshot, file: &ConfigFile) -> CallPaths {
 
 fn has_new_name(snapshot: &Snapshot, file: &ConfigFile, block: &BlockHeader) -> bool {
     let is_typed = |span| snapshot.is_typed(&Location::new(&file.path, span));
-    // The whole header stands for any edit in the block.
+    // Given the exact span of a header, `is_typed` looks for edits anywhere in the block.
+    // `header_text` below skips the first byte in order to test just the header.
     if !matches!(block.keyword, "resource" | "module") || !is_typed(block.header) {
         return false;
     }

@@ -1,7 +1,10 @@
-//! The words of a possible collision, and the fixes that declare the scopes.
+//! Builds the `unknown-scope` findings and quick fixes for two stacks that use the same resource
+//! name, and that conflict if they also share a scope (such as an AWS account).
 //!
-//! A fix adds blocks such as `stack "live/test" { scopes = { aws = "live_test" } }` to
-//! `gantrycd.hcl`. They say whether the two stacks use the same account.
+//! The fixes let the user declare that the stacks use the same scope or different ones. They add
+//! blocks such as `stack "live/test" { scopes = { aws = "live_test" }
+//! }` to `gantrycd.hcl`, where `live_test` is a label: a made-up name that is used instead of the
+//! account's ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +29,7 @@ pub(super) struct ScopeWording<'a> {
     snapshot: &'a Snapshot,
     collision: &'a PossibleCollision<'a>,
     behavior: &'static dyn ProviderBehavior,
-    /// The values that the settings have already.
+    /// The scope values that the settings already use.
     taken: &'a BTreeSet<&'a str>,
 }
 
@@ -44,7 +47,7 @@ impl<'a> ScopeWording<'a> {
         }
     }
 
-    /// Reports the collision at each block that takes part in it.
+    /// Builds one finding for each block of the stack that is involved in the collision.
     pub(super) fn findings(&self, problem: Digest) -> Vec<Finding> {
         let stack = self.snapshot.stacks.lazy(self.collision.stack);
         let mut blocks = BTreeMap::new();
@@ -117,8 +120,8 @@ impl<'a> ScopeWording<'a> {
         finding
     }
 
-    /// Advises a fetch of the states if that can show the scope, and otherwise the setting. A state
-    /// shows the account of a cloud, but neither a cluster nor a server.
+    /// Advises fetching the state if that could reveal the scope, and setting `scopes` otherwise.
+    /// State reveals a cloud account, but not a cluster or server.
     fn help(&self, has_fix: bool) -> Step {
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(self.collision.stack))
@@ -188,14 +191,15 @@ impl<'a> ScopeWording<'a> {
         self.fix("a different", "from", &own, &other)
     }
 
-    /// Sets the scope of this stack, and that of the other one if it is unknown.
+    /// Builds a fix that sets this stack's scope to `own` and, if the other stack's scope is
+    /// unknown too, sets that to `of_other`. `which` and `conjunction` are words for the title.
     fn fix(&self, which: &str, conjunction: &str, own: &str, of_other: &str) -> Option<Fix> {
         let PossibleCollision {
             stack, key, other, ..
         } = self.collision;
         let stacks = [stack, other].map(|id| self.snapshot.stacks.lazy(*id));
         if stacks[0].root != stacks[1].root && !self.behavior.is_scope_id(own) {
-            // A label counts only in its own repository.
+            // A label is only meaningful within its own repository.
             return None;
         }
         let names = stacks.map(|it| self.snapshot.name_in_repository(it));
@@ -211,7 +215,8 @@ impl<'a> ScopeWording<'a> {
         ))
     }
 
-    /// A label from the name of a stack. It is neither in use nor an id.
+    /// Derives a scope label from a stack's name, making sure that it isn't already in use and
+    /// can't be mistaken for a real scope ID.
     fn new_label(&self, stack: StackId) -> String {
         let is_separator = |character: char| !character.is_ascii_alphanumeric();
         let words = stack.name().split(is_separator).filter(|it| !it.is_empty());
