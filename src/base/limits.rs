@@ -134,10 +134,14 @@ impl Limit {
             Self::ModuleCalls        => (10_000,     "module calls in one stack"),
             Self::TracedElements     => (10_000,     "loop elements in a block that reads outputs"),
             Self::MatrixRuns         => (256,        "runs in the matrix of a workflow job"),
-            Self::WorkflowText       => (MIB,        "that expressions insert into a workflow text"),
+            Self::WorkflowText       => {
+                (MIB, "that expressions insert into a workflow text")
+            }
             Self::ScriptSize         => (MIB,        "in a script of a workflow"),
             Self::ScriptDepth        => (16,         "levels of scripts and local actions"),
-            Self::ExternalFiles      => (200_000,    "files and directories below an `external` path"),
+            Self::ExternalFiles      => {
+                (200_000, "files and directories below an `external` path")
+            }
             Self::SourceSteps        => (128,        "expressions behind an unknown argument"),
             Self::PassingStacks      => (2,          "stacks that pass on the value of an output"),
             Self::MoveOrigins        => (64,         "possible origins of a moved resource"),

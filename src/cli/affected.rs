@@ -134,7 +134,10 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         OutputFormat::Json => {
             let waves = order.wave_numbers();
             let stacks = stacks.clone().map(|stack| {
-                let wave = json!({ "wave": waves[&stack.id], "is_dependent": !edited.contains(&stack.id) });
+                let wave = json!({
+                    "wave": waves[&stack.id],
+                    "is_dependent": !edited.contains(&stack.id),
+                });
                 merge_objects([invocation_json(&snapshot, stack), wave])
             });
             let names = |cycle: &Vec<StackId>| cycle.iter().map(|it| it.name()).collect::<Vec<_>>();

@@ -38,9 +38,12 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         let stacks = stacks.map(|(state, stack)| {
             merge_objects([state, next_step_json(&snapshot, &advisor, stack)])
         });
-        super::print_json(
-            &json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks), "coverage": coverage, "skipped_copies": copies }),
-        )?;
+        super::print_json(&json!({
+            "version": FORMAT_VERSION,
+            "stacks": Vec::from_iter(stacks),
+            "coverage": coverage,
+            "skipped_copies": copies,
+        }))?;
         return Ok(ExitCode::SUCCESS);
     }
     let lines = list_stacks(&snapshot, &advisor, &settings);

@@ -129,7 +129,9 @@ impl MainLoop<'_> {
             loop {
                 tokio::select! {
                     biased;
-                    Ok(()) = is_loading.changed() => self.publisher.publish_status(session, last).await,
+                    Ok(()) = is_loading.changed() => {
+                        self.publisher.publish_status(session, last).await;
+                    }
                     result = &mut step => return result,
                     Some((path, list)) = lists.next() => if let Some((document, list)) = list {
                         self.publisher.send(session, &path, Some(document), revision, list).await;

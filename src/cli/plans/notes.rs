@@ -62,7 +62,10 @@ fn destroys_without_identity(row: &ResolvedRow) -> bool {
 
 fn imports_without_identity(row: &ResolvedRow) -> bool {
     row.change.action == Action::Import
-        && matches!(&row.change.identity_after, IdentityAfter::Changed(Err(reason)) if !is_opted_out(reason))
+        && matches!(
+            &row.change.identity_after,
+            IdentityAfter::Changed(Err(reason)) if !is_opted_out(reason)
+        )
 }
 
 fn creates_without_id(row: &ResolvedRow) -> bool {

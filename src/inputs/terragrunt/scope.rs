@@ -267,8 +267,10 @@ impl<'a> FileScope<'a> {
         let mut needs_values = false;
         if self.lacks_values.get() {
             visit_body(self, &self.file.body, &mut |expression, guards| {
-                needs_values |= matches!(&expression.kind, ExpressionKind::Variable(name) if *name == "values")
-                    && !guards.uses_loop_variable(expression)
+                needs_values |= matches!(
+                    &expression.kind,
+                    ExpressionKind::Variable(name) if *name == "values"
+                ) && !guards.uses_loop_variable(expression)
                     && guards.failure() != Failure::Never;
                 !needs_values
             });

@@ -381,7 +381,12 @@ impl Unit {
 
     /// Whether Terragrunt reads a variables file, or passes it to Terraform.
     pub fn uses(&self, file: &ConfigFile) -> bool {
-        let is_file = |argument: &VariableArgument| matches!(argument, VariableArgument::File(passed) if passed.path == file.path);
+        let is_file = |argument: &VariableArgument| {
+            matches!(
+                argument,
+                VariableArgument::File(passed) if passed.path == file.path
+            )
+        };
         self.reads(&file.path) || self.arguments.iter().any(is_file)
     }
 

@@ -141,7 +141,9 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         message: lines.into_iter().collect::<Vec<_>>().join("\n"),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
-        data: problem.headline()
-            .map(|headline| serde_json::json!({ "headline": snapshot.stacks.redaction().apply(headline.to_owned()) })),
+        data: problem.headline().map(|headline| {
+            let headline = snapshot.stacks.redaction().apply(headline.to_owned());
+            serde_json::json!({ "headline": headline })
+        }),
     }
 }

@@ -364,5 +364,8 @@ fn unused_id(stacks: &BTreeMap<StackId, OtherStack>, stack: &IndexStack) -> Stac
 }
 
 fn has_hidden_id(subject: &IndexSubject) -> bool {
-    matches!(subject, IndexSubject::Object(object) if IndexKey::from_hidden_id(&object.id).is_some())
+    matches!(
+        subject,
+        IndexSubject::Object(object) if IndexKey::from_hidden_id(&object.id).is_some()
+    )
 }

@@ -264,7 +264,12 @@ fn find_variables(body: &Body) -> Option<Vec<String>> {
 /// Like [`find_variables`], for one value.
 fn find_used_variables(value: &Expression) -> Option<Vec<String>> {
     match &value.kind {
-        ExpressionKind::Attribute(source, name) if matches!(&source.kind, ExpressionKind::Variable(root) if root == "var") => {
+        ExpressionKind::Attribute(source, name)
+            if matches!(
+                &source.kind,
+                ExpressionKind::Variable(root) if root == "var"
+            ) =>
+        {
             Some(vec![name.text.to_string()])
         }
         // These two refer to other parts of an `encryption` block.

@@ -35,11 +35,18 @@ pub fn stack_states_json(
                 json!({ "missing_facts": missing }),
             ])
         });
-        let absent = if stack.is_never_applied() { stack
-            .absent_state
-            .as_ref() } else { None };
-        let never_applied =
-            absent.map(|it| json!({ "checked_at": cached_at(it), "is_old": is_old, "is_outdated": is_outdated }));
+        let absent = if stack.is_never_applied() {
+            stack.absent_state.as_ref()
+        } else {
+            None
+        };
+        let never_applied = absent.map(|it| {
+            json!({
+                "checked_at": cached_at(it),
+                "is_old": is_old,
+                "is_outdated": is_outdated,
+            })
+        });
         json!({
             "name": stack.name,
             "state": state,

@@ -145,7 +145,13 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
             // the value of a name such as `password`
             (
                 &format!(
-                    r#"(?i)([a-z0-9_.-]*(?:{SECRET_WORDS}|auth|signature)[a-z0-9_-]*\\*["']?\s*(?:=>|[=:])\s*)(?:(?:bearer|basic)\s+)?({QUOTED}|[^\s,;]+)"#
+                    concat!(
+                        r"(?i)([a-z0-9_.-]*(?:{words}|auth|signature)[a-z0-9_-]*",
+                        r#"\\*["']?\s*(?:=>|[=:])\s*)"#,
+                        r"(?:(?:bearer|basic)\s+)?({quoted}|[^\s,;]+)"
+                    ),
+                    words = SECRET_WORDS,
+                    quoted = QUOTED
                 ),
                 "${1}***",
             ),

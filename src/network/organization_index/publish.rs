@@ -129,7 +129,8 @@ returning s.name";
 /// only the time of reading orders them. Inventories have that time in whole seconds.
 const WRITE_STACK: &str = "
 insert into gantrycd_index.stack as s
-  (repository_id, name, instance, stack_key, state_key, serial, read_at, commit_id, commit_at, digest)
+  (repository_id, name, instance, stack_key, state_key, serial, read_at, commit_id, commit_at, \
+   digest)
 values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
 on conflict (repository_id, name, instance) do update set
   previous_state_key = case

@@ -184,7 +184,7 @@ fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value>
         "outcome": outcome,
         "why": explanation.plan_reason.map_or("plan", |reason| reason.name()),
         "action": action.as_str(),
-        "may_replace": explanation.replacement_uncertainty.map(|uncertainty| uncertainty.describe()),
+        "may_replace": explanation.replacement_uncertainty.map(|it| it.describe()),
         "cause": cause.map(|text| text.replace('`', "")),
         "moved_to": row.extras.moved_to.as_ref().map(|it| it.to_string()),
         "looks_up": looks_up.map(|identity| identity_json(Some(identity))),

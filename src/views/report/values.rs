@@ -377,7 +377,11 @@ impl<'a> ValueReport<'a> {
     pub fn to_json(&self) -> serde_json::Value {
         let lines = self.lines.iter().map(|line| {
             let inputs = line.first.inputs.iter().map(|input| {
-                json!({ "name": input.name, "at": self.snapshot.describe_line(&input.location), "default": input.is_default })
+                json!({
+                    "name": input.name,
+                    "at": self.snapshot.describe_line(&input.location),
+                    "default": input.is_default,
+                })
             });
             let causes = line.first.unknown_references.iter();
             let causes = causes.map(|it| format!("{} {}", it.reference, it.reason));

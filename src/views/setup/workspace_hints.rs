@@ -18,7 +18,11 @@ use super::var_files::COMMON_NAMES;
 
 /// `local.sizes[KEY]` or `lookup(var.sizes, KEY)`.
 static MAP_ACCESS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(lookup\(\s*)?\b(local|var)\.([\w.-]+)\s*([\[,])\s*(?:"\$\{)?([\w.-]+)(?:\}")?\s*[\]),]"#).unwrap()
+    Regex::new(concat!(
+        r"(lookup\(\s*)?\b(local|var)\.([\w.-]+)\s*([\[,])\s*",
+        r#"(?:"\$\{)?([\w.-]+)(?:\}")?\s*[\]),]"#
+    ))
+    .unwrap()
 });
 
 /// `file("config/${KEY}.yaml")`, or such a path in a local.

@@ -59,13 +59,13 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
 fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
     // Group by pointer first. Nodes of the same module share one `Arc<Path>`, and a pointer is much
     // faster to hash than a path.
-    let mut by_target_types = FxHashMap::default();
+    let mut by_pointer = FxHashMap::default();
     for (directory, node) in stacks.iter_lazy().flat_map(|it| nodes_by_directory(it)) {
-        let entry = by_target_types.entry(Arc::as_ptr(&directory));
+        let entry = by_pointer.entry(Arc::as_ptr(&directory));
         entry.or_insert((directory, Vec::new())).1.push(node);
     }
     let mut by_path: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
-    for (directory, nodes) in by_target_types.into_values() {
+    for (directory, nodes) in by_pointer.into_values() {
         by_path.entry(directory).or_default().extend(nodes);
     }
     let sorted = by_path.into_iter().map(|(directory, mut nodes)| {

@@ -60,7 +60,8 @@ pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) 
         && let Some(name) = names.iter().find(|it| block.block().label() == Some(it))
         // Deleting a block also moves the next one into its position. An output that already has
         // consumers isn't new.
-        && (output.is_recorded || !output_readers(&snapshot.claims, &output.state).contains_key(name))
+        && (output.is_recorded
+            || !output_readers(&snapshot.claims, &output.state).contains_key(name))
     {
         return Some(name);
     }

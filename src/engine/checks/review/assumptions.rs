@@ -80,8 +80,10 @@ fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {
     }
     limit_severity(finding);
     // Withdraw state-changing fixes, except for `moved` blocks, which are correct in any account.
-    if !matches!(&finding.remedy, Remedy::Keep(rows) if rows.iter().all(|row| move_step(snapshot, *row).is_some()))
-    {
+    if !matches!(
+        &finding.remedy,
+        Remedy::Keep(rows) if rows.iter().all(|row| move_step(snapshot, *row).is_some())
+    ) {
         finding.remedy = Remedy::default();
     }
     finding

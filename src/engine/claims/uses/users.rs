@@ -92,7 +92,11 @@ impl User<'_> {
     /// Whether the evidence for this dependency is only rated as possible, as with a mere string
     /// match.
     pub fn is_only_possible(&self) -> bool {
-        matches!(self, Self::Mention(.., confidence) | Self::Argument(.., confidence) if confidence.is_possible())
+        matches!(
+            self,
+            Self::Mention(.., confidence) | Self::Argument(.., confidence)
+                if confidence.is_possible()
+        )
     }
 }
 

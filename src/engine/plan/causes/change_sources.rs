@@ -338,7 +338,12 @@ impl<'a> ChangeSearch<'a> {
         let literal = origin
             .filter(|it| !it.is_computed)
             .map(|it| it.location.clone());
-        let is_literal = |text: &SuspectText| matches!(text, SuspectText::Written(location) if Some(location) == literal.as_ref());
+        let is_literal = |text: &SuspectText| {
+            matches!(
+                text,
+                SuspectText::Written(location) if Some(location) == literal.as_ref()
+            )
+        };
         let has_literal = suspects.iter().any(|suspect| is_literal(&suspect.text));
         let has_old_value = |value: &Value| {
             let reading = self.evaluation.read_argument_in(value, argument);

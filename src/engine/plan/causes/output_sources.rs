@@ -39,7 +39,12 @@ fn find_difference(stack: &Stack, name: &str) -> Option<ShapeDifference> {
 /// enclosing module, is one of the keys that the output loses.
 pub fn find_root_cause_of_output(stack: &Stack, name: &str) -> Option<RowId> {
     let lost = find_lost_keys(stack, name);
-    let is_lost = |key: &Option<InstanceKey>| matches!(key, Some(InstanceKey::Name(key)) if lost.contains(&KeyHash::new(key)));
+    let is_lost = |key: &Option<InstanceKey>| {
+        matches!(
+            key,
+            Some(InstanceKey::Name(key)) if lost.contains(&KeyHash::new(key))
+        )
+    };
     stack.rows.indices().find(|row| {
         stack.rows.change(*row).action == Action::Destroy && {
             let address = stack.address(*row);

@@ -115,7 +115,10 @@ impl Evaluation<'_> {
 
 /// Whether converting a string to this type constraint leaves it unchanged.
 fn keeps_text(constraint: &Expression) -> bool {
-    matches!(&constraint.kind, ExpressionKind::Variable(name) if matches!(&**name, "string" | "any"))
+    matches!(
+        &constraint.kind,
+        ExpressionKind::Variable(name) if matches!(&**name, "string" | "any")
+    )
 }
 
 fn is_directive(part: &TemplatePart) -> bool {

@@ -505,8 +505,11 @@ impl OutputTracer<'_> {
 
 /// Whether a JSON value contains a `dynamic` key at any depth.
 fn has_dynamic_key(value: &Expression) -> bool {
-    matches!(&value.kind, ExpressionKind::Object(entries) if entries.iter().any(|entry| matches!(entry.key.literal(), Some(("dynamic", _)))))
-        || value.children().into_iter().any(has_dynamic_key)
+    matches!(
+        &value.kind,
+        ExpressionKind::Object(entries)
+            if entries.iter().any(|entry| matches!(entry.key.literal(), Some(("dynamic", _))))
+    ) || value.children().into_iter().any(has_dynamic_key)
 }
 
 /// Returns the blocks whose text may mention one of `exports`.

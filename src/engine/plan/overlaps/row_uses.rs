@@ -223,7 +223,10 @@ impl<'a> RowReader<'a, '_> {
 
     fn is_scope(&self, input: KeyInput) -> bool {
         input == KeyInput::Placement(PlacementPart::Account)
-            || matches!(input, KeyInput::Provider(path) if self.provider.behavior.is_scope_argument(path))
+            || matches!(
+                input,
+                KeyInput::Provider(path) if self.provider.behavior.is_scope_argument(path)
+            )
     }
 
     /// Returns the ID hashes that match a parent with contents whose state marks the parent's ID as

@@ -237,7 +237,8 @@ impl Planner<'_> {
         };
         if matches!(
             row.change.reason(),
-            Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
+            Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed))
+                if *changed == *argument
         ) {
             // The name itself forces the change, so it must differ from the old one. Drop the
             // guesses.

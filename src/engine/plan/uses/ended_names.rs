@@ -133,7 +133,10 @@ fn has_other_text(old: &OwnName, new: &[OwnName]) -> bool {
 /// Whether the object is replaced because the matching `_prefix` argument changed, so that the
 /// provider generates a new name.
 fn gets_prefix(row: &ResolvedRow, old: &OwnName) -> bool {
-    matches!(row.change.reason(), Some(PlanReason::Replaced(changed)) if changed.strip_suffix("_prefix") == Some(&*old.path))
+    matches!(
+        row.change.reason(),
+        Some(PlanReason::Replaced(changed)) if changed.strip_suffix("_prefix") == Some(&*old.path)
+    )
 }
 
 /// Whether the name in the `id` attribute stays the same when another name changes. This needs

@@ -134,7 +134,10 @@ fn fill(expression: &Expression, hole: Span, is_directive: bool) -> Option<(Span
             let mut literals = template.parts.iter();
             // `$${` would be an escape.
             let follows_dollar = literals.any(|part| {
-                matches!(part, TemplatePart::Literal(text, _) if text.contains(&format!("${PROBE}")))
+                matches!(
+                    part,
+                    TemplatePart::Literal(text, _) if text.contains(&format!("${PROBE}"))
+                )
             });
             (!follows_dollar).then_some((hole, UNKNOWN_INTERPOLATION))
         }

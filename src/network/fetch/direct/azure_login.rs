@@ -29,7 +29,10 @@ const OTHER_LOGINS: &[(&str, &[&str])] = &[
     ("client_certificate", &["ARM_CLIENT_CERTIFICATE"]),
     ("client_certificate_path", &["ARM_CLIENT_CERTIFICATE_PATH"]),
     ("ado_service_connection_id", &[]),
-    ("ado_pipeline_service_connection_id", &["ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID", "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID"]),
+    ("ado_pipeline_service_connection_id", &[
+        "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
+        "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID",
+    ]),
 ];
 
 /// The addresses of one of Azure's clouds.

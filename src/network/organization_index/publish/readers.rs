@@ -15,7 +15,8 @@ with source as (
   select id from gantrycd_index.stack s
   where instance = $1 and (stack_key = $2 or state_key = $3 and (
     repository_id in (select id from gantrycd_index.repository where name = $4)
-    or exists (select 1 from gantrycd_index.resource_index where identity_key = $5 and stack_id = s.id)))
+    or exists (select 1 from gantrycd_index.resource_index \
+      where identity_key = $5 and stack_id = s.id)))
   order by stack_key = $2 desc, serial desc limit 1
 )
 select identity_key, details, address, path, line, type, cloud_identity_id, cloud_identity_realm

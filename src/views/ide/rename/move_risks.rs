@@ -124,7 +124,10 @@ impl Renamer<'_> {
         let code = self.index.read(file);
         let kept = code.body.find_variables("path").into_iter().find(|path| {
             let reads_file = path.parents.iter().any(|parent| {
-                matches!(&parent.kind, ExpressionKind::Call(call) if call.name.text.contains("file"))
+                matches!(
+                    &parent.kind,
+                    ExpressionKind::Call(call) if call.name.text.contains("file")
+                )
             });
             !reads_file && matches!(path.reference_names().as_deref(), Some([_, ("module", _)]))
         });

@@ -177,7 +177,11 @@ pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
         let is_meant = |owner| {
             let users = users_of(claims, &object_of(claims, owner), configured_uses(snapshot));
             users.iter().any(|user| {
-                matches!(user, User::Argument(_, it, confidence) if std::ptr::eq(*it, argument) && !confidence.is_possible())
+                matches!(
+                    user,
+                    User::Argument(_, it, confidence)
+                        if std::ptr::eq(*it, argument) && !confidence.is_possible()
+                )
             })
         };
         if let Some(name) = &argument.gap

@@ -268,7 +268,12 @@ pub(crate) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes.flat_map(|node| node.module.resources());
     stack.plan.is_some()
-        || blocks.any(|it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_found_as(name, object_type)))
+        || blocks.any(|it| {
+            matches!(
+                it.base().resource(),
+                Some((Mode::Managed, name, _)) if is_found_as(name, object_type)
+            )
+        })
 }
 
 fn is_found_as(resource_type: &str, object_type: &str) -> bool {

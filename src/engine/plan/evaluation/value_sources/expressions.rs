@@ -325,7 +325,10 @@ fn keeps_ids(parts: &[TemplatePart]) -> bool {
 
 /// Whether `expression` is a call to one of `functions`.
 fn calls(expression: &Expression, functions: &[&str]) -> bool {
-    matches!(&expression.kind, ExpressionKind::Call(call) if functions.contains(&call.name.text.as_str()))
+    matches!(
+        &expression.kind,
+        ExpressionKind::Call(call) if functions.contains(&call.name.text.as_str())
+    )
 }
 
 /// Returns the entry or element of an object or tuple literal that the first key in `path` selects.
