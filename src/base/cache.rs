@@ -1,10 +1,11 @@
-//! Keeps results between two runs, in the user's cache directory.
+//! Caches results between runs in the user's cache directory, so that unchanged stacks don't have
+//! to be analyzed again.
 //!
-//! The key of an entry is the [`Digest`] of everything that its result depends on. So an entry is
-//! never outdated, only unused. A damaged or unwritable cache counts as missing.
+//! Each entry is keyed by a [`Digest`] of everything that its result depends on, so entries never
+//! go stale and merely stop being used. A damaged or unwritable cache is treated as missing.
 //!
-//! A workspace has two files. The small one takes the entries of the last edits and fetches, so that
-//! most runs do not write the large one.
+//! Each workspace has two cache files, called *packs*. Entries from recent edits and fetches go
+//! into the small one, so that most runs don't have to rewrite the large one.
 
 mod digest;
 mod pack;
@@ -32,23 +33,25 @@ pub use digest::{Digest, DigestBuilder};
 use pack::{Pack, PackWriter};
 pub use stored_bytes::StoredBytes;
 
-/// If this environment variable is set and not empty, there is no cache.
+/// Setting this environment variable to a non-empty value disables the cache.
 const DISABLE_VARIABLE: &str = "GANTRYCD_LS_NO_CACHE";
 
-/// The files of other workspaces are deleted if they were not written for this long.
+/// How long a cache file can go unmodified before it is deleted, whichever workspace it belongs to.
 const MAX_AGE: Duration = DAY.saturating_mul(30);
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 static SOURCE_ID: OnceLock<&str> = OnceLock::new();
 
-/// Names the source of this build, before any cache is opened. The id changes with each edit of any
-/// layer, so a constant here would make cargo compile all layers again.
+/// Sets the ID of the source code that this binary was built from. Call this before opening a
+/// cache. The ID changes whenever any crate is edited, so making it a constant in this crate would
+/// force Cargo to rebuild every layer.
 pub fn set_source_id(id: &'static str) {
     SOURCE_ID.get_or_init(|| id);
 }
 
-/// Stands for this build. Two builds with the same version can give different results.
+/// Returns a digest that identifies this build. The version number isn't enough, because two builds
+/// of one version can produce different results.
 pub fn program_digest() -> Digest {
     Digest::new((
         SOURCE_ID.get(),
@@ -68,24 +71,26 @@ pub struct Cache {
     small: Option<Pack>,
     new_entries: Mutex<NewEntries>,
     opened_at: SystemTime,
-    /// The results of [`Self::content_digest`], because many stacks can read one file.
+    /// Memoizes [`Self::content_digest`], because many stacks may read the same file.
     contents: DashMap<(PathBuf, FileStamp), Option<Digest>>,
 }
 
 enum NewEntries {
     None,
     Written(PackWriter),
-    /// The cache was saved, or cannot be written.
+    /// No more entries are accepted, because the cache has been saved or can't be written.
     Refused,
 }
 
 impl Cache {
-    /// Opens the cache of a workspace. `None` if caching is off or impossible.
+    /// Opens a workspace's cache in the default location. Returns `None` if caching is disabled or
+    /// unavailable.
     pub fn open_default(root: &Path) -> Option<Self> {
         if std::env::var_os(DISABLE_VARIABLE).is_some_and(|it| !it.is_empty()) {
             return None;
         }
-        // A test or a benchmark has no id, so it would take the results of other builds for its own.
+        // Tests and benchmarks don't set a source ID, so they would mistake other builds' results
+        // for their own.
         SOURCE_ID.get()?;
         let directory = etcetera::choose_base_strategy().ok()?.cache_dir();
         let directory = directory.join("gantrycd-ls/states");
@@ -110,14 +115,15 @@ impl Cache {
         }
     }
 
-    /// Whether a stamp can stand for the content of its file. A new file could change again without
-    /// a new stamp.
+    /// Whether a stamp (a file's metadata) reliably identifies the file's contents. A recently
+    /// modified file could change again without its stamp changing.
     pub fn trusts(&self, stamp: &FileStamp) -> bool {
         !stamp.is_too_new(self.opened_at)
     }
 
-    /// The digest of a file, or of the names in a directory, as they were when the stamp was taken. It is
-    /// the same in a new checkout. `None` if they may have changed since.
+    /// Returns the digest of a file's contents, or of the names in a directory, as of when `stamp`
+    /// was taken. Unlike the stamp, the digest is the same in a fresh checkout. Returns `None` if
+    /// the contents may have changed since.
     pub fn content_digest(&self, path: &Path, stamp: FileStamp) -> Option<Digest> {
         let find = || {
             let digest = self
@@ -138,7 +144,8 @@ impl Cache {
             .find_map(|pack| pack.get(key))
     }
 
-    /// Like [`Self::get_bytes`], with the location from which this run can read the bytes again.
+    /// Like [`Self::get_bytes`], but also returns a handle for rereading the bytes later in this
+    /// run.
     pub fn get_stored(&self, key: Digest) -> Option<(Vec<u8>, StoredBytes)> {
         self.small
             .iter()
@@ -150,18 +157,18 @@ impl Cache {
         postcard::from_bytes(&self.get_bytes(key)?).ok()
     }
 
-    /// Adds an entry for later runs. This run cannot read it.
+    /// Adds an entry for later runs. The current run can't read it back.
     pub fn insert_bytes(&self, key: Digest, bytes: &[u8]) {
         self.write(|writer| writer.add(key, bytes));
     }
 
-    /// Adds an entry for later runs, and keeps it for this one.
+    /// Adds an entry for later runs, and returns a handle for rereading it in this one.
     pub fn store(&self, key: Digest, bytes: Vec<u8>) -> StoredBytes {
         let stored = self.write(|writer| writer.add_readable(key, &bytes));
         stored.unwrap_or_else(|| bytes.into())
     }
 
-    /// Calls `write` with the writer for new entries. After an error, the cache takes no further
+    /// Calls `write` with the writer for new entries. After an error, the cache stops accepting
     /// entries.
     fn write<T>(&self, write: impl FnOnce(&mut PackWriter) -> io::Result<T>) -> Option<T> {
         let mut entries = self.new_entries.lock();
@@ -181,7 +188,7 @@ impl Cache {
         }
     }
 
-    /// The cached value, or else the computed one.
+    /// Returns the cached value, or computes it and caches it for later runs.
     pub fn get_or_insert<T>(&self, key: Digest, compute: impl FnOnce() -> T) -> T
     where
         T: Serialize + DeserializeOwned,
@@ -193,7 +200,8 @@ impl Cache {
         })
     }
 
-    /// Lets [`Self::save`] drop nothing. An update of some stacks does not read the entries of the others.
+    /// Marks all entries as used, so that [`Self::save`] keeps them. This is needed when only some
+    /// stacks are updated, because the other stacks' entries aren't read.
     pub fn keep_all(&self) {
         self.small
             .iter()
@@ -201,10 +209,11 @@ impl Cache {
             .for_each(Pack::mark_all_used);
     }
 
-    /// Stores the new entries, and drops unused ones if they are many. Old entries stay readable.
+    /// Writes the new entries to disk, and drops unused ones if enough have accumulated. Existing
+    /// entries remain readable through this `Cache`.
     pub fn save(&self) {
         let entries = std::mem::replace(&mut *self.new_entries.lock(), NewEntries::Refused);
-        // Without a cache the next start is slower, but correct.
+        // Errors are ignored, since a missing cache only makes the next run slower.
         _ = match entries {
             NewEntries::Written(writer) => self.replace_pack(writer),
             NewEntries::None if self.is_mostly_unused() => self
@@ -218,6 +227,9 @@ impl Cache {
         self.large.as_ref().is_some_and(Pack::is_mostly_unused)
     }
 
+    /// Saves the entries in `writer` along with the old ones that are still in use. Only the small
+    /// pack is rewritten, unless it would reach a quarter of the large pack's used size or the
+    /// large pack is mostly unused.
     fn replace_pack(&self, mut writer: PackWriter) -> io::Result<()> {
         let [large_path, small_path] = &self.paths;
         if let Some(small) = &self.small {
@@ -262,7 +274,7 @@ fn digest_content(path: &Path, stamp: FileStamp) -> io::Result<Digest> {
     if path.is_dir() {
         return files::read_directory(path).map(Digest::new);
     }
-    // The analysis reads no larger file.
+    // The analysis doesn't read files over the size limit, so their stamp is enough.
     if usize::try_from(stamp.length).is_ok_and(|length| Limit::FileSize.allows(length)) {
         files::read(path).map(Digest::new)
     } else {

@@ -1,7 +1,9 @@
-//! Reads and writes files. Other modules should use these functions instead of `std::fs`.
+//! Safe file I/O, which other modules should use instead of `std::fs`.
 //!
-//! Reading gives the same result if a file comes from Windows, from a wrapper or through a link.
-//! Writing replaces a file completely or not at all.
+//! A repository can contain anything, so the functions here refuse to open pipes and devices, which
+//! could block forever. Reading also copes with UTF-16 and byte order marks from Windows, with
+//! extra output that a wrapper prints around JSON, and with symlinks. Writes are atomic: a file is
+//! replaced completely or not at all.
 
 mod boundary;
 mod checkout;
@@ -39,10 +41,12 @@ pub use remote_url::RemoteUrl;
 pub use stamp::FileStamp;
 pub use write::{create, create_replacement, move_into_place, write, write_privately};
 
-/// Opens a file that the program found by itself.
+/// Opens a regular file. Use this for paths that the program discovered itself.
 ///
 /// # Errors
-/// Also if it is not a regular file: a named pipe would block, and a device may never end.
+///
+/// In addition to I/O errors, fails if the path isn't a regular file, because a named pipe would
+/// block and a device may never end.
 pub fn open(path: &Path) -> io::Result<File> {
     regular_length(path)?;
     File::open(path)
@@ -53,18 +57,18 @@ pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     read_regular(path, regular_length(path)?)
 }
 
-/// Like [`read`]. With the new stamp of a regular file, it needs one system call less.
+/// Like [`read`], but saves a system call if given a fresh stamp (the metadata) of a regular file.
 pub fn read_stamped(path: &Path, stamp: Option<FileStamp>) -> io::Result<Vec<u8>> {
     stamp.map_or_else(|| read(path), |stamp| read_regular(path, stamp.length))
 }
 
 fn read_regular(path: &Path, length: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    // The files in `/proc` have content, but no length. A link must not make a finding quote the
-    // environment of this process.
+    // Files in `/proc` have contents but report a length of zero. Treat them as empty, so that a
+    // symlink can't make a finding quote this process's environment.
     if length > 0 {
         bytes.try_reserve_exact(usize::try_from(length).unwrap_or(usize::MAX))?;
-        // A plain file would ask the system for its length again.
+        // Without `take`, `read_to_end` would query the file's length again.
         File::open(path)?.take(u64::MAX).read_to_end(&mut bytes)?;
     }
     Ok(bytes)
@@ -78,20 +82,21 @@ fn regular_length(path: &Path) -> io::Result<u64> {
     Ok(metadata.len())
 }
 
-/// Reads a regular file in any encoding.
+/// Reads a regular file as text, accepting UTF-8 and UTF-16.
 pub fn read_text(path: &Path) -> io::Result<String> {
     String::from_utf8(to_utf8(&read(path)?).into_owned()).map_err(io::Error::other)
 }
 
-/// Reads a regular file with [`parse_json`]. `None` after any error.
+/// Reads a regular file and parses it with [`parse_json`]. Returns `None` on any error.
 pub fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
     parse_json(&read(path).ok()?).ok()
 }
 
-/// Decodes a stream in any encoding to UTF-8 without a byte order mark. Only UTF-16 is read into
-/// memory as a whole.
+/// Decodes a UTF-8 or UTF-16 stream to UTF-8 without a byte order mark. Only UTF-16 input is read
+/// into memory all at once.
 ///
-/// The first `fill_buf` returns enough bytes to recognise a format, even if a pipe delivers fewer.
+/// The first `fill_buf` returns enough bytes to recognize the file format, even if a pipe delivers
+/// them in smaller pieces.
 pub fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
     const HEAD_LENGTH: u64 = 1024;
     let mut head = Vec::new();
@@ -103,21 +108,21 @@ pub fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
     Ok(BufReader::new(head.chain(stream)))
 }
 
-/// Whether a path may name a file that cannot be reached. This is true for a broken link, and for
-/// an entry of a directory that the user has no permission to enter.
+/// Whether a path may refer to a file that can't be accessed, because it is a broken symlink or is
+/// inside a directory that the user has no permission to enter.
 pub fn is_unreachable(path: &Path) -> bool {
     fs::metadata(path)
         .is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied || path.is_symlink())
 }
 
-/// Whether macOS created this file to hold the attributes of another. Archives have such a `._NAME`
-/// beside each `NAME`.
+/// Whether this is an AppleDouble file, in which macOS stores another file's attributes. Archives
+/// can contain a `._NAME` file next to each `NAME`.
 pub fn is_companion(path: &Path) -> bool {
     path.file_name()
         .is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"))
 }
 
-/// Whether the bytes are those of a file that git-crypt has locked.
+/// Whether `bytes` are the contents of a file encrypted by git-crypt.
 pub fn is_encrypted(bytes: &[u8]) -> bool {
     bytes.starts_with(b"\0GITCRYPT\0")
 }

@@ -1,19 +1,24 @@
-//! The conventions by which arguments name an object, in all supported providers.
+//! Naming conventions that the supported providers share for arguments and IDs.
+//!
+//! We can't have a rule for every argument of every resource type, but names reveal a lot. In
+//! `aws_lambda_function`, for example, `function_name` names the function itself, while
+//! `subnet_ids` refers to several other objects. This module also has helpers for comparing a name
+//! with the end of an ID.
 
 use sha2::{Digest, Sha256};
 
 use super::StateRow;
 
-/// Arguments that name the object of their own block.
+/// Arguments that name their own block's object in any resource type.
 const NAME_ARGUMENTS: [&str; 5] = ["name", "identifier", "id", "arn", "self_link"];
 
-/// The name of a Kubernetes object.
+/// The path of a Kubernetes object's name.
 pub const NAME_IN_METADATA: &str = "metadata.name";
 
-/// Endings that make the last words of a type the name of its object, as in `function_name`.
+/// Suffixes that follow the last words of a type to form its name argument, as in `function_name`.
 const NAME_SUFFIXES: [&str; 5] = ["_name", "_identifier", "_id", "_arn", ""];
 
-/// Arguments and blocks with which a data source searches among several objects.
+/// Arguments and nested blocks that make a data source search among several objects.
 pub const SEARCH_ARGUMENTS: [&str; 6] = [
     "filter",
     "tags",
@@ -23,7 +28,7 @@ pub const SEARCH_ARGUMENTS: [&str; 6] = [
     "name_regex",
 ];
 
-/// Arguments whose value is a part of the object's id, unless the object is global.
+/// Arguments whose value is part of the object's ID, unless the object is global.
 pub const SCOPE_ARGUMENTS: [&str; 5] = [
     "region",
     "zone",
@@ -32,19 +37,20 @@ pub const SCOPE_ARGUMENTS: [&str; 5] = [
     "virtual_network_name",
 ];
 
-/// Arguments with which a data source asks in another account than that of its provider.
+/// Arguments that make a data source look in a different account from its provider's.
 pub const OWNER_ARGUMENTS: [&str; 2] = ["registry_id", "domain_owner"];
 
-/// The number of objects that an argument names.
+/// Whether an argument refers to one object or several.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum NamedObjects {
-    /// Its value is a text.
+    /// The argument takes a string.
     One,
-    /// Its value is a list or a set.
+    /// The argument takes a list or a set.
     Several,
 }
 
-/// The only arguments in the schemas of the clouds whose type does not follow from their name.
+/// The only arguments in the cloud providers' schemas whose type doesn't match what their name
+/// suggests.
 const IRREGULAR_ARGUMENTS: [&str; 4] = [
     "allow_all_bundle_ids",
     "effects_profile_id",
@@ -53,8 +59,8 @@ const IRREGULAR_ARGUMENTS: [&str; 4] = [
 ];
 
 impl NamedObjects {
-    /// Finds whether an argument of a type, also in a nested block, names one object or several.
-    /// Returns `None` if the name of the argument does not show that.
+    /// Infers from its name whether a top-level or nested argument refers to one object or several.
+    /// Returns `None` if the name doesn't tell, or the type doesn't belong to a supported cloud.
     pub fn find(resource_type: &str, argument: &str) -> Option<Self> {
         let (provider, _) = resource_type.split_once('_')?;
         let is_cloud = super::CLOUDS.iter().any(|cloud| cloud.name == provider);
@@ -69,14 +75,14 @@ impl NamedObjects {
     }
 }
 
-/// The start of a full id in each provider.
+/// Returns the prefix of a full ID for each cloud provider that has one.
 pub fn id_prefixes() -> impl Iterator<Item = &'static str> {
     super::CLOUDS
         .iter()
         .filter_map(|provider| provider.id_prefix)
 }
 
-/// Whether an argument names the object of a block of this type, and not another object.
+/// Whether an argument names the block's own object rather than another one.
 pub fn is_name_argument(resource_type: &str, argument: &str) -> bool {
     let mut nouns = NAME_SUFFIXES
         .iter()
@@ -89,13 +95,13 @@ pub fn is_name_argument(resource_type: &str, argument: &str) -> bool {
         })
 }
 
-/// Whether an argument takes the whole id of an existing object.
+/// Whether an argument takes the full ID of an existing object.
 pub fn is_id_argument(argument: &str) -> bool {
     matches!(argument, "id" | "arn" | "self_link")
 }
 
-/// Whether an id is this name, or ends with it after a separator. Case and the last dot of a domain
-/// do not count.
+/// Whether an ID equals `name`, or ends with it after a separator. Ignores case and a domain's
+/// trailing dot.
 pub fn id_has_name(id: &str, name: &str) -> bool {
     let id = id.trim_end_matches('.');
     let name = name.trim_end_matches('.').trim_start_matches('/');
@@ -110,7 +116,8 @@ pub fn id_has_name(id: &str, name: &str) -> bool {
     })
 }
 
-/// Stands for a name in the organization index. Names that [`id_has_name`] takes as equal have one hash.
+/// Hashes a name for the organization index. Names that [`id_has_name`] considers equal have the
+/// same hash.
 pub fn hash_name(name: &str) -> String {
     let name = name.trim_end_matches('.').trim_start_matches('/');
     let hash = Sha256::digest(name.to_ascii_lowercase());
@@ -120,15 +127,16 @@ pub fn hash_name(name: &str) -> String {
         .collect()
 }
 
-/// The parts of an id between its separators.
+/// Splits an ID at each `:` and `/`.
 pub fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
     id.split([':', '/'])
 }
 
-/// An id that the cloud generates ends with at least this many hexadecimal digits.
+/// The minimum number of hexadecimal digits at the end of a cloud-generated ID.
 pub const GENERATED_DIGITS: usize = 8;
 
-/// The texts that can only mean the object of a row: its ARN, and an id that the cloud generated.
+/// Returns the strings that can only refer to this resource's object: its ARN and any
+/// cloud-generated ID.
 pub fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
     let text = |name| row.attributes.text(name).map(|text| text.as_str());
     let arn = text("arn").filter(|arn| arn.contains(':'));

@@ -1,7 +1,15 @@
-//! The ways in which resources of two stacks overlap without sharing an identity.
+//! Describes how resources in two stacks can conflict without having the same identity.
 //!
-//! A [rule](OverlapRule) gives the resources of a type a [role](OverlapRole) and a [key](key).
-//! Resources with equal keys meet in the index of claims. Keys never take part in an identity.
+//! There are three kinds of *overlap*:
+//!
+//! - A *slot* holds only one thing, such as a bucket's policy, so two resources compete for it.
+//! - A *list* is managed authoritatively by one resource, which removes any *child* added by
+//!   another.
+//! - A *parent*, such as a DNS zone, can't be destroyed without affecting its *content*.
+//!
+//! A [rule](OverlapRule) assigns a [role](OverlapRole) to a resource type and says how to compute a
+//! [key](key) from its attributes. Resources with equal keys are then matched up across stacks.
+//! Keys are never part of an identity.
 
 pub(crate) mod key;
 mod overlap_type;
@@ -23,79 +31,83 @@ pub(super) use overlap_type::split_elements;
 pub use overlap_type::{OverlapType, PROVIDER_ATTRIBUTE};
 pub use rule_id::RuleId;
 
-/// The group of the clusters and servers with their objects. Unlike others, it spans providers.
+/// The group that links clusters and servers to the objects they host. Unlike other groups, it
+/// spans providers.
 const HOST_GROUP: &str = "host";
 
-/// The scope of the names that are unique in a whole cloud, because they start a host name.
+/// The scope for names that are unique across a whole cloud, because they form the start of a
+/// hostname.
 pub const CLOUD_SCOPE: &str = "cloud";
 
-/// The parts of the key of each scope, by its name.
+/// The key parts that each named scope contributes.
 pub(super) type Scopes = BTreeMap<&'static str, Vec<ValueTemplate>>;
 
-/// The part that a resource has in a slot, a list or a parent.
+/// The role that a resource plays in a slot, list or parent relationship.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OverlapRole {
-    /// It fills a place that holds one thing: a unique name, or a setting.
+    /// The resource occupies something that only one resource can, such as a unique name or a
+    /// setting.
     Slot,
-    /// Its configuration lists all children of an object.
+    /// The resource's configuration lists all children of an object.
     List,
-    /// It is one entry of such a list.
+    /// The resource manages a single entry of a list.
     Child,
-    /// It contains other objects.
+    /// The resource contains other objects.
     Parent,
-    /// It is inside of a parent.
+    /// The resource is contained in a parent.
     Content,
-    /// It is a data source that reads a slot.
+    /// A data source that reads a slot.
     Reader,
 }
 
-/// The way in which two resources overlap.
+/// The kind of overlap between two resources.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum OverlapRelation {
     Slot,
     List,
     Parent,
-    /// One resource empties a slot that the other one reads.
+    /// One resource empties a slot that the other reads.
     Read,
 }
 
-/// The result if an apply meets the resource of another stack.
+/// What happens when an apply runs into an overlapping resource from another stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OverlapEffect {
-    /// The cloud refuses to fill the slot again, or to delete the parent of this content. A reader
-    /// fails without its slot.
+    /// The cloud refuses to fill an occupied slot, or to delete a parent with this content. For a
+    /// data source, the lookup fails if the slot is empty.
     Fails,
-    /// The apply takes the slot over.
+    /// The apply takes over the slot.
     Adopts,
-    /// The apply takes the slot over if the settings are equal, and fails otherwise.
+    /// The apply takes over the slot if the settings are identical, and fails otherwise.
     AdoptsIfEqual,
     /// Stacks can share the slot until one of them destroys it.
     Shares,
-    /// The apply deletes the child or the content.
+    /// The apply deletes the child or content.
     #[default]
     Deletes,
-    /// The apply deletes the content, or fails. The protection of the parent may decide.
+    /// The apply either deletes the content or fails, which may depend on the parent's deletion
+    /// protection.
     DeletesOrFails,
-    /// Without the slot, the reader gets empty values.
+    /// The data source returns empty values if the slot is empty.
     Empty,
-    /// The content is only a user of its parent: it stays, and stops working.
+    /// The content merely uses its parent, so it still exists afterwards but stops working.
     Breaks,
 }
 
-/// The proof of a rule.
+/// How a rule was verified.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RuleEvidence {
-    /// Two stacks were applied with the real provider, and a real server or an emulator.
+    /// By applying two stacks with the real provider, against a real server or an emulator.
     Run,
-    /// It follows from the schema and the known behavior of the type.
+    /// By reasoning from the schema and the type's known behavior.
     #[default]
     Read,
 }
 
-/// The types of a rule in a provider file.
+/// The resource types that a rule in a provider file applies to.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged, expecting = "`type` must be a string or a list of strings")]
 pub enum RuleTypes {
@@ -118,7 +130,9 @@ impl RuleTypes {
     }
 }
 
-/// One of the `overlaps` of a cloud type, or of the `rules` of a provider file.
+/// Says how resources of one type can overlap with others, and how to compute the key that matches
+/// them up. Rules come from a type's `overlaps` in `types.json`, or from `rules` in a provider
+/// file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OverlapRule {
@@ -126,85 +140,96 @@ pub struct OverlapRule {
     pub resource_type: Box<str>,
     #[serde(default, rename = "type")]
     pub types: RuleTypes,
-    /// The [scope name](super::ProviderRules::scope_name) of its provider.
+    /// The provider's [scope name](super::ProviderRules::scope_name).
     #[serde(skip)]
     service: &'static str,
-    /// The digest of its file, if that belongs to a user.
+    /// The digest of the user-supplied provider file that defines the rule. `None` for a built-in
+    /// rule.
     #[serde(skip)]
     user_file: Option<u64>,
     pub role: OverlapRole,
-    /// Only rules of one group meet. The default is the type.
+    /// Resources are only compared if their rules are in the same group. Defaults to the resource
+    /// type.
     #[serde(default)]
     pub group: Box<str>,
     #[serde(skip)]
     group_key: OverlapKey,
-    /// Names the parts that say where the key is unique, such as account and region.
+    /// The name of the scope whose parts, such as account and region, say where the key is unique.
     pub scope: Option<&'static str>,
     #[serde(skip)]
     pub scope_parts: Vec<ValueTemplate>,
     #[serde(default)]
     pub key: Vec<ValueTemplate>,
-    /// The rule applies only if these attributes have one of these values, as in `A|AAAA`.
+    /// The rule only applies if each of these attributes has one of the listed values, written like
+    /// `A|AAAA`.
     #[serde(default)]
     when: BTreeMap<&'static str, &'static str>,
-    /// The rule applies only if these attributes certainly have none of these values.
+    /// The rule only applies if each of these attributes is known to have none of the listed
+    /// values.
     #[serde(default)]
     pub(super) unless: BTreeMap<&'static str, &'static str>,
     /// See [`Self::replaces`].
     replaces: Option<bool>,
-    /// Without `replaces`: the attributes whose new value destroys the recorded object. One that the
-    /// key lacks also ends the key, as a new name ends a generated id.
+    /// The attributes that force replacement when `replaces` is false. Changing one that isn't part
+    /// of the key invalidates the key too, the way renaming invalidates a generated ID.
     #[serde(default)]
     pub replaced_by: Vec<&'static str>,
-    /// For a slot or a parent: any other new key renames the object.
+    /// For a slot or parent, whether a key change that doesn't force replacement renames the
+    /// object.
     #[serde(default)]
     pub renames: bool,
-    /// With `renames`: the old name still leads to the object.
+    /// Whether the old name keeps working after a rename. Used with `renames`.
     #[serde(default)]
     pub redirects: bool,
-    /// The parts of the key and of the scope form one path, so that `a/b`, `c` meets `a`, `b/c`.
+    /// Whether the key and scope parts form a single path, so that the parts `a/b` and `c` match
+    /// `a` and `b/c`.
     #[serde(default)]
     pub joins_paths: bool,
-    /// For a slot: the last part of the key is a range of addresses, which also meets each range
+    /// For a slot, whether the key's last part is an IP range, which also conflicts with any range
     /// that contains it.
     #[serde(default)]
     pub is_range: bool,
-    /// For a slot: the result of a second resource, if it is not the usual one.
+    /// For a slot, a sentence for findings that explains an unusual effect of a second resource.
     pub note: Option<&'static str>,
-    /// For a list: the argument or the nested blocks with its entries.
+    /// For a list, the argument or nested block that holds its entries.
     pub list: Option<&'static str>,
-    /// The parts that tell the entries of a list apart. In a slot, resources with equal entries do not
-    /// meet: an A record excludes a CNAME record, but no AAAA record.
+    /// The parts that distinguish the entries of a list. In a slot, resources only conflict if
+    /// their entries differ: an A record conflicts with a CNAME record, but not with an AAAA
+    /// record.
     #[serde(default)]
     pub entry: Vec<ValueTemplate>,
     #[serde(default)]
     pub effect: OverlapEffect,
-    /// For a slot: a destruction empties it only if this recorded attribute is true.
+    /// For a slot, an attribute that must be true in the state for a destroy to empty the slot.
     pub destroys_with: Option<&'static str>,
-    /// For a slot: a destruction leaves it as it is.
+    /// For a slot, whether destroying the resource leaves the slot unchanged.
     #[serde(default)]
     pub survives: bool,
-    /// For a slot or a parent: a destruction leaves the object if this recorded attribute is true.
+    /// For a slot or parent, an attribute that makes the object survive a destroy if it is true in
+    /// the state.
     pub survives_with: Option<&'static str>,
-    /// For a list: the resource also owns it if the argument is not set.
+    /// For a list, whether the resource manages the list even if the argument isn't set.
     #[serde(default)]
     pub always: bool,
-    /// For a list: a destruction removes all children.
+    /// For a list, whether destroying the resource removes all children.
     #[serde(default)]
     pub clears: bool,
-    /// For a parent: unless this setting of the provider is false, content prevents the destruction.
+    /// For a parent, a provider setting that blocks destroying the parent while it has content,
+    /// unless set to false.
     pub protected_by: Option<&'static str>,
-    /// The word for an entry of a list in messages, or for a slot that is only a part of its object.
+    /// What messages call a list entry, or a slot that is only part of an object.
     pub noun: Option<&'static str>,
     #[serde(default)]
     pub evidence: RuleEvidence,
-    /// The file of the provider that was read.
+    /// The provider source file that the rule is based on. It is only there as documentation.
     #[serde(default, rename = "source")]
     _source: IgnoredAny,
 }
 
 impl OverlapRule {
-    /// The rule for one family. Its group is an ending, and its key follows that of the family.
+    /// Instantiates a shared rule for one family of types, such as the `_binding` and `_member` IAM
+    /// resources of one Google Cloud type. The family's name and key are prepended to the rule's
+    /// group and key.
     pub(super) fn for_family(&self, family: &str, key: &[ValueTemplate]) -> Self {
         Self {
             group: format!("{family}{}", self.group).into(),
@@ -213,8 +238,9 @@ impl OverlapRule {
         }
     }
 
-    /// For a range: the rule that puts it into the slots of all larger ranges. Two ranges inside of a
-    /// larger one have equal entries there, so they do not meet.
+    /// For a range rule, derives a second rule that places the resource in the slot of every
+    /// enclosing range. All resources get the same entry there, so two ranges don't conflict merely
+    /// because a larger one would contain both.
     pub(super) fn for_larger_ranges(&self) -> Option<Self> {
         if !self.is_range {
             return None;
@@ -228,13 +254,13 @@ impl OverlapRule {
         })
     }
 
-    /// Whether its keys are those of [larger ranges](Self::for_larger_ranges), which other objects
-    /// have too.
+    /// Whether this is the derived rule for [enclosing ranges](Self::for_larger_ranges), whose keys
+    /// are shared with other objects.
     pub fn is_for_larger_ranges(&self) -> bool {
         self.is_range && self.has_entries()
     }
 
-    /// Whether its key meets that of a second resource for the same object.
+    /// Whether a second resource for the same object would be detected through this rule's key.
     pub fn finds_second_resource(&self) -> bool {
         match self.role {
             OverlapRole::Slot => !self.has_entries(),
@@ -243,13 +269,14 @@ impl OverlapRule {
         }
     }
 
-    /// Whether a new resource can have a key. `is_set` gets the names of top-level arguments.
+    /// Whether this rule could produce a key for a new resource. `is_set` reports whether a
+    /// top-level argument is set.
     pub fn may_have_key(&self, is_set: impl Fn(&str) -> bool) -> bool {
         self.key.iter().all(|part| part.may_have_value(&is_set))
             && self.when.keys().all(|path| is_set(split_path(path).0))
     }
 
-    /// The rule with the defaults of a provider file.
+    /// Returns a copy of the rule with the defaults for provider files applied.
     pub(super) fn for_file(&self) -> Self {
         Self {
             group: self.group_in_file().into(),
@@ -265,15 +292,16 @@ impl OverlapRule {
         }
     }
 
-    /// Hashes all its values, and lets it meet only the rules of an equal file.
+    /// Sandboxes a user-supplied rule: its values are hashed, and it only matches rules from a file
+    /// with the same digest.
     pub(super) fn restrict_to_file(&mut self, digest: u64) {
         self.user_file = Some(digest);
         let parts = self.key.iter_mut().chain(&mut self.entry);
         parts.for_each(ValueTemplate::hash_attributes);
     }
 
-    /// Whether a new value in the key destroys the recorded object. For a parent of a cloud, its id
-    /// shows that.
+    /// Whether changing a value in the key forces replacement. Defaults to true except for parents
+    /// and content. For a cloud parent, replacement is detected from its ID instead.
     pub fn replaces(&self) -> bool {
         self.replaces.unwrap_or(!matches!(
             self.role,
@@ -281,7 +309,7 @@ impl OverlapRule {
         ))
     }
 
-    /// Whether it only says that a resource is in a cluster or on a server.
+    /// Whether the rule only records which cluster or server hosts a resource.
     pub fn is_for_host(&self) -> bool {
         &*self.group == HOST_GROUP
     }
@@ -290,12 +318,12 @@ impl OverlapRule {
         !self.entry.is_empty()
     }
 
-    /// Whether its key has the argument with this path.
+    /// Whether the argument at `path` affects the rule's key or entry.
     pub fn is_named_by(&self, path: &str) -> bool {
         self.naming_arguments().any(|it| it == path)
     }
 
-    /// Whether the keys of two rules can be equal.
+    /// Whether two rules could produce the same key.
     pub fn may_meet(&self, other: &Self) -> bool {
         let mut parts = self.key.iter().zip(&other.key);
         self.group_key == other.group_key
@@ -304,7 +332,8 @@ impl OverlapRule {
             })
     }
 
-    /// The rules for the same service that have this relation and group.
+    /// Returns the rules with the same relation and group, including this one. They come from
+    /// providers for the same service, or from any provider for the host group.
     pub fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
         let tables = TABLES.iter().chain(user_tables());
         tables
@@ -314,7 +343,8 @@ impl OverlapRule {
             .filter(|other| other.group_key == self.group_key)
     }
 
-    /// Fills in the fields that follow from the row and the file of the rule.
+    /// Fills in the fields that come from the rule's resource type and file, and computes the group
+    /// key.
     pub(super) fn complete(&mut self, service: &'static str, resource_type: &str, scopes: &Scopes) {
         assert!(self.entry.len() <= key::MAX_ENTRY_PARTS, "{self:?}");
         assert_eq!(
@@ -338,7 +368,7 @@ impl OverlapRule {
 }
 
 impl OverlapRole {
-    /// The name in the tables and in the keys of the organization index.
+    /// Returns the name used in the type tables and in the organization index's keys.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Slot => "slot",
@@ -360,7 +390,7 @@ impl OverlapRole {
 }
 
 impl OverlapRelation {
-    /// The name in JSON output.
+    /// Returns the name used in JSON output.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Slot => "slot",

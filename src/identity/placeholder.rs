@@ -1,7 +1,9 @@
-//! Texts that take the place of an unknown part of an id, as in `arn:aws:iam::‹prod›:role/ci`.
+//! Placeholders for the unknown parts of an ID, as in `arn:aws:iam::‹prod›:role/ci`.
 //!
-//! Equal stand-ins have equal values, but only within one repository. So no state, no export and no
-//! row of the organization index may have one.
+//! They let us compare IDs without knowing every part, for example when two stacks use the same
+//! scope label instead of an account number. Equal placeholders represent equal values, but only
+//! within one repository, so they must never end up in cached state, exports or the organization
+//! index.
 
 use std::fmt::Write as _;
 use std::hash::Hash;
@@ -11,13 +13,14 @@ use gantrycd_base::cache::Digest;
 const START: char = '‹';
 const END: char = '›';
 
-/// Starts the stand-in for the result of a data source. No other stand-in has a `?`.
+/// The prefix of a placeholder for a data source's result. No other placeholder contains a `?`.
 const LOOKUP_START: &str = "‹?";
 
-/// Stands for an unknown part of the placement of one provider configuration.
+/// The placeholder for an unknown account, region or similar part of one provider configuration.
 pub const UNKNOWN_PART: &str = "‹›";
 
-/// The stand-in with this name. It has none of the characters that separate the parts of an id.
+/// Builds the placeholder for `name`, percent-encoding special characters so that it contains no ID
+/// separators.
 pub fn placeholder(name: &str) -> String {
     let mut text = String::from(START);
     for byte in name.bytes() {
@@ -30,12 +33,14 @@ pub fn placeholder(name: &str) -> String {
     text
 }
 
-/// Stands for the id of the object that a data source finds with this question.
+/// Builds a placeholder for the ID that a data source finds. `question` identifies the lookup, so
+/// equal lookups get equal placeholders.
 pub fn lookup_placeholder(question: impl Hash) -> String {
     format!("{LOOKUP_START}{}{END}", Digest::new(question).to_hex())
 }
 
-/// Whether a text has a [`lookup_placeholder`]. It may then equal a text that looks different.
+/// Whether a string contains a [`lookup_placeholder`], in which case its real value may equal a
+/// string that looks different.
 pub fn has_lookup_placeholder(text: &str) -> bool {
     !text.is_ascii() && text.contains(LOOKUP_START)
 }
@@ -48,14 +53,16 @@ pub fn has_placeholder(text: &str) -> bool {
     text.contains(START)
 }
 
-/// The text that turns an id with an [`UNKNOWN_PART`] into another id.
+/// Returns the string that turns `unknown` into `other` when substituted for each [`UNKNOWN_PART`],
+/// if there is one.
 pub fn find_unknown_part<'a>(unknown: &str, other: &'a str) -> Option<&'a str> {
     let (start, _) = unknown.split_once(UNKNOWN_PART)?;
     let part = other.strip_prefix(start)?.split([':', '/']).next()?;
     (unknown.replace(UNKNOWN_PART, part) == other).then_some(part)
 }
 
-/// An id for a message. A stand-in means nothing to the user, so only the name of the object is left.
+/// Returns an ID for display in a message. Placeholders mean nothing to the user, so an ID that
+/// contains one is shortened to the object's name.
 pub fn readable_id(id: &str) -> &str {
     if has_placeholder(id) {
         last_name(id)
@@ -64,7 +71,8 @@ pub fn readable_id(id: &str) -> &str {
     }
 }
 
-/// The end of an id, which is the same in all scopes.
+/// Returns the name at the end of an ID, without any `@domain` suffix. This part is the same in
+/// every scope.
 pub fn last_name(id: &str) -> &str {
     let start = id.bytes().rposition(|byte| matches!(byte, b':' | b'/'));
     let name = &id[start.map_or(0, |at| at + 1)..];

@@ -1,4 +1,10 @@
-//! Describes a provider, and finds the one of a type or a source.
+//! Describes what we know about each Terraform provider, and finds the provider for a resource type
+//! or source address.
+//!
+//! Providers are supported at two levels. The [`CLOUDS`] (AWS, Google Cloud and Azure) have
+//! identity rules, which tell when two resources manage the same object. Other providers are
+//! described by a JSON file, and their resources are compared by keys computed from their
+//! arguments. Utility providers such as `random` have nothing that two stacks could share.
 
 use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
@@ -7,15 +13,16 @@ use super::{
     EndpointSource, IdentityRule, ProviderBehavior, TagScheme, UserFile, aws, azurerm, google,
 };
 
-/// The providers with identity rules. Each other provider is a [file](super::provider_file).
+/// The providers that have identity rules. Other supported providers are described by a
+/// [file](super::provider_file).
 ///
-/// As a `const`, it would copy the tables into each crate that uses it.
+/// This is a `static` because a `const` would copy the tables into every crate that uses it.
 pub static CLOUDS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
 
-/// Stands for each provider without rules.
+/// The fallback for a provider that we have no rules for.
 const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[]);
 
-/// The providers whose resources exist only in a state or on the machine of the apply.
+/// The providers whose resources only exist in the state or on the machine that runs the apply.
 const WITHOUT_OBJECTS: &[&str] = &[
     "builtin/terraform",
     "hashicorp/archive",
@@ -29,12 +36,12 @@ const WITHOUT_OBJECTS: &[&str] = &[
     "hashicorp/tls",
 ];
 
-/// Whether the resources of a provider can be compared.
+/// Whether a provider's resources can be compared across stacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Support {
     Rules,
     NoRules,
-    /// No two stacks can share its objects, or the user turns the provider off.
+    /// The provider has no objects that stacks could share, or the user has disabled it.
     NothingToCompare,
 }
 
@@ -53,43 +60,50 @@ pub fn is_type_without_objects(resource_type: &str) -> bool {
 
 /// Everything that gantrycd-ls knows about one Terraform provider.
 pub struct ProviderRules {
-    /// The first word of its resource types, and its key in `gantrycd.hcl`.
+    /// The prefix of the provider's resource types, which is also its key in `gantrycd.hcl`.
     pub name: &'static str,
-    /// Its sources: `namespace/type` in any registry, or with the host of one registry.
+    /// The provider's source addresses: either `namespace/type`, which matches any registry, or a
+    /// full address with a registry host.
     pub(super) sources: &'static [&'static str],
-    /// The text of its `types.json`.
+    /// The contents of `types.json`, which describes individual resource types.
     pub types: &'static str,
-    /// The text of its `ids.json`.
+    /// The contents of `ids.json`, which lists generated ID formats.
     pub id_forms: &'static str,
-    /// The text of its `replaces.json`.
+    /// The contents of `replaces.json`, which lists the arguments that force replacement.
     pub replaces: &'static str,
-    /// The text of its `replaces_by_version.json`.
+    /// The contents of `replaces_by_version.json`, which lists where older provider versions
+    /// differ.
     pub replaces_by_version: &'static str,
-    /// The text of its `imports.json`.
+    /// The contents of `imports.json`.
     pub imports: &'static str,
-    /// The identity rules in order. The last one always decides. Empty if it has no identities.
+    /// The identity rules in the order they are tried. The last one always produces a result. Empty
+    /// for a provider without identities.
     pub(super) rules: &'static [IdentityRule],
-    /// The start of a full id in an argument.
+    /// The prefix by which a full ID is recognized in an argument.
     pub(super) id_prefix: Option<&'static str>,
-    /// `None` if no resource can mention its objects.
+    /// How to recognize and normalize the provider's IDs. `None` if references to its objects can't
+    /// be detected by ID.
     pub(super) ids: Option<IdRules>,
-    /// `None` if its resources cannot declare an identity or a realm.
+    /// How the provider handles tags. `None` if its resources can't declare an identity or realm
+    /// through tags.
     pub tags: Option<TagRules>,
-    /// Pairs of argument and value that make the provider keep the object of a destroyed resource.
+    /// The argument and value pairs that make the provider keep an object when its resource is
+    /// destroyed.
     pub keeping_arguments: &'static [(&'static str, &'static str)],
-    /// The hooks for the next apply.
+    /// Provider-specific hooks for predicting the next apply.
     pub behavior: &'static dyn ProviderBehavior,
 }
 
-/// The tags of one provider.
+/// How one provider supports tags.
 pub struct TagRules {
     pub(crate) scheme: &'static TagScheme,
-    /// The text of its `tags.json`, which has the types that take tags.
+    /// The contents of `tags.json`, which lists the types that accept tags.
     pub table: &'static str,
 }
 
 impl ProviderRules {
-    /// A provider without identities, tags and hooks.
+    /// Creates a provider without identities, tags or hooks, whose resources can only be compared
+    /// by overlap keys.
     pub(super) const fn with_only_keys(
         name: &'static str,
         sources: &'static [&'static str],
@@ -111,7 +125,7 @@ impl ProviderRules {
         }
     }
 
-    /// The providers that ship with the program.
+    /// Returns the providers that are built into the binary.
     pub fn built_in() -> impl Iterator<Item = &'static Self> {
         TABLES.iter().map(|table| table.provider)
     }
@@ -121,13 +135,14 @@ impl ProviderRules {
         built_in.or_else(|| Some(UserFile::find(&is_wanted)?.provider()))
     }
 
-    /// Where the provider gets its endpoint. Returns `None` for a cloud, and for a provider whose
-    /// keys are unique in the world.
+    /// Describes how the provider's server endpoint is configured. Returns `None` for a cloud, and
+    /// for a provider whose keys are globally unique.
     pub fn endpoint(&self) -> Option<&'static EndpointSource> {
         self.behavior.endpoint_source()
     }
 
-    /// Its usual key in the setting `scopes`. Providers for one kind of server share it.
+    /// Returns the provider's usual key in the `scopes` setting. Providers for the same kind of
+    /// server share one key.
     pub fn scope_name(&self) -> &'static str {
         self.endpoint().map_or(self.name, |endpoint| endpoint.kind)
     }
@@ -141,7 +156,7 @@ impl ProviderRules {
         !self.rules.is_empty()
     }
 
-    /// Whether a full source names this provider, or a mirror of it.
+    /// Whether a fully qualified source address refers to this provider or a mirror of it.
     pub fn has_source(&self, source: &str) -> bool {
         source
             .split_once('/')
@@ -149,7 +164,8 @@ impl ProviderRules {
             || self.sources.contains(&source)
     }
 
-    /// Its first source in full. `None` for an unknown provider.
+    /// Returns the provider's first source address, fully qualified. Returns `None` for an unknown
+    /// provider.
     pub fn public_source(&self) -> Option<String> {
         let source = self.sources.first()?;
         let host = if source.split('/').count() == 2 {
@@ -160,24 +176,26 @@ impl ProviderRules {
         Some(format!("{host}{source}"))
     }
 
-    /// The provider with this full source. A mirror behaves like its original.
+    /// Finds a provider by its fully qualified source address, treating a mirror like the original.
     pub fn in_any_registry(source: &str) -> Option<&'static Self> {
         Self::find(|it| it.has_source(source))
     }
 
-    /// The hooks of the provider with this full source.
+    /// Returns the hooks for a fully qualified source address, or the defaults if the provider is
+    /// unknown.
     pub fn behavior_for(source: &str) -> &'static dyn ProviderBehavior {
         Self::in_any_registry(source).unwrap_or(&UNKNOWN).behavior
     }
 
-    /// The provider with identity rules and this full source. Mirrors in other registries have none.
+    /// Finds the provider with identity rules for a fully qualified source address. Only the public
+    /// Terraform and OpenTofu registries match, so mirrors have no identity rules.
     pub(super) fn for_source(source: &str) -> Option<&'static Self> {
         let public = source.strip_prefix("registry.terraform.io/");
         let public = public.or_else(|| source.strip_prefix("registry.opentofu.org/"))?;
         CLOUDS.iter().find(|it| it.sources.contains(&public))
     }
 
-    /// The provider that a resource type is named after, or else one that knows nothing.
+    /// Finds a provider by the prefix of a resource type, falling back to one without any rules.
     pub fn for_type(resource_type: &str) -> &'static Self {
         Self::find(|it| it.has_type(resource_type)).unwrap_or(&UNKNOWN)
     }

@@ -1,5 +1,10 @@
-//! A provider without identities, which is one JSON file. docs/reference/provider-files.md has the
-//! format.
+//! Loads a provider file: a single JSON file that adds support for a provider without identity
+//! rules.
+//!
+//! The file's rules say which arguments make two resources conflict, for example having the same
+//! `name` on the same server. Some files are built in, and users can add their own. Both kinds are
+//! converted to the same type tables that the cloud providers use. See
+//! `docs/reference/provider-files.md` for the format.
 
 mod mistakes;
 mod user_files;
@@ -19,7 +24,7 @@ use super::{EndpointSource, ImportRule, ProviderRules, ResourceType};
 pub(crate) use mistakes::FileMistake;
 pub use user_files::UserFile;
 
-/// The texts of the files in `providers`.
+/// The contents of the files in the `providers` directory.
 const BUILT_IN: &[&str] = &include!(concat!(env!("OUT_DIR"), "/provider_files.rs"));
 
 #[derive(Deserialize)]
@@ -27,7 +32,7 @@ const BUILT_IN: &[&str] = &include!(concat!(env!("OUT_DIR"), "/provider_files.rs
 pub struct ProviderFile {
     provider: &'static str,
     sources: Vec<&'static str>,
-    /// The version of the provider that was read or run.
+    /// The provider version that the rules were checked against. It is only there as documentation.
     #[serde(default, rename = "source")]
     _source: IgnoredAny,
     pub endpoint: Option<EndpointSource>,
@@ -38,7 +43,7 @@ pub struct ProviderFile {
     types: BTreeMap<&'static str, TypeFacts>,
 }
 
-/// The fields of a [`ResourceType`] that count without an identity.
+/// The subset of [`ResourceType`]'s fields that apply to a provider without identities.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct TypeFacts {
@@ -54,7 +59,8 @@ struct TypeFacts {
 }
 
 impl ProviderFile {
-    /// The provider and the text of each built-in file. This parses no rules.
+    /// Returns the provider and JSON source of each built-in file. Only the part before `rules` is
+    /// parsed, so the rest can be loaded on demand.
     pub fn built_in_providers() -> impl Iterator<Item = (&'static ProviderRules, &'static str)> {
         BUILT_IN.iter().map(|&text| {
             let head = text
@@ -81,7 +87,7 @@ impl ProviderFile {
         Box::leak(Box::new(provider))
     }
 
-    /// Its rows, in the form that the clouds have.
+    /// Converts the file to the per-type format that the cloud providers use.
     pub(super) fn into_types(self) -> TypesFile {
         let mut types: BTreeMap<&str, Box<ResourceType>> = BTreeMap::new();
         for (name, facts) in self.types {
@@ -97,7 +103,8 @@ impl ProviderFile {
         for rule in self.rules {
             for &name in rule.types.names() {
                 let row = types.entry(name).or_default();
-                // Other blocks refer to the object through its nested blocks, as in `metadata[0].name`.
+                // Other blocks refer to the object through its nested blocks, as in
+                // `metadata[0].name`.
                 for (keyword, _) in rule.naming_attributes().filter_map(|it| it.split_once('.')) {
                     row.references.insert(keyword, Some(keyword));
                 }

@@ -1,7 +1,10 @@
-//! Knows which arguments make a provider replace an object.
+//! Knows which arguments force replacement, so that we can predict from an edit that an object will
+//! be destroyed without running `terraform plan`.
 //!
-//! Each cloud has a `replaces.json`, which `.ci/update-provider-tables` generates by asking the
-//! provider. `replaces_by_version.json` has the differences of older versions. A state keeps only a [`ValueDigest`] of each such argument.
+//! Each cloud has a `replaces.json`, which `.ci/update-provider-tables` generates by querying the
+//! provider, and a `replaces_by_version.json` that lists where older versions differ. Because state
+//! contains secrets, we only keep a [`ValueDigest`] of each listed argument to compare with the
+//! configuration.
 
 mod comparison;
 mod digest;
@@ -24,56 +27,59 @@ pub use recorded::{FoundValue, PathHash, RecordedArguments};
 pub use versions::ProviderVersion;
 use versions::{VersionEffect, VersionEffects};
 
-/// An argument whose recorded value is compared with the configuration.
+/// An argument whose value in the state is compared with the configuration to detect a replacement.
 #[derive(Clone, Debug)]
 pub struct ComparedArgument {
-    /// Its name, after those of the blocks around it: `root_block_device.encrypted`.
+    /// The argument's name, prefixed by any enclosing blocks: `root_block_device.encrypted`.
     pub path: &'static str,
-    /// The hash of each start of `path`, the shortest first.
+    /// The hash of each prefix of `path`, shortest first.
     path_hashes: SmallVec<[PathHash; 3]>,
     traits: SmallVec<[ArgumentTrait; 8]>,
-    /// The value that the provider plans if the argument is not written.
+    /// The value that the provider plans when the argument is omitted.
     default: Box<[ValueDigest]>,
-    /// `None` if all versions of the provider agree.
+    /// How the effect varies by provider version. `None` if all versions agree.
     versions: Option<Box<VersionedArgument>>,
 }
 
 #[derive(Clone, Debug)]
 struct VersionedArgument {
     effects: VersionEffects,
-    /// The same argument with [`ArgumentTrait::May`].
+    /// A copy of the argument with [`ArgumentTrait::May`] added, for versions in which replacement
+    /// is uncertain.
     possible: ComparedArgument,
 }
 
-/// A fact about an argument. Without [`ArgumentTrait::May`] and [`ArgumentTrait::Updates`], each new value replaces.
+/// A property of an argument. Any new value forces replacement unless the argument has
+/// [`ArgumentTrait::May`] or [`ArgumentTrait::Updates`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ArgumentTrait {
-    /// Only some new values replace the object.
+    /// Only some new values force replacement.
     May,
-    /// A new value only updates the object, but `replace_triggered_by` can follow that update.
+    /// A new value updates the object in place, which can still set off another resource's
+    /// `replace_triggered_by`.
     Updates,
-    /// The provider chooses the value if the argument is not written.
+    /// The provider chooses the value if the argument is omitted.
     Computed,
     Switch,
     List,
-    /// Its value can have any type, so all its parts at any depth count.
+    /// The value can have any type, so everything nested in it is compared.
     Dynamic,
-    /// A value that is known only after the apply replaces the object.
+    /// A value that is only known after the apply forces replacement.
     Unknown,
-    /// Removing the argument replaces the object.
+    /// Removing the argument forces replacement.
     Removed,
-    /// Adding the block of the argument replaces the object.
+    /// Adding the block that contains the argument forces replacement.
     NewBlock,
-    /// Removing an element of its list replaces the object.
+    /// Removing an element from the list forces replacement.
     LostElement,
-    /// Some kinds of objects ignore it, and their state has no value for it.
+    /// Some kinds of object ignore the argument, and their state records no value for it.
     Ignorable,
-    /// The provider adds one element to its list, unless that is written.
+    /// The provider adds one element to the list, unless the configuration already includes it.
     Extended,
 }
 
-/// One element of the list that a table has for an argument.
+/// One element of the list that describes an argument in the JSON tables.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum TableFact {
@@ -102,7 +108,8 @@ impl From<BTreeMap<&'static str, Vec<TableFact>>> for ArgumentList {
 }
 
 impl ArgumentList {
-    /// Adds a line of `replaces_by_version.json`. Of a known argument, it has only the versions.
+    /// Merges in a line from `replaces_by_version.json`. For an argument that is already listed,
+    /// the line only supplies the per-version effects.
     fn add_differences(&mut self, differences: Self) {
         let mut arguments = std::mem::take(&mut self.0).into_vec();
         for other in differences.0 {
@@ -115,11 +122,11 @@ impl ArgumentList {
     }
 }
 
-/// The attributes of a data source that stay the same as long as its arguments do.
+/// Describes the results of a data source that stay the same as long as its arguments do.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct StableResults {
-    /// Each is a list of texts that are no secrets. The state reader keeps them.
+    /// The attributes for the state reader to keep. Each is a list of non-secret strings.
     pub lists: Vec<&'static str>,
     arguments: ArgumentList,
 }
@@ -164,7 +171,8 @@ impl ComparedArgument {
         });
     }
 
-    /// The argument as one version of its provider treats it. `None` if it never replaces there.
+    /// Returns the argument as a given provider version treats it. Returns `None` if it never
+    /// forces replacement in that version, or if the version matters but is unknown.
     pub fn in_version(&self, version: impl FnOnce() -> Option<ProviderVersion>) -> Option<&Self> {
         let Some(versions) = &self.versions else {
             return Some(self);
@@ -176,8 +184,9 @@ impl ComparedArgument {
         }
     }
 
-    /// The arguments of a resource or a data source. Empty for most data sources, and for a provider
-    /// without a table. It has those of all versions: see [`Self::in_version`].
+    /// Returns the compared arguments of a resource type or data source across all provider
+    /// versions. Use [`Self::in_version`] to narrow each one down. The list is empty for most data
+    /// sources, and for types that no table covers.
     pub fn list(mode: Mode, resource_type: &str) -> &'static [Self] {
         let written = || ResourceType::find(resource_type);
         let list = match mode {
@@ -198,12 +207,13 @@ impl ComparedArgument {
 static TABLES: CloudTables<ArgumentList> = CloudTables::new(|cloud| cloud.replaces);
 static DIFFERENCES: CloudTables<ArgumentList> = CloudTables::new(|cloud| cloud.replaces_by_version);
 
-/// The content of one `replaces.json`.
+/// The contents of one cloud's `replaces.json`.
 #[derive(Clone, Copy)]
 pub struct ReplacementTable(&'static LineTable<ArgumentList>);
 
 impl ReplacementTable {
-    /// Finds the replacement table of the type's cloud. Returns `None` for a type of no cloud.
+    /// Finds the table for a resource type's cloud. Returns `None` if the type doesn't belong to a
+    /// supported cloud.
     pub fn for_type(resource_type: &str) -> Option<Self> {
         TABLES.for_type(resource_type).map(Self)
     }
@@ -214,15 +224,16 @@ impl ReplacementTable {
             let line = differences().and_then(|it| it.parse(resource_type));
             list.add_differences(line.unwrap_or_default());
         });
-        // A newer version may have dropped the type.
+        // The type may only exist in older provider versions.
         known.or_else(|| differences()?.find(resource_type))
     }
 
-    /// Differs between two releases if one of their tables does.
+    /// Returns a checksum of all replacement tables, which reveals whether they differ between two
+    /// releases.
     pub fn checksum_of_all() -> u32 {
         static CHECKSUM: LazyLock<u32> = LazyLock::new(|| {
             let mut hasher = crc32fast::Hasher::new();
-            // Git for Windows can change the line ends.
+            // Hash line by line, because Git for Windows may change the line endings.
             let tables = CLOUDS
                 .iter()
                 .flat_map(|cloud| [cloud.replaces, cloud.replaces_by_version]);
@@ -234,7 +245,7 @@ impl ReplacementTable {
         *CHECKSUM
     }
 
-    /// The version of the provider that was asked.
+    /// Returns the provider version that the table was generated from.
     pub fn version(self) -> ProviderVersion {
         ProviderVersion::parse(self.0.version).expect("the table ships with the build")
     }

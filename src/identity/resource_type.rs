@@ -1,4 +1,12 @@
-//! One row of `types.json`: everything that is known about a resource type.
+//! Defines [`ResourceType`], which holds everything we know about one resource type.
+//!
+//! Provider schemas don't say what an object's ID looks like, whether creating a duplicate fails or
+//! adopts the original, or whether a replacement loses data. These facts are kept as data, with one
+//! entry per type in each cloud's `types.json`. The methods here use them to predict a new object's
+//! ID from its arguments, and to recover arguments from an ID in the state.
+//!
+//! An ID *form* is a template such as `arn:aws:s3:::{bucket}`. The *placement* is the account,
+//! region and similar parts of an ID, which usually come from the provider configuration.
 
 pub(crate) mod schema_names;
 
@@ -26,159 +34,180 @@ use super::{
     ProviderRules, RecordedName, RecordedNames, RowAttributes, SENSITIVE, StateRow, TagScheme,
 };
 
-/// The row of one type. Each field is optional.
+/// The table entry for one resource type. Every field is optional in the JSON.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ResourceType {
-    /// The word for its objects in messages, if that is not the last word of the type.
+    /// What messages call the type's objects, if not the last word of the type name.
     pub noun: Option<&'static str>,
 
-    /// The attribute with the id, and then the others that the identity rules read. It is empty for
-    /// a refused id, which can contain a ciphertext, a signature or the address of a person.
+    /// The attribute that holds the ID, followed by any others that the identity rules read. Empty
+    /// if the ID must not be read, because it can contain a ciphertext, a signature or a person's
+    /// email address.
     id_from: Option<Vec<&'static str>>,
-    /// For a type without an id of its own. Other types must not have it, because a state without
-    /// Terraform identities must match one that has them.
+    /// The keys of the Terraform identity, for a type with no ID of its own. Other types must not
+    /// set this, because state written with and without Terraform identities has to match.
     terraform_identity: Option<Box<IdentityKeys>>,
-    /// The attribute in which its data source has the ARN, if that is not `arn`.
+    /// The attribute in which the data source returns the ARN, if not `arn`.
     pub data_arn: Option<&'static str>,
-    /// Why its Terraform identity is never read.
+    /// The reason why the type's Terraform identity is never read.
     pub(super) unread_identity: Option<&'static str>,
-    /// Why several objects can have one id. For AWS: the object that the `arn` belongs to. A type
-    /// lacks this if only one resource can exist for each id, because two are then a real conflict.
+    /// The reason why several objects can share one ID. For AWS, this names the object that `arn`
+    /// really belongs to. It is left unset if only one resource can exist per ID, because a second
+    /// one is then a real conflict.
     pub foreign_id: Option<&'static str>,
-    /// Whether each of its objects is a scope, as a project is.
+    /// Whether each object is itself a scope, such as a project.
     pub is_scope: bool,
-    /// Whether its id can have another account than its provider.
+    /// Whether the account in the ID can differ from the provider's account.
     pub(super) has_foreign_account: bool,
 
-    /// The forms of its id. For a new object, the first one that fits the arguments counts.
+    /// The forms of the ID. For a new object, the first form that fits the arguments is used.
     pub id: Vec<IdForm>,
-    /// The form of the full id, if an import takes only the part that the cloud generates (`id`).
+    /// The form of the full ID, for a type that is imported by just the cloud-generated part
+    /// (`id`).
     generated_id: Option<Box<IdForm>>,
-    /// The id that an `import` block takes, or why the type must not be imported.
+    /// The ID that an `import` block takes, or the reason why the type must not be imported.
     pub import: Option<Arc<ImportRule>>,
-    /// The parts of the placement that the ids of its settings have, and its own id lacks.
+    /// The placement parts that the type's own ID omits, although the IDs of its settings include
+    /// them.
     pub(super) id_lacks: Vec<PlacementPart>,
-    /// The result of creating an object whose id exists. `None` if it is not known.
+    /// What happens when creating an object whose ID already exists. `None` if unknown.
     on_conflict: Option<OnConflict>,
-    /// Why no rule needs to look for a second resource with the same arguments.
+    /// The reason why a second resource with the same arguments is harmless, so that no rule needs
+    /// to look for one.
     pub second_resource: Option<SecondResource>,
-    /// If this argument is true, the provider adopts an object or takes a slot that exists.
+    /// A Boolean argument that makes the provider take over an existing object or slot.
     pub adopts_with: Option<&'static str>,
-    /// The arguments in the id whose change renames the object. A change of the others replaces it.
+    /// The arguments in the ID that rename the object when changed. Changing any other argument in
+    /// the ID forces replacement.
     pub renames: Vec<&'static str>,
-    /// The arguments in the id for which the provider plans an update that is no such renaming.
+    /// The arguments in the ID that aren't compared, because changing them causes an in-place
+    /// update that isn't a rename.
     uncompared: Vec<&'static str>,
     /// The top-level arguments that can force replacement, but that `replaces.json` can't cover,
     /// such as scripts, secrets and deeply nested blocks.
     pub may_replace: Vec<&'static str>,
     pub deletion: Deletion,
-    /// For a setting without a rule as a content: the type of its parent, and the key that names it.
+    /// For a setting of another object that has no `content` overlap rule, the parent's type and
+    /// the key that names the parent.
     pub(super) setting_of: Option<(&'static str, &'static str)>,
-    /// The type that this type is an alias for. A data source of that type can ask for its object
-    /// by the name of the alias.
+    /// The type whose objects this type provides aliases for, as `aws_kms_alias` does for
+    /// `aws_kms_key`. That type's data source can look up an object by its alias.
     pub alias_of: Option<&'static str>,
-    /// If its data source needs an object of another type: that type, and the argument with the
-    /// name or the id of that object.
+    /// For a data source that needs an object of another type, that type and the argument with the
+    /// object's name or ID. For example, `aws_ecr_image` reads an `aws_ecr_repository`.
     pub reads: Option<(&'static str, &'static str)>,
 
-    /// The prefix of its short id, such as `subnet`.
+    /// The prefix of the type's short ID, such as `subnet`.
     pub short_id: Option<&'static str>,
-    /// The attributes by which other resources can mention its object, beside the usual id.
+    /// The attributes that hold additional IDs by which other resources can refer to the object.
     pub further_ids: BTreeMap<&'static str, FurtherId>,
-    /// The paths of the attributes with its unique names, such as a generated host name. A name counts
-    /// only if it has a form of `mention/names.json`.
+    /// The paths of attributes that hold unique names, such as a generated hostname. A name is only
+    /// used if it matches a format in `mention/names.json`.
     pub names: Vec<&'static str>,
-    /// The forms of those unique names that follow from its arguments and its placement.
+    /// The forms of the unique names that can be predicted from the arguments and placement.
     pub(super) name_forms: Vec<IdForm>,
     pub parts: Vec<ObjectPart>,
-    /// The arguments of its resource whose value its data source returns, under each of these names.
+    /// The arguments through which the resource passes a value to its data source, which returns it
+    /// under each of these names.
     pub passed_values: Vec<&'static str>,
-    /// The argument and its text that make the passed value a secret.
+    /// The argument and value that mark the passed value as a secret.
     pub secret_if: Option<(&'static str, &'static str)>,
-    /// Whether its full name can be that of a host.
+    /// Whether the type is a DNS record, whose fully qualified name can be a hostname.
     pub is_dns_record: bool,
-    /// The arguments of its data source that locate another state, and have no login.
+    /// For a data source that reads another state, the arguments that locate that state. None of
+    /// them contain credentials.
     pub state_address: Vec<&'static str>,
-    /// Whether its data source only builds a policy, and asks no cloud.
+    /// Whether the data source only builds a policy document, without querying the cloud.
     pub is_document: bool,
-    /// Whether no two of its objects in the whole cloud have one name.
+    /// Whether the objects' names are unique across the whole cloud.
     pub has_global_name: bool,
     pub(super) binds: Option<BindingAttributes>,
-    /// Whether it is a setting of another object, and has the id of that object. Unlike
-    /// [`Self::foreign_id`], this does not change its identity.
+    /// Whether the type is a setting of another object and reuses that object's ID. Unlike
+    /// [`Self::foreign_id`], this doesn't affect its identity.
     pub carries_id: bool,
-    /// Whether its users need the object only while they are created or started, such as an image.
+    /// Whether consumers only need the object while they are being created or started, as with an
+    /// image.
     pub users_survive: bool,
-    /// The arguments whose names need no object, such as the domains of a certificate.
+    /// The arguments that contain names without requiring an object to exist, such as a
+    /// certificate's domains.
     pub(super) free_names: Vec<&'static str>,
-    /// Whether several objects have one name, such as the revisions of an API.
+    /// Whether several objects can share a name, like the revisions of an API.
     pub shares_name: bool,
-    /// A computed attribute that has the same text as `id`.
+    /// A computed attribute that has the same value as `id`.
     pub id_copy: Option<&'static str>,
-    /// Whether its objects hold data, so that a new object with the same id does not replace one.
+    /// Whether the objects hold data, so that recreating one with the same ID doesn't restore it.
     pub holds_data: bool,
-    /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
+    /// Whether the objects are encryption keys, so that losing one makes other objects' data
+    /// unreadable.
     pub is_key: bool,
-    /// For a type that holds no data: what its object has that a new one lacks, such as "its messages".
+    /// For a type that doesn't hold data, a phrase for what is lost when an object is recreated,
+    /// such as "its messages".
     pub loses: Option<&'static str>,
-    /// Whether some of its objects have more than their block describes, as a Helm release can.
+    /// Whether some objects contain more than their block describes, as a Helm release can.
     pub(super) may_hold_data: bool,
-    /// Whether each new resource has new values, as a random suffix has.
+    /// Whether each new resource generates fresh values, like a random suffix.
     pub is_generated: bool,
-    /// For a type without a generated table: the arguments that replace or update its objects.
+    /// For a type without a generated `replaces.json`, the arguments that replace or update its
+    /// objects.
     pub(super) compared_arguments: ArgumentList,
     pub stable_results: Option<Box<StableResults>>,
-    /// The attributes of users that make the cloud refuse a deletion, so that a replacement fails too.
+    /// The attributes through which a consumer prevents the cloud from deleting the object, which
+    /// also makes a replacement fail.
     pub held_by: Vec<&'static str>,
-    /// The arguments, beside its lists, that the provider fills from separate resources.
+    /// The arguments that the provider fills in from separate resources, other than those already
+    /// covered by list rules.
     pub(super) echoes: Vec<&'static str>,
-    /// The echoes that few modules set. In an unread module, they only hint at a use.
+    /// The `echoes` that few modules set. In a module whose source isn't available, they are only a
+    /// hint of a dependency.
     pub deprecated_echoes: Vec<&'static str>,
 
-    /// The argument with its own tags, if that is not the usual one of the provider.
+    /// The argument that holds the resource's own tags, if not the provider's usual one.
     own_tags: Option<&'static str>,
-    /// Whether its tags select other objects, so that they are never read.
+    /// Whether the tags argument selects other objects, and so must not be read as the object's own
+    /// tags.
     tags_select: bool,
 
     pub placement: Option<Box<PlacementSource>>,
     pub data_source: Option<Box<DataSourceType>>,
     pub search: Option<Box<SearchType>>,
-    /// The computed attributes through which blocks refer to an object. The value is the argument
-    /// that the attribute repeats, or null if only a state has it.
+    /// The computed attributes through which other blocks refer to the object. Each maps to the
+    /// argument whose value it repeats, or to null if the value is only available from the state.
     pub(super) references: BTreeMap<&'static str, Option<&'static str>>,
-    /// The attributes of keys that the provider computes from arguments. The input `body:a.b` is the
-    /// text at `a.b` in the YAML of the argument `body`.
+    /// Templates for the attributes in overlap keys that the provider computes from arguments. The
+    /// input `body:a.b` is the string at `a.b` in the YAML passed as `body`.
     pub(super) derived: BTreeMap<&'static str, ValueTemplate>,
-    /// Its slots, lists and parents. The loader moves them and the references to `keys`.
+    /// The type's overlap rules for slots, lists and parents. Loading moves them and `references`
+    /// into `keys`.
     pub(super) overlaps: Vec<OverlapRule>,
 
     #[serde(skip)]
     pub keys: OverlapType,
-    /// Whether a table has a written row for the type, or for its ending.
+    /// Whether the table has an explicit entry for the type, or for a suffix of its name.
     #[serde(skip)]
     pub(super) is_listed: bool,
-    /// Whether `id` is from `ids.json`, which says nothing about the data source.
+    /// Whether `id` comes from the generated `ids.json`, which says nothing about the data source.
     #[serde(skip)]
     pub(super) has_generated_form: bool,
     #[serde(skip)]
     tag_scheme: Option<&'static TagScheme>,
-    /// The attribute with the project of its object, if no form of its id has that.
+    /// The attribute that holds the object's project or other scope. It is only set if the ID can't
+    /// be relied on to contain the scope.
     #[serde(skip)]
     pub(super) scope_attribute: Option<&'static str>,
 }
 
-/// A harmless result of two resources with the same arguments.
+/// Why two resources with the same arguments don't conflict.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SecondResource {
-    /// Each creation makes an object with a new id, and no argument must be unique.
+    /// Each one creates an object with a new ID, and none of the arguments have to be unique.
     Separate,
-    /// The creation changes nothing, and teams often repeat it on purpose.
+    /// Creating the second one changes nothing, and teams often repeat it on purpose.
     Repeats,
 }
 
-/// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
+/// Returns what messages call an object of the given type, such as "bucket" for `aws_s3_bucket`.
 pub fn object_noun(resource_type: &str) -> &str {
     let word = resource_type.rsplit('_').next().unwrap_or_default();
     let is_plural = word.ends_with('s')
@@ -200,12 +229,12 @@ const ACRONYMS: [&str; 10] = [
 ];
 
 impl ResourceType {
-    /// Finds the row of a type in the tables. An unknown type has an empty row.
+    /// Looks up a type's table entry. An unknown type gets an empty or inherited entry.
     pub fn find(resource_type: &str) -> &'static Self {
         find_row(resource_type)
     }
 
-    /// Takes the form from its line in `ids.json`, unless the row has its own.
+    /// Adopts the ID forms from the type's line in `ids.json`, unless the entry defines its own.
     pub(super) fn add_generated_form(&mut self, line: Self) {
         if self.id.is_empty() {
             self.id = line.id;
@@ -214,7 +243,8 @@ impl ResourceType {
         }
     }
 
-    /// Fills in the values from the provider, and from the `general` row for the ending of the type.
+    /// Finishes loading the entry by filling in values from the provider and from `general`, the
+    /// wildcard entry that matches the type's suffix.
     pub(super) fn complete(&mut self, provider: &ProviderRules, general: &Self) {
         self.noun = self.noun.or(general.noun);
         self.foreign_id = self.foreign_id.or(general.foreign_id);
@@ -251,7 +281,8 @@ impl ResourceType {
         }
     }
 
-    /// The arguments whose change gives a part a new id, although the part stays.
+    /// Returns the arguments that change a part's ID without removing the part, such as
+    /// `stream_view_type` for a table's stream.
     pub fn part_settings(&self, part: &ObjectPart) -> impl Iterator<Item = &'static str> {
         let rule = self.further_ids.get(part.attribute());
         let names = rule.into_iter().flat_map(|rule| &rule.changes_with);
@@ -270,14 +301,15 @@ impl ResourceType {
         }
     }
 
-    /// The attribute that a key of the Terraform identity repeats.
+    /// Returns the attribute that corresponds to a key of the Terraform identity.
     pub fn attribute_of_key<'a>(&self, key: &'a str) -> &'a str {
         let keys = self.terraform_identity.as_ref();
         keys.and_then(|it| it.attributes.get(key).copied())
             .unwrap_or(key)
     }
 
-    /// The top-level arguments that decide the id, and the result of a conflict.
+    /// Returns the top-level arguments that determine the ID, plus the one that decides whether an
+    /// existing object is adopted.
     pub fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
         let in_identity = self.terraform_identity.iter().flat_map(|keys| &keys.names);
         let templates = self
@@ -296,7 +328,7 @@ impl ResourceType {
         !self.id.is_empty() || keys.is_some_and(|keys| !keys.names.is_empty())
     }
 
-    /// Whether the arguments and the placement decide the id.
+    /// Whether the ID can be predicted from the arguments and placement.
     pub fn has_predictable_id(&self) -> bool {
         self.terraform_identity.is_none() && self.id.iter().any(IdForm::is_predictable)
     }
@@ -313,7 +345,7 @@ impl ResourceType {
         !self.id.is_empty()
     }
 
-    /// Whether several of its objects can have one id.
+    /// Whether several objects of this type can share one ID.
     pub fn has_foreign_id(&self) -> bool {
         self.foreign_id.is_some()
     }
@@ -322,19 +354,21 @@ impl ResourceType {
         self.id.iter().any(|form| form.split(id).is_some())
     }
 
-    /// The id of a new object, if it is certain.
+    /// Predicts the ID of a new object. Returns `None` unless the result is certain.
     pub fn fill_id(&self, arguments: ArgumentLookup, placement: PlacementLookup) -> Option<String> {
         let forms = self.id.iter().filter(|_| self.has_predictable_id());
         let mut ids = forms.map(|form| form.fill(&|input| read_input(input, arguments, placement)));
         ids.find(|id| *id != Err(FormMiss::Mismatch))?.ok()
     }
 
-    /// Whether its resource only takes over an object, which the cloud deletes with another one.
+    /// Whether the resource merely adopts an existing object, which the cloud deletes along with
+    /// another one.
     pub fn is_only_adopted(&self) -> bool {
         matches!(self.deletion, Deletion::Forgets)
     }
 
-    /// Whether other resources can mention a new object by an id that follows from its arguments.
+    /// Whether other resources can refer to a new object by an ID or unique name that is
+    /// predictable from its arguments.
     pub fn owns_predictable_id(&self) -> bool {
         !self.carries_id
             && self.foreign_id.is_none()
@@ -343,7 +377,8 @@ impl ResourceType {
                 || !self.name_forms.is_empty())
     }
 
-    /// The hash of the id of a new object. A random suffix is left out, as users may do too.
+    /// Predicts the hash of a new object's ID. Any random suffix is omitted, since consumers can
+    /// omit it too.
     pub fn fill_own_id(
         &self,
         arguments: ArgumentLookup,
@@ -356,7 +391,7 @@ impl ResourceType {
         hash_whole_id(&id)
     }
 
-    /// The unique names of a new object, as far as they are certain.
+    /// Predicts the hashes of a new object's unique names, skipping any that are uncertain.
     pub fn fill_names(&self, arguments: ArgumentLookup, placement: PlacementLookup) -> Vec<IdHash> {
         let mut names = Vec::new();
         for form in &self.name_forms {
@@ -367,7 +402,7 @@ impl ResourceType {
         names
     }
 
-    /// Whether the arguments of its data source and the placement select exactly one id.
+    /// Whether the data source's arguments and placement determine exactly one ID.
     pub fn is_read_by_name(&self) -> bool {
         let has_lookup = self
             .data_source
@@ -382,7 +417,7 @@ impl ResourceType {
         self.id.iter().any(IdForm::has_random_suffix)
     }
 
-    /// The argument of its data source for an argument of the object.
+    /// Returns the data source argument that corresponds to the resource argument `name`.
     pub fn reading_argument<'a>(&'a self, name: &'a str) -> &'a str {
         if let Some((object_type, argument)) = self.reads
             && is_name_argument(object_type, name)
@@ -395,7 +430,7 @@ impl ResourceType {
             .map_or(name, |(argument, _)| argument)
     }
 
-    /// The id of an object with a random suffix, in the form of [`Self::to_lookup_id`].
+    /// Predicts the ID of an object with a random suffix, in the format of [`Self::to_lookup_id`].
     pub fn fill_lookup_id(
         &self,
         arguments: ArgumentLookup,
@@ -405,7 +440,8 @@ impl ResourceType {
         form.fill_lookup(&|input| read_input(input, arguments, placement))
     }
 
-    /// An id without the parts that a data source need not know.
+    /// Replaces the parts of an ID that a data source doesn't need to know, such as a random
+    /// suffix, with fixed strings.
     pub fn to_lookup_id(&self, id: &str) -> String {
         self.id
             .iter()
@@ -413,7 +449,7 @@ impl ResourceType {
             .unwrap_or_else(|| id.to_owned())
     }
 
-    /// The argument whose value an import takes in place of the full id.
+    /// Returns the argument whose value an import takes instead of the full ID.
     pub fn imported_name(&self) -> Option<&'static str> {
         match self.generated_id {
             Some(_) => Some(GENERATED_ATTRIBUTE),
@@ -421,7 +457,8 @@ impl ResourceType {
         }
     }
 
-    /// The attributes of an existing object, if the arguments have its generated id.
+    /// Builds the ID attributes of an existing object, if `arguments` supplies the cloud-generated
+    /// part of its ID.
     pub fn fill_generated_id(
         &'static self,
         arguments: ArgumentLookup,
@@ -432,22 +469,22 @@ impl ResourceType {
         Some(self.attributes_with_id(&id.ok()?))
     }
 
-    /// Whether a new object lacks the data of an old one, or cannot decrypt it.
+    /// Whether a recreated object would lose the original's data or be unable to decrypt it.
     pub fn is_irreplaceable(&self) -> bool {
         self.holds_data || self.is_key
     }
 
-    /// Whether its objects have something that a new object lacks.
+    /// Whether recreating an object is known to lose something.
     pub fn has_content(&self) -> bool {
         self.is_irreplaceable() || self.loses.is_some()
     }
 
-    /// Whether its row shows that a new object is as good as an old one.
+    /// Whether the table entry shows that a recreated object is as good as the original.
     pub fn loses_nothing(&self) -> bool {
         self.is_listed && !self.may_hold_data && !self.has_content()
     }
 
-    /// Whether all regions have the same objects of this type.
+    /// Whether the type's objects are global rather than regional.
     pub fn is_global(&self) -> bool {
         self.id_lacks.contains(&PlacementPart::Region)
     }
@@ -459,7 +496,8 @@ impl ResourceType {
         rules.any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))
     }
 
-    /// Whether its id shows that each region has its own objects of this type, or may have.
+    /// Whether the type's objects may be regional: either the ID contains a region, or its form is
+    /// unknown.
     pub fn may_be_regional(&self) -> bool {
         !self.is_global() && (self.id.is_empty() || self.id.iter().any(IdForm::has_region))
     }
@@ -468,7 +506,7 @@ impl ResourceType {
         self.short_id.is_some()
     }
 
-    /// Hashes a short id such as that of a VPC. Returns `None` unless the text is a short id of
+    /// Hashes a short ID such as `vpc-0123abcd`. Returns `None` unless the string is a short ID of
     /// this type.
     pub fn hash_short_id(&self, text: &str) -> Option<IdHash> {
         let mut found = None;
@@ -478,7 +516,7 @@ impl ResourceType {
         found
     }
 
-    /// Whether a search or an import can name its objects without their full id.
+    /// Whether a data source lookup or an import can refer to an object without its full ID.
     pub fn is_found_by_id(&self) -> bool {
         self.search.is_some() || self.has_short_id()
     }
@@ -489,7 +527,7 @@ impl ResourceType {
         Some(self.derived.get(attribute)?.evaluate(source, normalize))
     }
 
-    /// The attributes of a new object with this id.
+    /// Builds the attributes of a new object with the given ID.
     pub fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
         let source = self.id_source(Mode::Managed);
         RowAttributes::with_id(
@@ -499,7 +537,7 @@ impl ResourceType {
         )
     }
 
-    /// The id that the provider recorded for a managed row.
+    /// Returns a managed resource's ID from the state, or `None` for a data source.
     fn recorded_id<'a>(&'static self, row: &'a StateRow) -> Option<&'a str> {
         let attribute = self.id_source(Mode::Managed).choose(row).name();
         let id = row
@@ -510,8 +548,8 @@ impl ResourceType {
         (row.address.mode == Mode::Managed).then_some(id)
     }
 
-    /// The arguments whose recorded values are part of the id of a managed row. A new value of each
-    /// replaces or renames the object.
+    /// Extracts argument values from a managed resource's ID or Terraform identity in the state.
+    /// Changing any of these arguments replaces or renames the object.
     pub fn recorded_names<'a>(&'static self, row: &'a StateRow) -> RecordedNames<'a> {
         let mut names = RecordedNames::new();
         if let (Some(keys), Some(identity)) =
@@ -540,8 +578,9 @@ impl ResourceType {
         names
     }
 
-    /// The attributes and the names in the id of a managed row. A text is `None` if the argument
-    /// may have had another spelling, or if the state reader hid it.
+    /// Returns a managed resource's known argument values, from its stored attributes and its ID. A
+    /// value is `None` if the argument may have been spelled differently, or if the state reader
+    /// redacted it.
     pub fn recorded_arguments<'a>(
         &'static self,
         row: &'a StateRow,
@@ -551,20 +590,20 @@ impl ResourceType {
             names.map(|name| (name.argument, name.spelling())).collect();
         for (name, _) in row.attributes.others.iter() {
             let text = OverlapType::recorded_reference(&row.attributes, name);
-            // Several lines are the elements of a list.
+            // A multiline value is an encoded list.
             let text = text.filter(|text| !text.contains('\n'));
             let spelling = arguments.entry(name).or_default();
             *spelling = text.or(*spelling);
         }
-        // The object stays the same if these change.
+        // Changing these arguments only affects a part, not the object itself.
         for name in self.parts.iter().flat_map(|it| self.part_settings(it)) {
             arguments.remove(name);
         }
         arguments
     }
 
-    /// Whether the arguments give another id than a row has. Unlike [`Self::recorded_names`], this
-    /// proves no replacement.
+    /// Whether the arguments produce a different ID from the one in the state. Unlike a change to
+    /// one of the [`Self::recorded_names`], this doesn't prove a replacement.
     pub fn contradicts_id(
         &'static self,
         row: &StateRow,
@@ -576,7 +615,8 @@ impl ResourceType {
         id.is_some_and(|id| self.id.iter().any(|form| form.contradicts(id, &source)))
     }
 
-    /// A part of the placement in a recorded id, unless the id of a parent can have supplied it.
+    /// Extracts a placement part, such as the region, from a resource's ID in the state. Returns
+    /// `None` if the part may have come from a parent's ID.
     pub(super) fn placement_in_id<'a>(
         &'static self,
         row: &'a StateRow,
@@ -585,8 +625,8 @@ impl ResourceType {
         self.find_placement(self.recorded_id(row)?, part)
     }
 
-    /// Finds a part of the placement in any id of this type, unless the id of a parent can have
-    /// supplied it.
+    /// Extracts a placement part, such as the region, from an ID of this type. Returns `None` if
+    /// the type doesn't have exactly one ID form, or the part may have come from a parent's ID.
     pub fn find_placement<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
         match &self.id[..] {
             [form] => form.placement_in(id, part),
@@ -594,21 +634,23 @@ impl ResourceType {
         }
     }
 
-    /// Whether an argument makes a creation adopt an existing object. `None` if it is unknown.
+    /// Whether the `adopts_with` argument makes the provider adopt an existing object. Returns
+    /// `None` if its value is unknown.
     pub fn adopts(&self, source: KeySource) -> Option<bool> {
         let argument = self.adopts_with.map(KeyInput::Attribute);
         argument.map_or(Some(false), |input| as_flag(&source(input)))
     }
 
-    /// The result of the apply if a new object already exists. `None` if it is unknown.
+    /// Returns what the apply does if the object to create already exists, or `None` if that is
+    /// unknown.
     pub fn on_conflict(&self, arguments: ArgumentLookup) -> Option<OnConflict> {
         let usual = self.on_conflict?;
         let adopts = self.adopts(&|input| read_input(input, arguments, &|_| None))?;
         Some(if adopts { OnConflict::Adopts } else { usual })
     }
 
-    /// Whether the object stays when Terraform destroys its resource. `None` if it is unknown.
-    /// `state` has all rows of its stack.
+    /// Whether the object still exists after Terraform destroys its resource, or `None` if that is
+    /// unknown. `state` yields all resource instances in the same stack.
     pub fn survives_destroy<'a>(
         &self,
         row: &StateRow,

@@ -1,4 +1,9 @@
-//! One resource instance of a state, with only those attributes that identity needs.
+//! Defines [`StateRow`], our representation of one resource instance in a state file (a *row*).
+//!
+//! State contains secrets, so a row only keeps what is needed to compare stacks: the attributes
+//! that identify its object, the two gantrycd tags, and hashes of other relevant values. Rows are
+//! also loaded from an *inventory*, our cached copy of a state, which may lack some values if an
+//! older release wrote it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,34 +17,34 @@ use super::replacement::{ComparedArgument, RecordedArguments, ValueDigest};
 use super::search::Property;
 use super::{Address, IdHash, IdSource, Mention};
 
-/// Replaces every sensitive value of a state while it is read.
+/// The string that replaces a sensitive value when a state is read.
 pub const SENSITIVE: &str = "(sensitive value)";
 
-/// One resource instance of a state.
+/// One resource instance in a state file.
 #[derive(Clone, Debug)]
 pub struct StateRow {
-    /// The address of the instance.
     pub address: Address,
-    /// The full provider source (`registry.terraform.io/hashicorp/aws`), or what an old state has
-    /// in its place (`provider.aws`).
+    /// The fully qualified provider source (`registry.terraform.io/hashicorp/aws`), or the legacy
+    /// address found in old state files (`provider.aws`).
     pub provider: ArcStr,
-    /// The address of its `provider` block, if that has an alias or is in a called module. Plans and
-    /// older inventories lack it.
+    /// The address of the resource's `provider` block, if that block has an alias or is in a child
+    /// module. Saved plans and older cached state don't include it.
     pub provider_block: Option<ArcStr>,
-    /// The key of a deposed object, which the next apply destroys.
+    /// The deposed key, if this is a deposed object that the next apply will destroy.
     pub deposed: Option<ArcStr>,
     /// Whether the next apply replaces the object, because its last change failed or the user
     /// tainted it.
     pub is_tainted: bool,
-    /// Whether OpenTofu forgets the object instead of destroying it. It records `destroy = false`
-    /// of the block.
+    /// Whether OpenTofu will forget the object instead of destroying it. This is how it records the
+    /// block's `destroy = false` in the state.
     pub skip_destroy: bool,
-    /// The attributes that identity needs.
+    /// The attributes that were kept from the state.
     pub attributes: RowAttributes,
 }
 
 impl StateRow {
-    /// A row that the provider has just written.
+    /// Creates a resource instance as it would be right after a successful apply, neither tainted
+    /// nor deposed.
     pub fn new(address: Address, provider: ArcStr, attributes: RowAttributes) -> Self {
         Self {
             address,
@@ -52,7 +57,8 @@ impl StateRow {
         }
     }
 
-    /// The arguments that can replace its object, each with its recorded values.
+    /// Returns the arguments that can force replacement, each with the digests of its values in the
+    /// state.
     pub fn compared_arguments(
         &self,
     ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<[ValueDigest; 4]>)> {
@@ -62,13 +68,13 @@ impl StateRow {
         })
     }
 
-    /// Whether the row has these `tags` and `tags_all`.
+    /// Whether the resource's `tags` and `tags_all` equal `own` and `all`.
     pub fn has_tags(&self, own: &RowTags, all: &RowTags) -> bool {
         self.attributes.tags.as_deref() == Some(own)
             && self.attributes.tags_all.as_deref() == Some(all)
     }
 
-    /// The same row with other `tags` and `tags_all`.
+    /// Returns a copy with different `tags` and `tags_all`.
     pub fn with_tags(&self, own: RowTags, all: RowTags) -> Self {
         Self {
             attributes: RowAttributes {
@@ -81,67 +87,73 @@ impl StateRow {
     }
 }
 
-/// The attributes that identity needs. Others may be secret, so they are never kept.
+/// The attributes of a resource instance that our rules need. The rest may be secret, so they are
+/// never kept.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct RowAttributes {
-    /// `arn`. `None` if absent or null.
+    /// The `arn` attribute, or `None` if it is absent or null.
     pub arn: Option<ArcStr>,
-    /// The other attributes of the type's [`IdSource`] and of its keys for overlaps, unless they are
-    /// absent or null.
+    /// The remaining attributes needed by the type's [`IdSource`] and overlap keys, except those
+    /// that are absent or null.
     pub others: NamedTexts,
-    /// The Terraform identity, if it is the type's [`IdSource`]. A null value is empty.
+    /// The Terraform identity, if the type uses it as its [`IdSource`]. Null values are stored as
+    /// empty strings.
     pub terraform_identity: Option<NamedTexts>,
-    /// The further attributes that only the [import id](StateRow::import_id) needs. One that is not
-    /// set is empty, so one that is absent was not stored.
+    /// The attributes that are only needed for the [import ID](StateRow::import_id). An unset
+    /// attribute is stored as an empty string, so a missing entry means that it wasn't stored.
     pub import_values: NamedTexts,
-    /// The resource's own tags or labels. `None` if the row has no such map.
+    /// The resource's own tags or labels, or `None` if the state has no map for them.
     pub tags: Option<Arc<RowTags>>,
-    /// The resource's own tags and, if the provider has any, its default tags.
+    /// The resource's own tags, merged with any default tags from the provider.
     pub tags_all: Option<Arc<RowTags>>,
-    /// Whether the provider wrote all attributes, so that an absent one does not exist. Such a row
-    /// also has attributes that are null, but its tags are not null.
+    /// Whether the provider wrote out all attributes, so that a missing one doesn't exist in its
+    /// schema. We infer this when some attribute is null but the tags aren't.
     pub is_complete: bool,
     /// Whether an argument makes the provider keep the object when Terraform destroys the resource.
     pub survives_destroy: bool,
-    /// Whether the state marks an attribute as sensitive that the id may contain.
+    /// Whether the state marks an attribute that may be part of the ID as sensitive.
     pub has_sensitive_name: bool,
-    /// The ids and names of other objects in its attributes. The ids of a data source are those of the
-    /// objects that it found. Sorted, each once.
+    /// The IDs and names of other objects that appear in the attributes, sorted and deduplicated.
+    /// For a data source, the IDs are those of the objects it found.
     pub mentions: Box<[Mention]>,
-    /// See [`StateRow::own_names`]. Sorted.
+    /// The object's own names, sorted. See [`StateRow::own_names`].
     pub names: Box<[OwnName]>,
-    /// The [own ids](StateRow::own_ids) that the attributes above do not show. Sorted.
+    /// The object's [own IDs](StateRow::own_ids) that can't be derived from the other fields,
+    /// sorted.
     pub further_ids: Box<[IdHash]>,
-    /// The hashes that searches compare, sorted. `None` for a type without searches, and if they are
-    /// sensitive or an inventory lacks them.
+    /// The sorted hashes of the tags and attributes that data source lookups filter on. `None` if
+    /// the type has no lookups, or the values are sensitive or missing from cached state.
     pub properties: Option<Arc<[Property]>>,
-    /// The digests of the arguments that can replace its object. `None` for a type without such
-    /// arguments, and if an inventory lacks them.
+    /// The digests of the arguments that can force replacement. `None` if the type has no such
+    /// arguments, or they are missing from cached state.
     pub arguments: Option<RecordedArguments>,
-    /// The hashes of the addresses of a cluster or a server. Empty once the outputs of the state are
-    /// read.
+    /// The hashes of a cluster's or server's network addresses. Cleared once the state's outputs
+    /// have been read.
     pub address_hashes: Box<[String]>,
-    /// The value that a data source for its object returns. `None` once its state is read.
+    /// The value that a data source for this object returns, such as a parameter's value. Cleared
+    /// once the state has been read.
     pub passed_value: Option<ArcStr>,
-    /// The values that an inventory lacks.
+    /// Which values are missing from the cached state.
     pub missing: MissingValues,
 }
 
-/// The values of a row that the writer of its inventory did not store. They are unknown.
+/// Flags for the values that weren't stored when a resource instance was cached. These values are
+/// unknown rather than absent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct MissingValues {
-    /// The values of the type's [`IdSource`].
+    /// The values needed by the type's [`IdSource`].
     pub id: bool,
     /// `is_tainted`, `skip_destroy` and `survives_destroy`.
     pub lifecycle: bool,
-    /// The attributes in the keys of slots, lists and parents.
+    /// The attributes used in overlap keys.
     pub overlaps: bool,
     /// `mentions` and `further_ids`.
     pub mentions: bool,
 }
 
 impl RowAttributes {
-    /// The values that `source` names, without tags. `attribute` finds an attribute by its name.
+    /// Collects just the ID values that `source` specifies. `attribute` looks up an attribute by
+    /// name.
     pub fn with_id(
         source: IdSource,
         attribute: impl Fn(&str) -> Option<ArcStr>,
@@ -161,17 +173,18 @@ impl RowAttributes {
         attributes
     }
 
-    /// The mentions that are no plain names.
+    /// Returns the mentions that are IDs rather than plain names.
     pub fn mentioned_ids(&self) -> impl Iterator<Item = &Mention> + Clone {
         self.mentions.iter().filter(|mention| mention.is_id())
     }
 
-    /// The id that a row can have beside that of its identity, such as an ARN beside a declared id.
+    /// Returns the ARN, which a resource can have in addition to the ID in its identity, for
+    /// example if that ID is declared in a tag.
     pub fn full_id(&self) -> Option<&ArcStr> {
         self.arn.as_ref()
     }
 
-    /// An attribute that is text.
+    /// Looks up a stored attribute by name.
     pub fn text(&self, name: &str) -> Option<&ArcStr> {
         match name {
             "arn" => self.arn.as_ref(),
@@ -179,7 +192,8 @@ impl RowAttributes {
         }
     }
 
-    /// The names and values in [`Self::others`], in the import values and in the Terraform identity.
+    /// Iterates over the name/value pairs in [`Self::others`], the import values and the Terraform
+    /// identity.
     pub fn named_texts_mut(&mut self) -> impl Iterator<Item = &mut (ArcStr, ArcStr)> {
         let identity = self.terraform_identity.iter_mut().flat_map(|it| &mut it.0);
         let attributes = self.others.0.iter_mut().chain(&mut self.import_values.0);
@@ -187,12 +201,11 @@ impl RowAttributes {
     }
 }
 
-/// A few texts, sorted by name. It needs far less memory than a map.
+/// A small set of named strings, sorted by name. It uses far less memory than a map.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct NamedTexts(Box<[(ArcStr, ArcStr)]>);
 
 impl NamedTexts {
-    /// The text with this name.
     pub fn get(&self, wanted: &str) -> Option<&ArcStr> {
         let (_, text) = self.0.iter().find(|(name, _)| name == wanted)?;
         Some(text)
@@ -214,7 +227,7 @@ impl NamedTexts {
         self.0 = texts.into();
     }
 
-    /// All names with their texts.
+    /// Iterates over the name/value pairs.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, text)| (&**name, &**text))
     }
@@ -231,7 +244,7 @@ impl<N: Into<ArcStr>, T: Into<ArcStr>> FromIterator<(N, T)> for NamedTexts {
     }
 }
 
-/// The two gantrycd tags in a map of tags. `None` if absent or null.
+/// The two gantrycd tags from a tag map. Each is `None` if it is absent or null.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct RowTags {
     /// The value of `gantrycd:resource-identity`.

@@ -1,6 +1,9 @@
-//! Describes the data sources that search by tags and filters, and the properties that they compare.
+//! Describes the data sources that look up objects by tags and filters rather than by ID.
 //!
-//! Tags can name people, so a property has only short hashes of its name and its value.
+//! A lookup such as `data "aws_vpc"` with `tags = { Name = "main" }` depends on whichever object
+//! matches, so retagging a VPC in one stack can break another. To detect this, both an object's
+//! tags and attributes and a lookup's filters are represented as [`Property`] values. Tags can
+//! contain people's names, so a property only stores short hashes of its name and value.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,38 +12,42 @@ use serde::{Deserialize, Serialize};
 
 use super::ResourceType;
 
-/// The start of the name of a filter that asks for a tag.
+/// The prefix of a filter name that matches on a tag.
 pub const TAG_FILTER: &str = "tag:";
 
-/// The tag by which most searches ask for one object.
+/// The tag that most lookups use to find a single object.
 pub const NAME_TAG: &str = "Name";
 
-/// The keyword of a block with the `name` and the `values` of a filter.
+/// The type of the nested block that holds a filter's `name` and `values`.
 pub const FILTER_BLOCK: &str = "filter";
 
 /// The attribute that the cloud generates for each new object.
 pub const GENERATED_ATTRIBUTE: &str = "id";
 
-/// `search` in the row of a type: its data source searches, or a search finds its objects.
+/// The `search` field of a type's table entry. It is set if the type's data source is a lookup, or
+/// if a lookup can find the type's objects.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SearchType {
-    /// The usual resource type of the objects. Its row has the filters.
+    /// The resource type that usually manages the objects found. Its entry defines the filters.
     pub finds: &'static str,
-    /// Whether the data source returns all matches. Otherwise it fails without exactly one.
+    /// Whether the data source returns all matches. Otherwise, it fails unless there is exactly
+    /// one.
     #[serde(default)]
     pub is_list: bool,
-    /// Whether the data source also asks by arguments that no filter compares, such as a domain. The
-    /// loss of its object is then judged like that of any other data source.
+    /// Whether the data source also selects by arguments that no filter covers, such as a domain.
+    /// If so, losing its object is judged as for any other data source.
     #[serde(default)]
     pub has_further_arguments: bool,
-    /// The arguments that select the objects with or without a nested block, each with that block.
+    /// Maps Boolean arguments to the nested block whose presence they select on. For example,
+    /// `private_zone` selects the zones with a `vpc` block.
     #[serde(default)]
     pub switches: BTreeMap<&'static str, &'static str>,
-    /// The argument with the wanted tags, if it is not that of the resource.
+    /// The data source argument that holds the tags to match, if it differs from the resource's
+    /// tags argument.
     pub tags_argument: Option<&'static str>,
-    /// The filters that compare an argument of the resource. A data source can have the same
-    /// argument.
+    /// Maps each supported filter name to the resource argument it compares. The data source may
+    /// also accept that argument directly.
     #[serde(default)]
     pub filters: BTreeMap<&'static str, &'static str>,
 }
@@ -54,7 +61,7 @@ impl SearchType {
         &Self::find(self.finds).unwrap_or(self).filters
     }
 
-    /// The attributes that a search of this type compares, beside tags. One can occur twice.
+    /// Returns the attributes other than tags that a lookup can compare, possibly with duplicates.
     pub fn attributes(&self) -> impl Iterator<Item = &'static str> {
         self.filters()
             .values()
@@ -62,13 +69,14 @@ impl SearchType {
             .chain([GENERATED_ATTRIBUTE])
     }
 
-    /// The name of the property that a filter compares. `None` for an unknown kind of filter.
+    /// Returns the name of the property that a filter compares, or `None` for an unrecognized
+    /// filter.
     pub fn property_name<'a>(&self, filter: &'a str) -> Option<&'a str> {
         let attribute = self.filters().get(filter).copied();
         attribute.or(filter.starts_with(TAG_FILTER).then_some(filter))
     }
 
-    /// The property for one value of a filter.
+    /// Converts one value of a filter to a property.
     pub fn filter(&self, filter: &str, value: &str) -> Property {
         match self.property_name(filter) {
             Some(name) => Property::wanted(TextHash::new(name), value),
@@ -77,7 +85,7 @@ impl SearchType {
     }
 }
 
-/// FNV-1a with 32 bits. Inventories store it, so it must never change.
+/// A 32-bit FNV-1a hash. It is stored in cached state, so the algorithm must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct TextHash(u32);
 
@@ -86,7 +94,7 @@ impl TextHash {
         Self(0x811c_9dc5).append(text)
     }
 
-    /// The name of the property for a tag.
+    /// Hashes the property name for a tag, which is `tag:KEY`.
     pub fn for_tag(key: &str) -> Self {
         Self::new(TAG_FILTER).append(key)
     }
@@ -103,7 +111,7 @@ impl From<TextHash> for u32 {
     }
 }
 
-/// A tag or an attribute of an object, or a value that a search asks for.
+/// A hashed name and value: either an object's tag or attribute, or a condition in a lookup.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Property {
     pub name: TextHash,
@@ -116,9 +124,9 @@ pub enum PropertyKind {
     Attribute,
     Tag,
     DefaultTag,
-    /// A search asks for exactly this value.
+    /// A lookup requires exactly this value.
     Filter,
-    /// A search asks with a wildcard, or with an unknown kind of filter.
+    /// A lookup uses a wildcard or an unrecognized filter.
     Pattern,
 }
 
@@ -131,7 +139,7 @@ impl PropertyKind {
         Self::Pattern,
     ];
 
-    /// The stable name in inventories.
+    /// Returns the name used in cached state, which must stay stable across releases.
     fn as_str(self) -> &'static str {
         match self {
             Self::Attribute => "attribute",
@@ -149,7 +157,8 @@ impl Property {
         Self { name, value, kind }
     }
 
-    /// A value that a search asks for.
+    /// Creates a lookup condition, which is a `Pattern` if the value contains a wildcard or
+    /// backslash.
     pub fn wanted(name: TextHash, value: &str) -> Self {
         if value
             .bytes()
@@ -165,7 +174,7 @@ impl Property {
         matches!(self.kind, PropertyKind::Filter | PropertyKind::Pattern)
     }
 
-    /// Reads the text that [`fmt::Display`] writes.
+    /// Parses the format written by [`fmt::Display`].
     pub fn parse(text: &str) -> Option<Self> {
         let (kind, hashes) = text.split_once(':')?;
         let (name, value) = hashes.split_once('=')?;
@@ -187,7 +196,7 @@ impl fmt::Display for Property {
     }
 }
 
-/// Removes a final dot, because a search finds a domain with or without it.
+/// Removes a trailing dot, because a lookup finds a domain with or without it.
 pub fn to_attribute_form(value: &str) -> &str {
     value.strip_suffix('.').unwrap_or(value)
 }

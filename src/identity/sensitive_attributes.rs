@@ -1,4 +1,5 @@
-//! Knows the attributes that a provider calls sensitive. The states of older tools do not mark them.
+//! Lists the attributes that provider schemas declare as sensitive. State written by older versions
+//! of Terraform or OpenTofu doesn't mark them, so we need our own list to avoid keeping secrets.
 //!
 //! `.ci/update-provider-tables` generates `sensitive_attributes.json` from the schemas.
 
@@ -15,18 +16,18 @@ static TABLE: LazyLock<LineTable<SensitiveAttributes>> =
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct SensitiveAttributes {
-    /// Each name follows those of the blocks around it: `["user", "password"]`.
+    /// The path of each attribute, starting with its enclosing blocks: `["user", "password"]`.
     pub paths: Vec<Vec<&'static str>>,
 }
 
 impl SensitiveAttributes {
-    /// Finds the sensitive attributes of a block by its first label. Returns `None` if no attribute
-    /// is known to be sensitive.
+    /// Looks up a block's sensitive attributes by its first label, which is a resource type or
+    /// provider name. Returns `None` if none are known.
     pub fn find(label: &str) -> Option<&'static Self> {
         TABLE.find(label)
     }
 
-    /// Whether a path leads to a sensitive attribute, or into one.
+    /// Whether `path` refers to a sensitive attribute or to something inside one.
     pub fn covers(&self, path: &[&str]) -> bool {
         self.paths.iter().any(|own| path.starts_with(own))
     }

@@ -1,7 +1,8 @@
-//! Finds the row of a type, in `types.json` and `ids.json` of a cloud or in the file of another provider.
+//! Looks up what we know about a resource type. Each provider has a table with one *row* per type,
+//! loaded from a cloud's `types.json` and `ids.json` or from another provider's JSON file.
 //!
-//! Loading all rows would take most of the time of a small `check`. So a provider's table and each of
-//! its rows are loaded at their first use, and [`TableSummary`] has the facts about all rows together.
+//! Parsing every row would dominate the run time of a small `check`, so each table and each row is
+//! loaded on first use. Facts that span all rows are precomputed in [`TableSummary`].
 
 mod summary;
 mod type_table;
@@ -19,7 +20,7 @@ pub use summary::TableSummary;
 pub(crate) use type_table::TypeTable;
 pub(crate) use types_file::{RowSource, TypesFile};
 
-/// The tables of the clouds, then those of the built-in provider files.
+/// The built-in tables: first the clouds, then the built-in provider files.
 pub static TABLES: LazyLock<Vec<TypeTable>> = LazyLock::new(|| {
     let mut tables = Vec::new();
     for cloud in CLOUDS {
@@ -60,19 +61,19 @@ pub(crate) fn find_row(resource_type: &str) -> &'static ResourceType {
     }
 }
 
-/// The tables of all versions of users' files.
+/// Returns the tables of all user-supplied provider files, including superseded versions.
 pub(crate) fn user_tables() -> impl Iterator<Item = &'static TypeTable> {
     UserFile::all().into_iter().map(|file| &file.table)
 }
 
-/// The written rows of all built-in tables. See [`TypeTable::load_rows`].
+/// Loads the explicit rows of all built-in tables. See [`TypeTable::load_rows`].
 pub fn load_all_rows() -> impl Iterator<Item = (&'static str, &'static ResourceType)> {
     let others = TYPES_WITHOUT_OBJECTS.iter();
     let rows = TABLES.iter().flat_map(TypeTable::load_rows);
     rows.chain(others.map(|(name, row)| (*name, &**row)))
 }
 
-/// The rules of all built-in tables.
+/// Loads the overlap rules of all built-in tables.
 pub fn load_all_rules() -> impl Iterator<Item = &'static OverlapRule> {
     TABLES
         .iter()

@@ -1,11 +1,15 @@
-//! The key of a cached result.
+//! Computes the keys for cached results.
+//!
+//! A key is a hash of everything that a result depends on, so a collision would return a wrong
+//! result. [`Digest`] therefore feeds any `Hash` value into SHA-256 and keeps 128 bits.
 
 use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-/// Stands for a value. Other values have other digests, but only within one build.
+/// A collision-resistant hash of a value. Digests are only comparable within one build, because
+/// `Hash` implementations aren't stable across builds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Digest([u8; 16]);
 
@@ -21,7 +25,7 @@ impl Digest {
     }
 }
 
-/// Computes the digest of several values.
+/// Computes one digest from several values.
 #[derive(Clone, Default)]
 pub struct DigestBuilder(Sha256);
 

@@ -1,7 +1,10 @@
-//! One file of the cache.
+//! Reads and writes a *pack*: a single file containing many entries of the cache that keeps results
+//! between runs.
 //!
-//! It has the entries, their index, the position of the index, and the checksum of the index. Only
-//! the index stays in memory. Each entry has its own checksum, so unused entries are never read.
+//! A pack consists of the entries, an index, the index's offset and the index's checksum, in that
+//! order. Only the index is held in memory. Each entry has its own checksum, so it can be verified
+//! without reading the others. Packs are never modified in place: a new one is written to a
+//! temporary file and renamed.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
@@ -17,14 +20,15 @@ use tempfile::NamedTempFile;
 use super::{Digest, StoredBytes};
 use crate::files;
 
-/// The position of the index and its checksum.
+/// The size of the trailer, which holds the index's offset and checksum.
 const TRAILER_LENGTH: u64 = 8 + 4;
 
 const BUFFER_BYTES: usize = 256 << 10;
 
 #[derive(Serialize, Deserialize)]
 struct PackIndex {
-    /// The program and the workspace. Others ignore the file.
+    /// A digest of the build and workspace that wrote the pack. Any other build or workspace
+    /// ignores it.
     owner: Digest,
     entries: FxHashMap<Digest, PackEntry>,
 }
@@ -47,7 +51,7 @@ impl PackEntry {
     }
 }
 
-/// It stays open, because another process may replace the file.
+/// A shared handle to a pack file. It is kept open because another process may replace the file.
 #[derive(Clone)]
 pub struct SharedFile(Arc<Mutex<File>>);
 
@@ -73,8 +77,8 @@ pub(super) struct Pack {
 }
 
 impl Pack {
-    /// Opens a pack and reads its index. Returns `None` if the file is missing, has a damaged
-    /// index, or has another owner.
+    /// Opens a pack and reads its index. Returns `None` if the file is missing, its index is
+    /// damaged, or it has a different owner.
     pub(super) fn open(path: &Path, owner: Digest) -> Option<Self> {
         let file = files::open(path).ok()?;
         let index_end = file.metadata().ok()?.len().checked_sub(TRAILER_LENGTH)?;
@@ -93,7 +97,7 @@ impl Pack {
         })
     }
 
-    /// Reads an entry, and marks it as used. `None` if it is missing or damaged.
+    /// Reads an entry and marks it as used. Returns `None` if it is missing or damaged.
     pub(super) fn get(&self, key: Digest) -> Option<Vec<u8>> {
         let entry = self.entries.get(&key)?;
         let bytes = self.file.read_at(entry.position, entry.length.into())?;
@@ -112,7 +116,7 @@ impl Pack {
         Some(self.entries.get(&key)?.locate(&self.file))
     }
 
-    /// The sizes of the used entries and of all entries.
+    /// Returns the size in bytes of the used entries and of all entries, including index overhead.
     pub(super) fn sizes(&self) -> (u64, u64) {
         self.entries.values().fold((0, 0), |(used, all), entry| {
             let size = u64::from(entry.length) + size_of::<(Digest, PackEntry)>() as u64;
@@ -136,10 +140,11 @@ impl Pack {
     }
 }
 
-/// A pack that is being written. Only the user can read it. Dropping it removes the file.
+/// A pack that is being written to a temporary file, which only the current user can read. Dropping
+/// the writer deletes the file.
 pub(super) struct PackWriter {
     file: BufWriter<NamedTempFile>,
-    /// The same file, with a position of its own.
+    /// A second handle to the same file, with its own seek position.
     reader: SharedFile,
     index: PackIndex,
     end: u64,
@@ -159,12 +164,12 @@ impl PackWriter {
         })
     }
 
-    /// The size of its entries.
+    /// Returns the size in bytes of the entries so far, including index overhead.
     pub(super) fn size(&self) -> u64 {
         self.end + (self.index.entries.len() * size_of::<(Digest, PackEntry)>()) as u64
     }
 
-    /// Does nothing if it has the key already.
+    /// Appends an entry, unless the pack already contains `key`.
     pub(super) fn add(&mut self, key: Digest, bytes: &[u8]) -> io::Result<()> {
         if self.index.entries.contains_key(&key) {
             return Ok(());
@@ -181,14 +186,15 @@ impl PackWriter {
         Ok(())
     }
 
-    /// Like [`Self::add`], for an entry that this run reads again.
+    /// Like [`Self::add`], but flushes the entry and returns a handle for rereading it in this run.
     pub(super) fn add_readable(&mut self, key: Digest, bytes: &[u8]) -> io::Result<StoredBytes> {
         self.add(key, bytes)?;
         self.file.flush()?;
         Ok(self.index.entries[&key].locate(&self.reader))
     }
 
-    /// Renames the file into place. It does not wait for the disk: checksums show what a crash lost.
+    /// Writes the index and renames the file into place. The file isn't synced to disk, because the
+    /// checksums detect anything lost in a crash.
     pub(super) fn finish(mut self, path: &Path) -> io::Result<()> {
         let index = postcard::to_allocvec(&self.index).map_err(io::Error::other)?;
         self.file.write_all(&index)?;
@@ -196,7 +202,8 @@ impl PackWriter {
         self.file
             .write_all(&crc32fast::hash(&index).to_le_bytes())?;
         let new = self.file.into_inner()?;
-        // The old pack is open. Not every file system of Windows can replace it, but each can rename it.
+        // The old pack is still open. Some Windows file systems can't replace an open file, but all
+        // of them can rename one.
         if cfg!(windows) {
             let old = new.path().with_extension("old");
             _ = fs::rename(path, &old).and_then(|()| fs::remove_file(&old));

@@ -1,13 +1,15 @@
-//! Bytes that this run may need again, but rarely does.
+//! A handle to cached bytes that the current run may need again, but rarely does. Leaving them in
+//! the cache file until they are needed saves memory.
 
 use std::borrow::Cow;
 use std::ops::Range;
 
 use super::pack::SharedFile;
 
-/// They stay in an open file of the cache, also if that file is replaced or deleted.
+/// Bytes that can be reread on demand. The cache file is held open, so they remain available even
+/// if it is replaced or deleted.
 pub enum StoredBytes {
-    /// There is no cache, or it cannot be written.
+    /// The fallback for when there is no cache, or it can't be written.
     InMemory(Box<[u8]>),
     InFile {
         file: SharedFile,
@@ -16,7 +18,8 @@ pub enum StoredBytes {
 }
 
 impl StoredBytes {
-    /// A part of the bytes. A file can be damaged at any time, so the caller must compare a checksum.
+    /// Reads a range of the bytes. The file could be damaged at any time, so the caller must verify
+    /// a checksum.
     pub fn read(&self, range: Range<usize>) -> Option<Cow<'_, [u8]>> {
         match self {
             Self::InMemory(bytes) => bytes.get(range).map(Cow::Borrowed),

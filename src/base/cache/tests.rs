@@ -1,3 +1,6 @@
+//! Tests the on-disk cache across simulated runs: which files are rewritten, when entries are
+//! dropped, and what happens if a file is damaged, replaced or unwritable.
+
 use std::fs::{self, File};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -8,7 +11,7 @@ use super::{Cache, Digest, StoredBytes};
 struct Disk(tempfile::TempDir);
 
 impl Disk {
-    /// A cache with an entry for each number.
+    /// Creates a temporary cache with an entry for each number.
     fn new(numbers: Range<u32>) -> Self {
         let disk = Self(tempfile::tempdir().unwrap());
         disk.run(numbers);
@@ -23,7 +26,8 @@ impl Disk {
         Cache::open(&self.directory(), Path::new("/w"))
     }
 
-    /// Asks for each number, and saves. Returns those that were not cached.
+    /// Simulates a run that looks up each number and then saves the cache. Returns the numbers that
+    /// weren't cached.
     fn run(&self, numbers: Range<u32>) -> Vec<u32> {
         let cache = self.open();
         let mut computed = Vec::new();
@@ -38,7 +42,7 @@ impl Disk {
         computed
     }
 
-    /// The large file and the small one.
+    /// Returns the contents of the large and small cache files.
     fn contents(&self) -> [Option<Vec<u8>>; 2] {
         self.open().paths.map(|path| fs::read(path).ok())
     }
@@ -64,7 +68,7 @@ fn unused_entries_are_deleted() {
     disk.run(10..200);
     assert_eq!(disk.contents()[1], None);
     assert_eq!(disk.run(0..200), Vec::from_iter(0..10));
-    // Also without a new entry.
+    // Unused entries are dropped even if the run adds nothing.
     disk.run(50..60);
     assert_eq!(disk.run(49..61), [49, 60]);
 }
@@ -144,7 +148,7 @@ fn stored_bytes_outlast_the_files_of_the_cache() {
     let new = cache.store(key, b"abcdef".to_vec());
     assert_eq!(new.read(1..3).unwrap(), &b"bc"[..]);
     cache.save();
-    // A saved cache takes no further entry.
+    // A saved cache accepts no more entries, so these bytes stay in memory.
     let late = cache.store(Digest::new("late"), b"abcdef".to_vec());
     let (_, old) = disk.open().get_stored(key).unwrap();
     _ = fs::remove_dir_all(disk.directory());

@@ -1,4 +1,10 @@
-//! Finds the ids and the plain names in a JSON value: an attribute of a state, or a text such as a policy.
+//! Scans a JSON value for IDs and plain names that may refer to cloud objects.
+//!
+//! A stack can depend on another stack's object just by containing its ARN or name, possibly deep
+//! inside a nested block or a policy encoded as a string. Such a reference is called a *mention*.
+//! [`IdFinder`] is a serde visitor that collects the candidates while a value is being parsed,
+//! along with what the enclosing keys say about each one (for example, that it may be a secret).
+//! The candidate strings themselves are only kept as hashes.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -15,36 +21,41 @@ use super::{IdHash, KeyMeaning, MentionKind, NameShape, PlainName, hash_mentione
 use crate::ResourceType;
 use crate::search::TextHash;
 
-/// Deeper values are skipped, because `serde_json` refuses to read deep ones.
+/// The nesting depth beyond which values are skipped, to stay clear of `serde_json`'s recursion
+/// limit.
 const MAX_DEPTH: usize = 48;
 
-/// No id is shorter than `i-0123abcd`.
+/// The length of the shortest IDs, such as `i-0123abcd`.
 const MIN_LENGTH: usize = 10;
 
-/// A smaller number is no generated id.
+/// The smallest number that may be a generated ID.
 const MIN_NUMBER: u64 = 100_000;
 
-/// An id or a plain name in a value.
+/// An ID or plain name found in a value, with the context needed to decide whether it refers to
+/// another object.
 #[derive(Clone)]
 pub struct FoundId {
     pub id: IdHash,
     kind: KindByKey,
-    /// The innermost key above it. Empty if it is in no object. For an id, the keys inside of a text
-    /// do not count. For a name, a key such as `name` follows its parent: `config_map_ref_name`.
+    /// The innermost enclosing key, or empty if there is none. For an ID, keys inside a
+    /// JSON-encoded string are ignored. For a name, a generic key such as `name` is prefixed with
+    /// its parent key, as in `config_map_ref_name`.
     pub key: CompactString,
-    /// The start of the innermost key in `key`.
+    /// The offset in `key` at which the innermost key starts.
     last_key_start: u16,
-    /// Whether it is below the name of a secret.
+    /// Whether an enclosing key suggests that the value is a secret.
     pub is_secret: bool,
-    /// Whether it is a plain name with the form of an IP address or a host name.
+    /// Whether the value is a plain name that looks like an IP address or a hostname.
     pub(super) is_address: bool,
-    /// Whether it is only the host of a longer URL.
+    /// Whether the name is just the host of a longer URL.
     pub(super) is_part: bool,
-    /// Whether the user has chosen its key, as that of a variable.
+    /// Whether the key was chosen by the user rather than the provider, like the name of an
+    /// environment variable.
     pub(super) has_user_key: bool,
-    /// Whether a key above it [may exclude](KeyMeaning::may_exclude) it.
+    /// Whether an enclosing key [may list exclusions](KeyMeaning::may_exclude) rather than objects
+    /// in use.
     pub(super) may_be_excluded: bool,
-    /// All keys between its top-level attribute and itself.
+    /// The hashes of the keys between the top-level attribute and the value.
     outer_keys: SmallVec<[TextHash; 4]>,
 }
 
@@ -81,8 +92,8 @@ impl FoundId {
         }
     }
 
-    /// Returns the plain name, if the text is one. The host of a longer URL is none, because many
-    /// objects share it.
+    /// Returns the plain name, or `None` for an ID. Also returns `None` for the host of a longer
+    /// URL, because many objects can share one host.
     pub(crate) fn as_name(&self) -> Option<PlainName> {
         let id = self.id;
         let shape = self.name_shape()?;
@@ -111,7 +122,8 @@ impl FoundId {
         }
     }
 
-    /// The kind of its mention by a top-level attribute of a type. `None` if it is no id there.
+    /// Returns the kind of mention that this ID represents in a top-level attribute of
+    /// `resource_type`, or `None` if the value isn't treated as an ID there.
     pub fn kind_in(&self, resource_type: &str, attribute: &str) -> Option<MentionKind> {
         let binds = ResourceType::find(resource_type).binds.as_ref();
         Some(match self.kind_below(attribute)? {
@@ -122,8 +134,8 @@ impl FoundId {
         })
     }
 
-    /// Finds the kind of the mention from the key above it. `outer_key` counts if the value has no
-    /// key above the id.
+    /// Determines the kind of mention from the enclosing key, falling back to `outer_key` if there
+    /// is none.
     pub(super) fn kind_below(&self, outer_key: &str) -> Option<MentionKind> {
         match self.key.as_str() {
             "" => self.kind.below(outer_key),
@@ -132,11 +144,12 @@ impl FoundId {
     }
 }
 
-/// Reads any value, and keeps only its ids and names. The result says whether the value was null.
+/// A serde visitor that accepts any value and collects the IDs and plain names in it.
+/// Deserialization returns whether the value was null.
 pub struct IdFinder<'a> {
     found: &'a mut Vec<FoundId>,
     depth: usize,
-    /// Gets the value, if that is a text.
+    /// Receives a copy of the value if it is a string.
     text: Option<&'a mut CompactString>,
 }
 
@@ -190,7 +203,8 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    /// Returns whether the text is an id below each key.
+    /// Records the IDs that `text` represents. Returns whether the string is an ID regardless of
+    /// its key, which isn't true of a GUID.
     fn add_ids(&mut self, text: &str) -> bool {
         let ids = hash_mentioned_id(text);
         for id in ids.into_iter().flatten() {
@@ -229,8 +243,9 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    /// Applies the key of a member to the ids of its value, which begin at `start`. The caller does
-    /// not know the other members, so a `value` may be that of a secret.
+    /// Applies an object member's key to the results from `start` onward, which were found in that
+    /// member's value. The sibling members aren't known here, so anything under a key such as
+    /// `value` is treated as a possible secret.
     #[inline]
     pub fn finish_member(&mut self, key: &str, start: usize) {
         self.apply_key(key, start);
@@ -257,8 +272,9 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    /// Makes a label the key of the values beside it. In `{ name = "TABLE", value = "orders" }`,
-    /// the first text is the key of the second.
+    /// Uses the label of a name/value pair as the key of its value, so that
+    /// `{ name = "TABLE", value = "orders" }` is treated like `TABLE = "orders"`. The label itself
+    /// is removed from the results.
     fn apply_label(&mut self, label: Label, values: Range<usize>) {
         let is_secret = KeyMeaning::find(&label.text).is_secret;
         for found in self.found[values].iter_mut().filter(|it| !it.is_id()) {
@@ -273,7 +289,7 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    /// Reads the member that may be the label of a value.
+    /// Reads a member such as `name`, which may turn out to be the label of a name/value pair.
     fn read_label<'de, A: MapAccess<'de>>(&mut self, object: &mut A) -> Result<Label, A::Error> {
         let start = self.found.len();
         let mut text = CompactString::default();
@@ -286,7 +302,7 @@ impl<'a> IdFinder<'a> {
         Ok(Label { text, position })
     }
 
-    /// Drops the plain names from a position on.
+    /// Removes the plain names from `start` onward, keeping the IDs.
     fn drop_names(&mut self, start: usize) {
         let mut position = 0..;
         self.found
@@ -294,10 +310,10 @@ impl<'a> IdFinder<'a> {
     }
 }
 
-/// The `name` of an object that may also have a `value`.
+/// The `name` member of an object that may be a name/value pair.
 struct Label {
     text: CompactString,
-    /// Its own position among the results.
+    /// The label's index in the results, if it was itself recorded as a plain name.
     position: Option<usize>,
 }
 
@@ -319,16 +335,16 @@ impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
     }
 }
 
-/// Whether `serde_json` has consumed a whole value that Rust cannot hold: a text in Latin-1, or a huge
-/// number. Such a value is no id, and must not make its state unreadable. Only the message of the
-/// error shows this case.
+/// Whether a `serde_json` error means that it consumed a whole value that Rust can't represent,
+/// such as a Latin-1 string or a huge number. The value can't be an ID, and shouldn't make the
+/// state unreadable. The error message is the only way to recognize this case.
 #[cold]
 pub fn is_unrepresentable(error: &impl fmt::Display) -> bool {
     let message = error.to_string();
     message.starts_with("invalid unicode code point") || message.starts_with("number out of range")
 }
 
-/// A key, copied only if it has escapes.
+/// An object key, borrowed from the input unless it contains escapes.
 #[derive(serde::Deserialize)]
 #[serde(transparent)]
 struct MemberKey<'a>(#[serde(borrow)] Cow<'a, str>);
@@ -400,14 +416,17 @@ impl<'de> Visitor<'de> for IdFinder<'_> {
                 self.drop_names(start);
                 resources = start..self.found.len();
             } else if key == "Principal" {
-                // The other texts are the services of the cloud, and accounts.
+                // Any plain names here are cloud services or accounts.
                 self.drop_names(start);
-                // AWS stores the unique id of a role or a user in place of its ARN.
+                // AWS stores the unique ID of a role or user instead of its ARN, so recreating the
+                // principal breaks the policy.
                 for found in self.found[start..].iter_mut().filter(|it| it.key == "AWS") {
                     found.kind = KindByKey::Always(MentionKind::Binding);
                 }
             }
         }
+        // A policy statement that denies access doesn't depend on the objects it names. One that
+        // allows access stays valid without its resources.
         match effect.as_str() {
             Some("Deny") => self.found.truncate(first),
             Some("Allow") => {

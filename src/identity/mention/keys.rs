@@ -1,4 +1,9 @@
-//! Reads what a key says about the texts below it. `keys.json` has the words.
+//! Infers from an attribute name or map key what kind of values it holds.
+//!
+//! A string that equals the name of another stack's object may be a dependency or a coincidence,
+//! and its key is the main clue: `role_name` refers to an object, `instance_type` selects a
+//! setting, and `description` is just prose. [`KeyMeaning`] splits a key into words and classifies
+//! them using the lists in `keys.json`.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,7 +17,8 @@ use serde::Deserialize;
 
 use crate::search::TextHash;
 
-/// A key that ends with one of these words only describes its resource.
+/// A key that ends with one of these words merely describes its resource, so its value isn't a
+/// dependency.
 const DESCRIBING_WORDS: [&str; 8] = [
     "comment",
     "creator",
@@ -24,7 +30,8 @@ const DESCRIBING_WORDS: [&str; 8] = [
     "triggers",
 ];
 
-/// The keys of policies and event patterns with one of these parts exclude their objects.
+/// In a policy or event pattern, a key that contains one of these operators lists objects to
+/// exclude.
 const EXCLUDING_OPERATORS: [&str; 7] = [
     "NotAction",
     "NotEquals",
@@ -34,7 +41,8 @@ const EXCLUDING_OPERATORS: [&str; 7] = [
     "NotResource",
     "anything-but",
 ];
-/// So does an argument of a provider with one of these words, such as `excluded_accounts`.
+/// A provider argument that contains one of these words lists objects to exclude, as in
+/// `excluded_accounts`.
 const EXCLUDING_WORDS: [&str; 9] = [
     "denied",
     "deny",
@@ -47,71 +55,79 @@ const EXCLUDING_WORDS: [&str; 9] = [
     "not",
 ];
 
-/// Users choose the keys of maps, so a long-running server must forget some.
+/// The size limit of each thread's cache of key meanings. Users can choose arbitrary map keys, so
+/// the cache would otherwise keep growing in a long-running server.
 const MAX_REMEMBERED_KEYS: usize = 8192;
 
 pub(super) static WORDS: LazyLock<WordLists> = LazyLock::new(|| {
     serde_json::from_str(include_str!("keys.json")).expect("the table ships with the build")
 });
 
+/// The word lists in `keys.json`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub(super) struct WordLists {
-    /// These only say that the value is a name, as in `role_name`.
+    /// Words that only say that the value is a name or ID, like `name` in `role_name`.
     fillers: FxHashSet<&'static str>,
-    /// A key that ends with one of these selects a setting, as in `instance_type`.
+    /// Final words of keys that select a setting, as in `instance_type`.
     setting_words: FxHashSet<&'static str>,
-    /// Settings whose value is free text, such as a document with ids.
+    /// Final words of keys for free-form settings, such as a pattern, which may contain IDs.
     open_setting_words: FxHashSet<&'static str>,
-    /// A key that ends with one of these takes the name of an object, even if the user has chosen it.
+    /// Final words of keys that hold an object's name, even if the user chose the key.
     pub object_nouns: FxHashSet<&'static str>,
-    /// The user chooses the keys of the maps with these names.
+    /// The names of maps whose keys are chosen by the user, such as `environment_variables`.
     user_maps: Vec<&'static str>,
-    /// The last parts of host names.
+    /// The top-level domains by which hostnames are recognized.
     pub top_level_domains: FxHashSet<&'static str>,
-    /// Alone, these fit too many types: a `user` is mostly no user of the cloud.
+    /// Nouns that match too many resource types on their own. A `user`, for example, usually isn't
+    /// a cloud user.
     pub vague_nouns: FxHashSet<&'static str>,
-    /// A key that ends with one of these has an address in a network.
+    /// Final words of keys that hold a network address.
     pub address_words: FxHashSet<&'static str>,
-    /// A type with one of these only joins other objects, so its arguments name those.
+    /// Words in the names of types that only connect other objects, such as `attachment`. The
+    /// arguments of those types name the connected objects.
     pub linking_words: FxHashSet<&'static str>,
-    /// Unrelated objects often have these names.
+    /// Names that unrelated objects often share.
     pub common_names: FxHashSet<&'static str>,
 }
 
-/// The meaning of a key, an argument or a type.
+/// What the words in a map key, argument name or resource type say about its values.
 pub struct KeyMeaning {
-    /// In lower case and in the singular, without fillers: `security_group` for `SecurityGroupIds`.
+    /// The key's words, lowercased and singular, without filler words: `security_group` for
+    /// `SecurityGroupIds`.
     pub(super) words: CompactString,
-    /// The positions of its [nouns](Self::nouns) in `words`.
+    /// The offsets of the [nouns](Self::nouns) in `words`.
     noun_starts: [usize; 2],
-    /// Whether the ids and names at any depth below it are no mentions.
+    /// Whether to ignore all IDs and names under this key, at any depth.
     pub is_ignored: bool,
-    /// The same, but only if it is an argument of a provider. A variable `NOT_FOUND_TOPIC` excludes nothing.
+    /// Whether the key lists exclusions. Its values are only ignored if the key is a provider
+    /// argument, since a variable named `NOT_FOUND_TOPIC` excludes nothing.
     pub(super) may_exclude: bool,
-    /// Whether the user chooses the keys below it.
+    /// Whether the key holds a map with user-chosen keys.
     pub(super) is_user_map: bool,
-    /// Whether the texts at any depth below it are secrets.
+    /// Whether all strings under this key, at any depth, are treated as secrets.
     pub is_secret: bool,
-    /// Whether its own text can be a secret. As a type or a block, `signing_key` has ordinary names.
+    /// Whether a string directly under this key may be a secret. This is weaker than `is_secret`,
+    /// because a type or block called `signing_key` still contains ordinary names.
     pub may_be_secret: bool,
     pub(super) hash: TextHash,
     pub(crate) is_setting: bool,
-    /// False for a setting with a fixed set of values.
+    /// False for a setting with a fixed set of values, such as `instance_type`.
     pub may_hold_id: bool,
-    /// Whether it says that its value is a name or an id.
+    /// Whether the key's last word says that the value is a name or ID.
     pub(crate) takes_name: bool,
-    /// Whether it takes a value or a URL, which can have a token.
+    /// Whether the key ends in `value` or `url`, in which case the string may contain a token.
     pub(super) takes_any_text: bool,
-    /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.
+    /// Whether the key contains an uppercase letter. Provider arguments never do, so the user
+    /// probably chose the key.
     pub(super) is_free: bool,
-    /// Whether it has only capital letters, like a variable of the environment.
+    /// Whether all of the key's letters are uppercase, as in an environment variable.
     pub(super) is_variable: bool,
 }
 
 impl KeyMeaning {
-    /// Finds the meaning of a key. States repeat few keys very often, so each thread remembers
-    /// them.
+    /// Returns the meaning of a key. Results are cached per thread, because state files repeat the
+    /// same few keys many times.
     pub fn find(key: &str) -> Rc<Self> {
         thread_local! {
             static KNOWN: RefCell<FxHashMap<CompactString, Rc<KeyMeaning>>> = RefCell::default();
@@ -161,12 +177,13 @@ impl KeyMeaning {
         }
     }
 
-    /// Whether it takes an account, as `catalog_id` does.
+    /// Whether the key holds an account ID, as `catalog_id` does.
     pub(super) fn is_scope(&self) -> bool {
         matches!(&*self.words, "account" | "aws_account" | "catalog")
     }
 
-    /// Its last word, and its last two words. The second is empty if it has only one.
+    /// Returns the key's last word and its last two words. The second string is empty for a
+    /// one-word key.
     pub fn nouns(&self) -> [&str; 2] {
         self.noun_starts.map(|start| &self.words[start..])
     }
@@ -180,7 +197,7 @@ fn find_noun_starts(words: &str) -> [usize; 2] {
     }
 }
 
-/// Turns a plural such as `policies` into its singular. The generator of `references.json` has the
+/// Turns a plural such as `policies` into its singular. The generator of `references.json` uses the
 /// same rule.
 fn to_singular(word: &str) -> CompactString {
     match (word.strip_suffix("ies"), word.strip_suffix('s')) {
@@ -190,7 +207,8 @@ fn to_singular(word: &str) -> CompactString {
     }
 }
 
-/// Whether the value of an argument or a key is a policy, and not the id of one.
+/// Guesses from its name whether an argument or key holds a policy document. Names that contain
+/// `arn` are ruled out.
 pub fn is_policy_key(key: &str) -> bool {
     key == "Statement" || key.contains("polic") && !key.contains("arn")
 }

@@ -1,5 +1,9 @@
-//! Finds the unique names that objects have beside their ids: a host name, the address of a service
-//! account, the GUID of a principal. `names.json` has their forms.
+//! Recognizes the unique names that objects have in addition to their IDs, such as a load
+//! balancer's hostname, a service account's email address or a principal's GUID.
+//!
+//! A stack that contains one of these names depends on the object just as if it contained the ID,
+//! so the name is normalized and hashed like an ID. The recognized formats are listed in
+//! `names.json`, along with shorthands such as `s3://logs` for a bucket's ARN.
 
 use std::sync::LazyLock;
 
@@ -8,7 +12,7 @@ use serde::Deserialize;
 
 use super::{IdHash, MentionKind, NameShape};
 
-/// A longer text is a script or a document.
+/// Longer strings are assumed to be scripts or documents.
 const MAX_LENGTH: usize = 2048;
 
 const GUID_LENGTH: usize = 36;
@@ -21,10 +25,11 @@ static FORMS: LazyLock<NameForms> = LazyLock::new(|| {
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 struct NameForms {
     hosts: Vec<HostForm>,
-    /// The texts before a host or an address that select no other object.
+    /// Prefixes of a hostname or email address that don't change which object it refers to, such as
+    /// `serviceAccount:`.
     ignored_starts: Vec<&'static str>,
     short_forms: Vec<ShortForm>,
-    /// A GUID can also be a password, so it counts only below these keys.
+    /// The keys under which a GUID is treated as an ID. Anywhere else, it could be a password.
     guid_keys: KeyEndings,
 }
 
@@ -34,59 +39,63 @@ struct HostForm {
     host: HostPattern,
     #[serde(default)]
     path: NamingPath,
-    /// Whether a new object with the same id gets another name.
+    /// Whether the cloud generates the name, so that a recreated object gets a different one even
+    /// if its ID is the same.
     #[serde(default)]
     is_generated: bool,
-    /// Below these keys, the cloud stores the hidden unique id behind the name.
+    /// The keys under which the cloud resolves the name to a hidden unique ID, binding the resource
+    /// to that particular object.
     #[serde(default)]
     binding_keys: KeyEndings,
 }
 
-/// The texts around the `*` of a pattern.
+/// A hostname pattern, stored as the literal parts between its `*` wildcards.
 #[derive(Deserialize)]
 #[serde(from = "&'static str", bound(deserialize = "'de: 'static"))]
 struct HostPattern(Vec<&'static str>);
 
-/// The part of a path that belongs to the name.
+/// How much of a URL's path is part of the object's name.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum NamingPath {
     #[default]
     None,
     Segments(usize),
-    /// All of it, without a tag or a digest.
+    /// The whole path of a container image, without its tag or digest.
     Image,
 }
 
-/// Another spelling of an id, such as `s3://logs/2024` for the ARN of a bucket.
+/// An alternative spelling of an ID, such as `s3://logs/2024` for a bucket's ARN.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ShortForm {
     start: &'static str,
-    /// The start of the id.
+    /// The prefix of the full ID, which replaces `start`.
     id: &'static str,
 }
 
-/// The endings of some keys, in lower case and without separators.
+/// A list of key suffixes, in lowercase and without separators.
 #[derive(Default, Deserialize)]
 #[serde(bound(deserialize = "'de: 'static"))]
 pub(super) struct KeyEndings(Vec<&'static str>);
 
-/// A name in a text.
+/// A unique name recognized in a string.
 pub struct Name {
     pub id: IdHash,
     pub(super) kind: KindByKey,
 }
 
-/// The kind of a mention, while the key above it is not known.
+/// How to classify a mention (a reference to an object by ID or name) once its enclosing key is
+/// known.
 #[derive(Clone, Copy)]
 pub(super) enum KindByKey {
     Always(MentionKind),
-    /// A binding below these keys, and a use below all others.
+    /// A `Binding` under the listed keys, and a `Use` under any other.
     BindingOrUse(&'static KeyEndings),
-    /// A binding below these keys, and no mention below all others.
+    /// A `Binding` under the listed keys, and not a mention under any other.
     BindingOrNothing(&'static KeyEndings),
-    /// No id, but a plain name. The type of its resource decides whether it is a mention.
+    /// A plain name rather than an ID. Whether it is a mention depends on the resource type that
+    /// contains it.
     Plain(NameShape),
 }
 
@@ -108,8 +117,8 @@ impl KindByKey {
 }
 
 impl Name {
-    /// Recognises a GUID, a short form or a host that names an object. Returns `None` unless the
-    /// whole text is a name, or a URL with one.
+    /// Recognizes a GUID, a shorthand such as `s3://logs`, or a hostname that identifies an object.
+    /// Returns `None` unless the whole string is the name, or a URL containing it.
     pub fn find(text: &str) -> Option<Self> {
         if is_guid(text) {
             return Some(Self {
@@ -117,7 +126,7 @@ impl Name {
                 kind: KindByKey::BindingOrNothing(&FORMS.guid_keys),
             });
         }
-        // This rules out most texts of a state.
+        // This cheap test rules out most strings in a state file.
         if text.len() > MAX_LENGTH || memchr::memchr2(b'.', b'/', text.as_bytes()).is_none() {
             return None;
         }
@@ -126,13 +135,14 @@ impl Name {
     }
 }
 
-/// Whether a text before a name leaves it the same name.
+/// Whether `text` is a prefix, such as `serviceAccount:`, that can precede a name without changing
+/// what it refers to.
 pub fn is_ignored_start(text: &str) -> bool {
     FORMS.ignored_starts.contains(&text)
 }
 
-/// Writes one account in place of each account and each wildcard for it in the ids of a text. `None` if
-/// the text has none.
+/// Replaces the AWS account in each ARN and ECR hostname in `text` with `account`, including a `*`
+/// in an ARN's account field. Returns `None` if the string contains neither `arn:` nor `.dkr.`.
 pub fn replace_accounts(text: &str, account: &str) -> Option<String> {
     static ACCOUNTS: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(
@@ -166,7 +176,7 @@ fn is_plain_name(text: &str) -> bool {
 fn find_host(text: &str) -> Option<Name> {
     let (mut host, path) = split_url(strip_ignored_start(text));
     host = strip_ignored_start(host).trim_end_matches('.');
-    // Addresses, versions and times end with a digit or a capital letter.
+    // Skip IP addresses, versions and timestamps, which end with a digit or an uppercase letter.
     if !host.ends_with(|last: char| last.is_ascii_lowercase()) {
         return None;
     }
@@ -185,13 +195,13 @@ fn find_host(text: &str) -> Option<Name> {
     })
 }
 
-/// The host of a text that is a URL.
+/// Returns the host if `text` is a URL.
 pub(super) fn find_url_host(text: &str) -> Option<&str> {
     if text.len() > MAX_LENGTH || !text.contains("://") || text.contains(char::is_whitespace) {
         return None;
     }
     let (host, path) = split_url(text);
-    // A password with a slash would make the login look like the host.
+    // If a password contains a slash, the credentials would be mistaken for the host.
     (host.contains('.') && !path.contains('@')).then_some(host)
 }
 
@@ -203,8 +213,8 @@ fn strip_ignored_start(text: &str) -> &str {
         .unwrap_or(text)
 }
 
-/// The host and the path, without a login, a port and a query. Without a scheme, `a@b` stays whole,
-/// because it is an address.
+/// Splits a URL into its host and path, dropping any credentials, port and query. Without a scheme,
+/// `a@b` is an email address and is kept whole.
 fn split_url(text: &str) -> (&str, &str) {
     let (first, rest) = text.split_once('/').unwrap_or((text, ""));
     let (authority, path) = match rest.strip_prefix('/') {
@@ -244,14 +254,15 @@ impl HostPattern {
                 None => return false,
             }
         }
-        // Only a pattern with `@` matches an address, so that of a person is never hashed.
+        // An email address only matches a pattern that contains `@`, so that personal addresses are
+        // never hashed.
         !rest.is_empty() && host.contains('@') == middle.contains(&"@")
     }
 }
 
 impl NamingPath {
-    /// Selects the part of a URL's path that belongs to the name. The outer `None` means that the
-    /// path is too short to name an object.
+    /// Selects the part of a URL's path that belongs to the name. Returns `Some(None)` if the host
+    /// alone is the name, and `None` if the path is too short to identify an object.
     fn select(self, path: &str) -> Option<Option<&str>> {
         let selected = match self {
             Self::None => return Some(None),

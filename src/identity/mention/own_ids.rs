@@ -1,4 +1,9 @@
-//! Finds the ids by which other resources can mention the object of a row.
+//! Finds the IDs that belong to a resource's object, and which of them a change invalidates.
+//!
+//! To tell that destroying a subnet breaks another stack, we match the IDs that the other stack
+//! *mentions* in its attributes against the IDs that each row (a resource instance in the state)
+//! *owns*. One object can have several: a subnet has both an ARN and a short ID such as
+//! `subnet-0123abcd`. IDs are normalized and compared as hashes.
 
 use gantrycd_language::eval::{Type, Value};
 use serde::Deserialize;
@@ -11,36 +16,39 @@ use crate::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow}
 use super::IdHash;
 use super::names::Name;
 
-/// The attributes in which providers write the id of an object.
+/// The attributes in which providers record an object's ID.
 pub const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
 
-/// The attribute in which a data source lists the ids that it finds.
+/// The attribute in which a data source lists the IDs it found.
 pub const ID_LIST_ATTRIBUTE: &str = "arns";
 
-/// Sorted, each once.
+/// ID hashes, sorted and deduplicated.
 type OwnIds = SmallVec<[IdHash; 4]>;
 
-/// An attribute with another id of the object, or with the id of one of its parts.
+/// Describes an attribute that holds an additional ID of an object or of one of its parts, such as
+/// a table's `stream_arn`.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct FurtherId {
-    /// The arguments whose change ends the id, also in an update.
+    /// The arguments that invalidate the ID when they change, even in an in-place update.
     pub changes_with: Vec<&'static str>,
-    /// Whether the new object of a replacement has the id again.
+    /// Whether the ID stays the same when the object is replaced.
     outlives_replacement: bool,
 }
 
 impl StateRow {
-    /// The ids that the object of a managed row owns. A type that carries the id of another object
-    /// owns none.
+    /// Returns the IDs that belong to this managed resource's object. A type that merely reuses
+    /// another object's ID doesn't own that ID.
     pub fn own_ids(&self) -> impl Iterator<Item = IdHash> + use<> {
         let mut ids = find_own_ids(&self.address, &self.attributes);
-        // The table may lack a type that carries an id. Its row then mentions this id.
+        // A type may reuse another object's ID without being marked as such in the table. In that
+        // case the ID also appears among its mentions.
         ids.retain(|id| self.attributes.mentions.iter().all(|it| it.id != *id));
         ids.into_iter()
     }
 
-    /// The text of one of the [`ID_ATTRIBUTES`], if a rule has stored it.
+    /// Returns the value of one of the [`ID_ATTRIBUTES`], if it was kept when reading the state. A
+    /// short `id` can also be recovered from the ARN.
     pub fn find_id_text(&self, attribute: &str) -> Option<&str> {
         let recorded = |name| OverlapType::recorded_reference(&self.attributes, name);
         let known = ResourceType::find(&self.address.resource_type);
@@ -49,18 +57,18 @@ impl StateRow {
     }
 }
 
-/// Stands for the id that the cloud has generated for a resource whose state is unknown. No text has
-/// this hash, so it is never an identity or a name.
+/// Returns a placeholder for the cloud-generated ID of a resource whose state isn't available. The
+/// hashed string contains NUL bytes, so the result doesn't match any real ID or name.
 pub fn opaque_id(stack: &str, address: &Address) -> IdHash {
     IdHash::new(&format!("\0{stack}\0{address}"), false)
 }
 
-/// Whether its object owns an id that no rule derives from its arguments.
+/// Whether the resource's object owns an ID that we can't predict from its arguments.
 pub fn has_generated_id(address: &Address) -> bool {
     OwnerType::find(address).is_some_and(|owner| !owner.known.has_predictable_id())
 }
 
-/// The ids of a row, also if it mentions them.
+/// Returns a resource instance's own IDs, including any that it also mentions.
 pub fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
     let mut ids = OwnIds::from_slice(&attributes.further_ids);
     let text = |name: &str| attributes.text(name).map(|it| it.as_str());
@@ -74,8 +82,8 @@ pub fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
     ids
 }
 
-/// The own ids and names that the kept `attributes` do not show. `texts` finds the values at any path
-/// in the state.
+/// Finds a resource's own IDs and unique names that can't be derived from the stored `attributes`.
+/// `texts` looks up the values at any attribute path in the state.
 pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
     address: &Address,
     attributes: &RowAttributes,
@@ -91,7 +99,8 @@ pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
         .flat_map(|path| texts(path))
         .filter_map(Name::find);
     let mut ids: OwnIds = names.map(|name| name.id).collect();
-    // Older providers lack some hosts, and an emulator has other ones than the code of their users.
+    // Fall back to predicting the names. Older providers don't record some hostnames, and those
+    // from an emulator differ from the ones written in consumers' configuration.
     if ids.is_empty()
         && !known.name_forms.is_empty()
         && let Some(id) = attributes.full_id().or(attributes.text("id"))
@@ -132,10 +141,12 @@ pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
     ids.into_boxed_slice()
 }
 
-/// The own ids of `before` that an update or a replacement ends. An id that is unknown afterwards is
-/// lost only in a replacement.
+/// Returns the IDs of `before` that an update or replacement invalidates. An ID that is merely
+/// unknown afterwards is assumed to survive an update, unless one of its `changes_with` arguments
+/// changes.
 ///
-/// `old_text` finds an attribute before the apply. `is_changed` says whether an argument changes.
+/// `old_text` looks up an attribute's value before the apply, and `is_changed` reports whether an
+/// argument changes.
 pub fn find_lost_ids<'a>(
     before: &StateRow,
     after: &StateRow,
@@ -165,7 +176,8 @@ pub fn find_lost_ids<'a>(
     ids.filter(is_lost).collect()
 }
 
-/// A type whose managed rows own their ids.
+/// A managed resource type whose IDs belong to its own objects, as opposed to being copied from
+/// another object.
 struct OwnerType {
     known: &'static ResourceType,
     rules: &'static super::IdRules,
@@ -185,14 +197,14 @@ impl OwnerType {
         self.rules.own_attributes.iter().copied()
     }
 
-    /// Hashes the normal form of an id. No suffix is cut: an object in a bucket does not own the id
-    /// of the bucket.
+    /// Hashes the normalized form of an ID. No suffix is stripped, because an object in a bucket
+    /// doesn't own the bucket's ID.
     fn hash(&self, text: &str) -> Option<IdHash> {
         (self.rules.normalize)(text)?.hash()
     }
 
-    /// Hashes an id without its random suffix, if the type has one. The cloud also finds a secret
-    /// by its id without the random suffix.
+    /// Hashes an ID without its random suffix, if the type has one. The cloud accepts a secret's ID
+    /// in this form too.
     fn hash_without_suffix(&self, id: &str) -> Option<IdHash> {
         if !self.known.has_random_suffix() {
             return None;
@@ -200,7 +212,7 @@ impl OwnerType {
         self.hash(id.rsplit_once('-')?.0)
     }
 
-    /// Hashes the last segment of an id, if it is a short id of this type.
+    /// Hashes the last segment of an ID, if that segment is a short ID of this type.
     fn hash_short_id(&self, id: &str) -> Option<IdHash> {
         let prefix = self.known.short_id?;
         let short = id.rsplit('/').next()?;

@@ -1,6 +1,9 @@
-//! Finds the object within which a name is unique, such as the vault of a secret.
+//! Finds the parent object within which a name is unique, such as the vault that contains a secret.
 //!
-//! The id of a type and the keys of its slots show which argument has that parent.
+//! Two secrets named `token` in different vaults are different objects, so matching by name has to
+//! take the parent into account. We infer which argument names the parent from the arguments that
+//! make up the type's ID, and from those that precede the name in the key of a *slot* (an overlap
+//! rule saying that only one object can have that key).
 
 use smallvec::SmallVec;
 
@@ -9,11 +12,11 @@ use crate::naming::id_segments;
 use crate::overlap::{OverlapRole, OverlapType};
 use crate::{Mode, PlacementPart, ProviderRules, ResourceType, StateRow};
 
-/// Users leave a parent with this name out.
+/// A parent with this name is treated as absent, because users tend to omit it.
 const IMPLIED_PARENT: &str = "default";
 
 impl ReferringType<'_> {
-    /// The arguments that can have the parent. The nearest comes first.
+    /// Lists the arguments that may name the parent, nearest parent first.
     pub fn list_parent_arguments(&self) -> SmallVec<[&'static str; 4]> {
         let known = ResourceType::find(self.resource_type);
         if known.has_global_name {
@@ -22,7 +25,8 @@ impl ReferringType<'_> {
         let mut arguments: SmallVec<[_; 4]> = known.used_arguments().collect();
         for rule in known.keys.rules.iter().map(|id| id.rule()) {
             let key = || rule.naming_arguments();
-            // A search finds an object without its parent.
+            // Skip types with a data source lookup, which finds an object without naming its
+            // parent.
             if rule.role == OverlapRole::Slot
                 && known.search.is_none()
                 && let Some(name) = key().position(|it| self.is_own_name(it))
@@ -48,7 +52,8 @@ impl ReferringType<'_> {
     }
 }
 
-/// The name of a parent, from its name or its id.
+/// Hashes a parent's name, given either the name itself or an ID that ends with it. Returns `None`
+/// for `default`.
 pub fn read_parent(text: &str) -> Option<IdHash> {
     let name = id_segments(text).next_back()?;
     if name == IMPLIED_PARENT {
@@ -58,7 +63,8 @@ pub fn read_parent(text: &str) -> Option<IdHash> {
 }
 
 impl StateRow {
-    /// The parent that the id or the keys of a row show.
+    /// Returns the hash of the parent's name, taken from this resource's ID or from the attributes
+    /// stored for its overlap keys.
     pub fn find_parent(&self) -> Option<IdHash> {
         let resource_type = &self.address.resource_type;
         let arguments = ReferringType::new(Mode::Managed, resource_type).list_parent_arguments();

@@ -1,4 +1,9 @@
-//! Recognises a text that can be the plain name of an object, such as `deploy` or `alias/data`.
+//! Decides whether a string could be an object's plain name, such as `deploy` or `alias/data`.
+//!
+//! Stacks often refer to each other's objects by name rather than by ID. Candidate names are
+//! normalized and hashed so that they can be matched across stacks without being stored. Each also
+//! gets a [`NameShape`], because two stacks that both contain `main` are much less likely to be
+//! related than two that contain `Z0123ABC`.
 
 use std::net::Ipv4Addr;
 
@@ -10,28 +15,28 @@ use super::IdHash;
 use super::keys::WORDS;
 use crate::search::{NAME_TAG, TextHash};
 
-/// A longer text is a script, a key or a certificate.
+/// Longer strings are assumed to be scripts, keys or certificates.
 const MAX_LENGTH: usize = 255;
 
-/// A shorter number or run of characters is often equal by chance.
+/// The minimum length of a code or a random-looking part. Shorter ones often match by chance.
 const MIN_CODE_LENGTH: usize = 6;
 
-/// How likely it is that two unrelated objects have a name. The likeliest comes first.
+/// How distinctive a name is, ordered from most to least likely to be shared by unrelated objects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum NameShape {
-    /// `main`, `default`
+    /// A very common name, such as `main` or `default`.
     Common,
-    /// `orders`, `PAY_PER_REQUEST`
+    /// A word or constant, such as `orders` or `PAY_PER_REQUEST`.
     Word,
-    /// `PABCDEF`, `1234567`
+    /// A run of uppercase letters or of digits, such as `PABCDEF` or `1234567`.
     Code,
-    /// `orders-api`, `/shop/db`, a private address
+    /// A name with separators, such as `orders-api` or `/shop/db`, or a private IP address.
     Compound,
-    /// `Z0123ABC`, a GUID, a public address
+    /// A random-looking name, such as `Z0123ABC` or a GUID, or a public IP address.
     Random,
 }
 
-/// The hash of a name in its normal form, in which case and outer slashes do not count.
+/// The hash and shape of a normalized name. Case and leading or trailing slashes are ignored.
 #[derive(Clone, Copy)]
 pub struct PlainName {
     pub id: IdHash,
@@ -39,8 +44,8 @@ pub struct PlainName {
 }
 
 impl PlainName {
-    /// Reads a text as a plain name. Returns `None` for a sentence, a pattern, a switch, a small
-    /// number, a URL with a path, or the address of a person.
+    /// Interprets a string as a plain name. Returns `None` for a sentence, a pattern, a Boolean
+    /// word such as `enabled`, a small number, a URL with a path, or an email address.
     pub fn find(text: &str) -> Option<Self> {
         let name = normalize(text)?;
         let shape = find_shape(name)?;
@@ -53,12 +58,13 @@ impl PlainName {
         })
     }
 
-    /// Stands for the tag `Name`, which AWS shows as the name of an object.
+    /// Returns a synthetic name for the `Name` tag, which AWS displays as an object's name.
     pub fn for_name_tag(value: TextHash) -> Self {
         Self::for_tag(TextHash::for_tag(NAME_TAG), value)
     }
 
-    /// Stands for a tag by which a search finds an object. A state has only the hashes of tags.
+    /// Returns a synthetic name for a tag by which a data source can look up an object. It is built
+    /// from hashes, because only the hashes of tags are kept from the state.
     pub fn for_tag(key: TextHash, value: TextHash) -> Self {
         let bytes = [key, value].map(|hash| u32::from(hash).to_le_bytes());
         Self {
@@ -68,7 +74,7 @@ impl PlainName {
     }
 }
 
-/// Whether the name in a text is an IP address or a host name, without a path.
+/// Whether a string normalizes to an IPv4 address or a hostname without a path.
 pub(super) fn is_address(text: &str) -> bool {
     let is_host = |name: &str| {
         let domain = name.rsplit_once('.');
@@ -87,18 +93,19 @@ fn normalize(text: &str) -> Option<&str> {
     }
     let mut name = text.strip_suffix("/32").unwrap_or(text);
     if let Some((start, rest)) = name.split_once(':') {
-        // These are times, and the ids of objects that no stack manages.
+        // Reject timestamps, and ARNs that weren't recognized as IDs because no stack manages their
+        // objects.
         if start == "arn" || start.starts_with(|first: char| first.is_ascii_digit()) {
             return None;
         }
         if let Some(address) = rest.strip_prefix("//") {
-            // The path of a URL can be a token, as that of a webhook is.
+            // A URL's path can be a secret token, as in a webhook.
             if address.trim_end_matches('/').contains('/') {
                 return None;
             }
             name = address;
         } else if !rest.contains(':') && !has_random_part(rest) {
-            // The rest is a version or a port, as in `api:3`.
+            // Drop a version or port, as in `api:3`.
             name = start;
         }
     }
@@ -107,7 +114,7 @@ fn normalize(text: &str) -> Option<&str> {
 }
 
 fn find_shape(name: &str) -> Option<NameShape> {
-    // Each text of each state comes here, so one pass finds all kinds of characters.
+    // This runs for every string in every state file, so classify the characters in a single pass.
     let mut has_lower = false;
     let mut has_upper = false;
     let mut has_digit = false;
@@ -128,7 +135,7 @@ fn find_shape(name: &str) -> Option<NameShape> {
         (true, false) => Some(NameShape::Word),
         (false, false) if name.len() >= MIN_CODE_LENGTH => Some(NameShape::Code),
         _ if has_upper => Some(NameShape::Word),
-        // Other digits are a version, a range or a small number.
+        // Without letters, anything but an IP address is a version, a range or a small number.
         _ => find_address_shape(name.parse().ok()?),
     }
 }

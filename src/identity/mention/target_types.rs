@@ -1,4 +1,9 @@
-//! Decides to which types an attribute points: `role` to a role, `TABLE_NAME` to any table.
+//! Represents the resource types that a name in an attribute may refer to.
+//!
+//! A name alone doesn't identify an object, because a role and a bucket can both be called
+//! `deploy`. The attribute narrows it down: `role` refers to a role, and `TABLE_NAME` to any type
+//! that ends in `table`. [`TargetTypes`] stores this as a few short hashes, and [`Fit`] rates how
+//! well a candidate object's type matches.
 
 use std::fmt;
 
@@ -9,14 +14,15 @@ use super::keys::{KeyMeaning, WORDS};
 use crate::ResourceType;
 use crate::search::TextHash;
 
-/// Ends a list of `references.json` that may lack some types.
+/// The last element of a list in `references.json` that may be missing some types.
 const ANY_TYPE: &str = "*";
-/// The last target of a key that the user has chosen. Nouns leave that place free, and older
-/// releases take it for a type that does not exist.
+/// Marks a user-chosen key when stored as the last target. Targets derived from nouns leave that
+/// position free, and older releases read the marker as a type that doesn't exist.
 const USER_KEY: WordHash = WordHash(u16::MAX);
 
-/// 16 bits of the hash of a type or a noun, or zero for none. Inventories store it, so it must never
-/// change. Keys can name people, and this shows little of them.
+/// A 16-bit hash of a resource type or noun, with zero meaning none. It is kept short because keys
+/// can contain people's names. Cached state stores these hashes, so the algorithm must never
+/// change.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
@@ -40,34 +46,35 @@ impl WordHash {
     }
 }
 
-/// The types whose object a name in an attribute means. It can be empty.
+/// The resource types that a name in an attribute may refer to, as up to three hashes of types or
+/// nouns. It can be empty.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
 pub struct TargetTypes {
     targets: [WordHash; 3],
-    /// Whether the attribute takes no object of another type.
+    /// Whether the list is exhaustive, so that the attribute can't refer to any other type.
     is_complete: bool,
 }
 
-/// The hashes by which a pointer can mean the objects of one type.
+/// The hashes by which [`TargetTypes`] can match one resource type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct TypeWords {
-    /// The type, and the type whose objects it has or stands for.
+    /// The type itself, and the type that it is an alias for or that its data source finds.
     types: [WordHash; 2],
     last_two_words: WordHash,
     last_word: WordHash,
 }
 
-/// How well a pointer fits a type. The worst comes first.
+/// How well a resource type matches an attribute's [`TargetTypes`], ordered from worst to best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Fit {
-    /// The attribute points to other types only.
+    /// The attribute can only refer to other types.
     Excluded,
     None,
     LastWord,
     LastTwoWords,
-    /// A table says so.
+    /// The type itself is one of the targets.
     Type,
 }
 
@@ -84,7 +91,8 @@ impl fmt::Display for WordHash {
 }
 
 impl TargetTypes {
-    /// The types of a list in `references.json`.
+    /// Creates targets from a list of types in the format of `references.json`. Only the first
+    /// three types are kept.
     pub fn to_types(types: &[&str]) -> Self {
         let mut target_types = Self {
             is_complete: types.last() != Some(&ANY_TYPE),
@@ -97,7 +105,8 @@ impl TargetTypes {
         target_types
     }
 
-    /// All types that end with the nouns of a key.
+    /// Creates targets that match any type ending in the last word or last two words of `key`. A
+    /// vague last word isn't used on its own.
     pub fn to_nouns(key: &KeyMeaning) -> Self {
         let [last, last_two] = key.nouns();
         let last = if WORDS.vague_nouns.contains(last) {
@@ -123,7 +132,7 @@ impl TargetTypes {
         self
     }
 
-    /// Whether the user has chosen the key, so that its text can name an object of any type.
+    /// Whether the key was chosen by the user, so that its value may name an object of any type.
     pub fn has_user_key(self) -> bool {
         self.targets[2] == USER_KEY
     }
@@ -151,7 +160,7 @@ impl TargetTypes {
         }
     }
 
-    /// Reads the text that [`fmt::Display`] writes.
+    /// Parses the format written by [`fmt::Display`].
     pub fn parse(text: &str) -> Option<Self> {
         let mut target_types = Self {
             is_complete: !text.ends_with(ANY_TYPE),
@@ -165,7 +174,7 @@ impl TargetTypes {
     }
 }
 
-/// `1a2b,` or, if it is not complete, `1a2b,3c4d,*`.
+/// Writes a complete list as `1a2b,` and an incomplete one as `1a2b,3c4d,*`.
 impl fmt::Display for TargetTypes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let last = self.targets.iter().rposition(|target| !target.is_none());
@@ -177,7 +186,7 @@ impl fmt::Display for TargetTypes {
 }
 
 impl TypeWords {
-    /// For an object in a module that was not read.
+    /// The value for an object of unknown type, in a module that couldn't be read.
     pub const UNKNOWN: Self = Self {
         types: [WordHash(0); 2],
         last_two_words: WordHash(0),

@@ -1,4 +1,10 @@
-//! Builds keys from the attributes of a resource. Each part of a key is a [`ValueTemplate`].
+//! Computes the keys that match up overlapping resources in different stacks.
+//!
+//! Resources overlap when they compete for a *slot* (a bucket's only policy), when one manages a
+//! *list* that another adds an entry to, or when one is the *parent* that contains the other. Each
+//! part of a rule's key is a [`ValueTemplate`] that is evaluated against the resource's attributes,
+//! and the results are hashed into an [`OverlapKey`]. Values that may identify a person are hashed
+//! before they are stored.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -16,28 +22,29 @@ use crate::{IdHash, PlacementPart, Realm, RowAttributes, SENSITIVE};
 
 use super::{KeyInput, KeySource, KeyValues, OverlapRelation, OverlapRule};
 
-/// Starts a value that is stored as a hash.
+/// The prefix of a value that is stored as a hash.
 const HASH_PREFIX: &str = "sha256:";
 
 const HASH_BYTES: usize = 16;
 
-/// A resource with more combinations of values has no key or entry.
+/// The limit on combinations of values when attributes are lists. Beyond it, a resource gets no
+/// keys, or the offending part of its entries becomes unknown.
 const MAX_COMBINATIONS: usize = 4096;
 
-/// The most parts that an entry of a list can have.
+/// The maximum number of parts in a list entry.
 pub(crate) const MAX_ENTRY_PARTS: usize = 4;
 
-/// Identifies a slot, a list or a parent. It is a hash, so it is small and shows no names.
+/// Identifies a slot, list or parent. As a hash, it is compact and doesn't expose any names.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
 pub struct OverlapKey(u64);
 
-/// The hashes of the parts of an entry. 0 stands for an unknown part.
+/// Identifies a list entry by the hashes of its parts, with 0 for an unknown part.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ListEntry([u32; MAX_ENTRY_PARTS]);
 
-/// The reason why a resource has no key, although a rule applies to it.
+/// Why a rule that applies to a resource couldn't produce all of its keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MissingPart {
     Value,
@@ -45,7 +52,7 @@ pub enum MissingPart {
 }
 
 impl OverlapKey {
-    /// The start of all keys of a group.
+    /// Returns the initial hash that all keys in a group are built from.
     pub(super) fn for_group(relation: OverlapRelation, group: &str) -> Self {
         let number = match relation {
             OverlapRelation::Slot | OverlapRelation::Read => 0,
@@ -96,11 +103,11 @@ impl From<OverlapKey> for u64 {
     }
 }
 
-/// Computes SipHash-1-3 with a zero key, over the eight little-endian bytes of `start` and then
-/// each text, followed by the byte 0xff.
+/// Computes SipHash-1-3 with a zero key over the eight little-endian bytes of `start`, if given,
+/// and then over each string followed by the byte 0xff.
 ///
-/// The organization index stores the results, so they must be equal in all releases and on all
-/// machines. `std::hash::Hash` promises neither.
+/// The results are stored in the organization index, so they must be identical across releases and
+/// machines. `std::hash::Hash` guarantees neither.
 pub(crate) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
     let mut hasher = SipHasher13::new();
     if let Some(start) = start {
@@ -114,14 +121,14 @@ pub(crate) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
 }
 
 impl OverlapRule {
-    /// The keys of a resource. It has several if an attribute is a list, and none if a part is
-    /// missing or unknown.
+    /// Computes a resource's keys. List-valued attributes produce one key per combination of
+    /// values. The result is empty if the rule doesn't apply, or if a part has no known value.
     pub fn keys(&self, source: KeySource) -> SmallVec<[OverlapKey; 1]> {
         if !self.applies(source) {
             return SmallVec::new();
         }
         let mut keys = SmallVec::from([self.group_key]);
-        // The scope is last, because a placement can be slow to find.
+        // The scope comes last, because determining the account and region can be slow.
         for part in self.key.iter().chain(&self.scope_parts) {
             let values = part.evaluate(source, key_value);
             if let ([key], [Some(value)]) = (&mut keys[..], &values[..]) {
@@ -186,7 +193,8 @@ impl OverlapRule {
         }
     }
 
-    /// Whether its key may have the scope of the provider configuration.
+    /// Whether the key may depend on the provider configuration, through its account or one of its
+    /// arguments.
     pub fn has_scope(&self) -> bool {
         let parts = self.key.iter().chain(&self.scope_parts);
         parts.flat_map(ValueTemplate::inputs).any(|(input, _)| {
@@ -203,12 +211,12 @@ impl OverlapRule {
         inputs.any(|(input, _)| matches!(input, KeyInput::Id | KeyInput::Attribute("id" | "arn")))
     }
 
-    /// Whether the rule applies whichever values the other attributes have.
+    /// Whether the rule has no `when` or `unless` conditions.
     pub fn is_unconditional(&self) -> bool {
         self.when.is_empty() && self.unless.is_empty()
     }
 
-    /// Whether the key has an attribute whose value the state hides as sensitive.
+    /// Whether the key uses an attribute that was redacted because the state marks it as sensitive.
     pub fn has_hidden_name(&self, attributes: &RowAttributes) -> bool {
         self.key
             .iter()
@@ -216,12 +224,13 @@ impl OverlapRule {
             .any(|(name, _)| attributes.text(name).is_some_and(|it| it == SENSITIVE))
     }
 
-    /// The key of a parent for the contents whose state hides its id as sensitive.
+    /// Returns a parent key built from the hash of the parent's ID, for content whose state marks
+    /// that ID as sensitive.
     pub fn key_of_hidden_id(&self, id: IdHash) -> OverlapKey {
         self.group_key.with_part(&id.to_string())
     }
 
-    /// The entries that a child, or one element of a list, stands for.
+    /// Computes the list entries that a child resource, or one element of a list, represents.
     pub fn entries(&self, source: KeySource) -> SmallVec<[ListEntry; 1]> {
         let mut entries = SmallVec::from([ListEntry::WITHOUT_PARTS]);
         for (position, part) in self.entry.iter().enumerate() {
@@ -243,8 +252,8 @@ impl OverlapRule {
         entries
     }
 
-    /// The attributes of the key and of a child with their values, such as `role "ci", name "logs"`.
-    /// Hashed values are left out.
+    /// Describes the attributes in the key and in a child's entry for use in messages, as in
+    /// `role "ci", name "logs"`. Hashed and personal values are omitted.
     pub fn describe(&self, source: KeySource) -> String {
         let mut texts: Vec<String> = Vec::new();
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
@@ -256,7 +265,8 @@ impl OverlapRule {
         texts.join(", ")
     }
 
-    /// The attributes that the rule reads of the resource itself, each with its normal forms.
+    /// Returns the attributes that the rule reads from the resource itself rather than from its
+    /// list elements, each with its normal forms.
     pub(crate) fn own_attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
         let parts = self.key.iter().chain(own_entry).chain(&self.scope_parts);
@@ -275,10 +285,10 @@ impl OverlapRule {
             .chain(plain.map(move |name| (name, forms)))
     }
 
-    /// The attributes whose new value gives the resource another key or entry.
+    /// Returns the attributes that can change the resource's key or entry.
     pub fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
-        // The planner compares the region of a cloud's resource itself.
+        // A cloud resource's region is compared separately when predicting its plan.
         let scope = self.scope_parts.iter().filter(|_| self.replaces.is_some());
         let parts = self.key.iter().chain(own_entry).chain(scope);
         let names = parts
@@ -292,7 +302,7 @@ impl OverlapRule {
         replacing.filter(|name| self.naming_attributes().all(|it| it != *name))
     }
 
-    /// The naming attributes without the ARN, which the provider computes.
+    /// Returns [`Self::naming_attributes`] without `arn`, which is computed by the provider.
     pub fn naming_arguments(&self) -> impl Iterator<Item = &'static str> {
         self.naming_attributes().filter(|name| *name != "arn")
     }
@@ -314,13 +324,14 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
     is_shown.then(|| format!("{name} {:?}", readable_id(&value)))
 }
 
-/// Whether a value may name a person.
+/// Whether a value may identify a person, in which case it must be hashed.
 fn is_personal(text: &str, forms: &[NormalForm]) -> bool {
     forms.contains(&NormalForm::Hash)
         || text.contains('@') && !text.ends_with(".gserviceaccount.com")
 }
 
-/// The text that stands for a recorded value in memory and in inventories.
+/// Returns the form in which a state value is kept in memory and in cached state: hashed if it may
+/// identify a person, and otherwise unchanged.
 pub fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Cow<'a, str>> {
     if is_personal(text, forms) {
         key_value(text.into(), forms).into_iter().next()?
@@ -329,12 +340,12 @@ pub fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Cow<'a, s
     }
 }
 
-/// Whether a recorded value is only the hash of the real one.
+/// Whether a stored value is a hash rather than the original string.
 pub(crate) fn is_hashed(text: &str) -> bool {
     text.len() == HASH_PREFIX.len() + 2 * HASH_BYTES && text.starts_with(HASH_PREFIX)
 }
 
-/// Whether a value is a text, or the hash of that text.
+/// Whether `value` equals `text` or is its hash.
 pub(crate) fn is_value(value: &str, text: &str) -> bool {
     value == text || is_hashed(value) && value == hash_value(text)
 }
@@ -347,8 +358,9 @@ fn hash_value(text: &str) -> String {
     hashed
 }
 
-/// Normalizes a value of an entry, which is unknown if it has the stand-in for a lookup. A list
-/// removes an entry that differs from its own, and the stand-in for a lookup cannot prove that.
+/// Normalizes one value of a list entry, treating a placeholder for a data source lookup as
+/// unknown. A list removes the entries that differ from its own, and a placeholder can't prove a
+/// difference.
 fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if has_lookup_placeholder(&text) {
         return smallvec![None];
@@ -356,13 +368,14 @@ fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     key_value(text, forms)
 }
 
-/// The normal form of a value, or the hash of that form if the value may name a person.
+/// Normalizes a value for use in a key, and hashes the result if the value may identify a person.
 pub fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if is_hashed(&text) {
         return smallvec![Some(text)];
     }
     let text = match find_id_in_link(&text) {
-        // The organization index has the keys that the link itself gives, so these must stay.
+        // Only fall back to the ID in a self link if the link itself normalizes to unknown. Keys
+        // computed from the link are stored in the organization index and must not change.
         Some(id) if normalize(text.clone(), forms).contains(&None) => id.to_owned().into(),
         _ => text,
     };

@@ -1,4 +1,9 @@
-//! The rules of one resource type, and the attributes that they need from a state.
+//! Collects one resource type's overlap rules and the state attributes they need.
+//!
+//! An overlap rule detects resources that conflict without sharing an identity, such as two
+//! policies for one bucket, by comparing keys computed from their attributes. State contains
+//! secrets, so the state reader only keeps the attributes that are asked for here. Each is stored
+//! as one string, with list elements on separate lines and personal values replaced by hashes.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,34 +15,37 @@ use crate::{Mode, ResourceType, RowAttributes, SENSITIVE};
 use super::key::{is_hashed, key_value, stored_value};
 use super::{KeyValues, OverlapRole, OverlapRule, RuleId};
 
-/// Separates the elements of a recorded list.
+/// Separates the elements of a list that is stored as one string.
 const ELEMENT_SEPARATOR: char = '\n';
 
-/// Stands among the attributes of a row for its provider configuration: `NAME`, `NAME.ALIAS`, or a
-/// text with `:` for any other. Without its block, only this shows the endpoint of the row.
+/// A pseudo-attribute that records a resource's provider configuration as `NAME` or `NAME.ALIAS`,
+/// or as a string containing `:` in any other case. If the resource's block isn't available, this
+/// is the only way to find its endpoint.
 pub const PROVIDER_ATTRIBUTE: &str = "@provider";
 
-/// The part of a [`ResourceType`] that keys need.
+/// The part of a [`ResourceType`] that is needed to compute overlap keys.
 #[derive(Clone, Default)]
 pub struct OverlapType {
     pub rules: Vec<RuleId>,
-    /// The rules of the data source with this name.
+    /// The rules for the data source of the same name.
     pub readers: Vec<RuleId>,
-    /// The attributes that the rules read from a state, each once.
+    /// The attributes that the rules read from the state, with their normal forms. Each is listed
+    /// once per mode.
     attributes: Vec<(Mode, &'static str, &'static [NormalForm])>,
     pub(crate) references: BTreeMap<&'static str, Option<&'static str>>,
 }
 
 impl OverlapType {
-    /// Finds the overlap rules of a type. Returns `None` if the type has no rules, and no key
-    /// refers to its objects.
+    /// Looks up a type's overlap rules. Returns `None` if the type has no rules, stored attributes
+    /// or references.
     pub fn find(resource_type: &str) -> Option<&'static Self> {
         let known = &ResourceType::find(resource_type).keys;
         (!known.rules.is_empty() || !known.attributes.is_empty() || !known.references.is_empty())
             .then_some(known)
     }
 
-    /// The attributes that the state reader may keep for any type of a user's file.
+    /// Returns the attributes that the state reader may keep for any type in a user-supplied
+    /// provider file.
     pub fn stored_attributes_of_user_files() -> impl Iterator<Item = &'static str> {
         let rows = user_tables().flat_map(TypeTable::load_rows);
         rows.flat_map(|(_, row)| {
@@ -57,7 +65,7 @@ impl OverlapType {
         }
     }
 
-    /// Makes the state reader keep an attribute.
+    /// Tells the state reader to keep an attribute.
     pub(crate) fn keep(&mut self, mode: Mode, name: &'static str, forms: &'static [NormalForm]) {
         if self
             .attributes
@@ -68,7 +76,7 @@ impl OverlapType {
         }
     }
 
-    /// The attributes that the state reader keeps. A name can occur twice.
+    /// Returns the attributes that the state reader keeps for this type, possibly with duplicates.
     pub fn stored_attributes(&self, mode: Mode) -> impl Iterator<Item = &'static str> {
         let own = self.attributes.iter().filter(move |(it, ..)| *it == mode);
         let recorded = self.references().filter(|(_, argument)| argument.is_none());
@@ -76,7 +84,7 @@ impl OverlapType {
             .chain(recorded.map(|(name, _)| name))
     }
 
-    /// The attributes in its keys, each once.
+    /// Returns the attributes that affect any of the type's keys, without duplicates.
     pub fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         self.rules
             .iter()
@@ -85,7 +93,7 @@ impl OverlapType {
             .into_iter()
     }
 
-    /// The values of an attribute as they stand in a key.
+    /// Normalizes an attribute's values to the form they take in a key.
     pub fn normalize<'a>(&self, attribute: &str, values: KeyValues<'a>) -> KeyValues<'a> {
         let forms = self.forms(attribute);
         values
@@ -94,7 +102,7 @@ impl OverlapType {
             .collect()
     }
 
-    /// The attributes whose values turn a rule off.
+    /// Returns the attributes that can disable a rule through its `unless` condition.
     pub fn excluding_attributes(&self) -> impl Iterator<Item = &'static str> {
         self.rules
             .iter()
@@ -109,7 +117,8 @@ impl OverlapType {
         known.map_or(&[], |(.., forms)| forms)
     }
 
-    /// An attribute, followed by the forms that decide its stored hash.
+    /// Describes how an attribute is stored: its name, followed by its normal forms if it is
+    /// hashed, since they affect the hash.
     pub fn describe_storage(&self, attribute: &str) -> String {
         let forms = Some(self.forms(attribute)).filter(|it| it.contains(&NormalForm::Hash));
         let forms = forms.into_iter().flatten();
@@ -118,7 +127,8 @@ impl OverlapType {
         })
     }
 
-    /// Whether an attribute has a value. `None` unless the state reader kept its hash.
+    /// Whether a hashed attribute equals `value`. Returns `None` unless the attribute was stored as
+    /// a hash.
     pub fn has_hashed_value(
         &self,
         attributes: &RowAttributes,
@@ -129,7 +139,7 @@ impl OverlapType {
         Some(*stored_value(value, self.forms(name))? == **recorded)
     }
 
-    /// The text that the state reader keeps for the values of an attribute.
+    /// Encodes an attribute's values as the string that the state reader keeps.
     pub fn stored_text<'a>(
         &self,
         attribute: &str,
@@ -138,13 +148,14 @@ impl OverlapType {
         Self::store_values(values, self.forms(attribute))
     }
 
-    /// Joins values to one text. Those that can name a person become hashes.
+    /// Joins values into one string, hashing any that may identify a person.
     pub(crate) fn store_values<'a>(
         values: impl Iterator<Item = &'a str>,
         forms: &[NormalForm],
     ) -> Option<Cow<'a, str>> {
         let is_personal = forms.contains(&NormalForm::Hash);
-        // An inventory has the stored text of a list. Only a hashed text can have several lines.
+        // A value from cached state is an already encoded list, so it is split again. Only a value
+        // that is yet to be hashed can itself span several lines.
         let is_one_value = |text: &str| {
             is_personal && !split_elements(text, true).all(|it| is_hashed(it) || it == SENSITIVE)
         };
@@ -157,7 +168,7 @@ impl OverlapType {
             .reduce(|all, text| format!("{all}{ELEMENT_SEPARATOR}{text}").into())
     }
 
-    /// The values that the state reader kept for an attribute. A sensitive value is unknown.
+    /// Decodes the stored values of an attribute. Sensitive values are returned as unknown.
     pub fn recorded_values<'a>(attributes: &'a RowAttributes, name: &str) -> KeyValues<'a> {
         let Some(text) = attributes.text(name) else {
             return KeyValues::new();
@@ -169,26 +180,26 @@ impl OverlapType {
         values
     }
 
-    /// The recorded value of a computed attribute, unless it is hidden.
+    /// Returns the stored value of an attribute, unless it was redacted or hashed.
     pub fn recorded_reference<'a>(attributes: &'a RowAttributes, name: &str) -> Option<&'a str> {
         let text = attributes.text(name)?;
         (text != SENSITIVE && !split_elements(text, true).any(is_hashed)).then_some(text)
     }
 
-    /// The computed attributes through which blocks refer to the object, each with the argument that
-    /// it repeats.
+    /// Returns the computed attributes through which other blocks refer to the object, each with
+    /// the argument whose value it repeats, if any.
     pub fn references(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
         self.references
             .iter()
             .map(|(name, argument)| (*name, *argument))
     }
 
-    /// Whether a computed attribute repeats an argument.
+    /// Whether a computed attribute repeats the value of an argument.
     pub fn repeats_argument(&self, attribute: &str) -> bool {
         self.references.get(attribute).is_some_and(Option::is_some)
     }
 
-    /// Whether a rule reads a top-level argument.
+    /// Whether any of the type's rules reads a top-level argument.
     pub fn reads_argument(&self, argument: &str) -> bool {
         let lists = self.rules.iter().filter_map(|id| id.rule().list);
         let mut paths = self
@@ -200,7 +211,8 @@ impl OverlapType {
     }
 }
 
-/// The parts of a recorded text that are not empty.
+/// Splits a stored string into its non-empty elements. If `is_list` is false, the whole string is
+/// one element.
 pub(crate) fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = &str> {
     let mut rest = text;
     let parts = std::iter::from_fn(move || {

@@ -1,4 +1,9 @@
-//! Names a rule, in this process and in the organization index.
+//! Compact identifiers for overlap rules, which detect resources that conflict without sharing an
+//! identity.
+//!
+//! Within a process, a [`RuleId`] is just the rule's position in the type tables. Positions change
+//! between releases, so the organization index, which is shared between repositories, uses the hash
+//! from [`RuleId::stable_id`] instead.
 
 use std::sync::LazyLock;
 
@@ -19,7 +24,7 @@ static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> = LazyLock::new(|| {
         .collect()
 });
 
-/// The position of a rule in the tables, which a release can change.
+/// A rule's position in the type tables, which may differ between releases.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RuleId {
     pub(crate) table: u16,
@@ -42,7 +47,7 @@ impl RuleId {
         table.expect("the process keeps each version of a file")
     }
 
-    /// For a list: the types that manage one of its children.
+    /// For a list rule, returns the resource types that manage a single child of the list.
     pub fn child_types(self) -> impl Iterator<Item = &'static str> {
         let has_no_list = |name: &&str| {
             ResourceType::find(name)
@@ -60,7 +65,8 @@ impl RuleId {
             .filter(has_no_list)
     }
 
-    /// A hash of the type, the role, the group, the list and the user's file.
+    /// Returns an ID that is stable across releases: a hash of the rule's type, role, group and
+    /// list, and of its provider file if that is user-supplied.
     pub fn stable_id(self) -> u32 {
         let rule = self.rule();
         let list = rule
@@ -74,7 +80,8 @@ impl RuleId {
         ) as u32
     }
 
-    /// Finds the rule with a stable id. Returns `None` for a rule of another release.
+    /// Finds a rule by its stable ID. Returns `None` for an unknown rule, such as one that only
+    /// exists in another release.
     pub fn from_stable_id(id: u32) -> Option<Self> {
         let mut of_users = user_tables().flat_map(TypeTable::load_rules);
         BY_STABLE_ID

@@ -1,4 +1,9 @@
-//! Finds the first mistake in a provider file.
+//! Validates a provider file, the JSON file that describes how a provider's resources can conflict,
+//! and reports the first error with its location.
+//!
+//! [`ProviderFile::check`] applies to every file. User-supplied files are restricted further,
+//! because anyone who can open a pull request can add one. Parsed strings borrow from the file's
+//! text, so an error is located by the memory address of the offending string.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +17,8 @@ use crate::{PlacementPart, ProviderRules};
 
 use super::ProviderFile;
 
-/// The other forms select a part of a value, so that findings could reveal it piece by piece.
+/// The normal forms allowed in user-supplied files. Others can select part of a value, which would
+/// let findings reveal it piece by piece.
 const USER_FORMS: [NormalForm; 8] = [
     NormalForm::ApiGroup,
     NormalForm::Dns,
@@ -30,12 +36,14 @@ pub struct FileMistake {
     pub message: String,
 }
 
-/// A part of the file's text, and its mistake.
+/// The offending slice of the file's text, and the error message for it.
 pub(super) type WrongWord = (&'static str, String);
 
 type FirstMistake = Result<(), WrongWord>;
 
 impl FileMistake {
+    /// Locates an error by the position of `word` within `text`. Falls back to the start of the
+    /// file if `word` isn't a slice of `text`.
     pub(super) fn at_word(text: &str, (word, message): WrongWord) -> Self {
         let start = word.as_ptr().addr().wrapping_sub(text.as_ptr().addr());
         let span = if start < text.len() {
@@ -46,8 +54,8 @@ impl FileMistake {
         Self { span, message }
     }
 
-    /// Turns an error of the JSON parser into a mistake with a span. The parser stops at the end of
-    /// the wrong value or name.
+    /// Converts a JSON parse error to a [`FileMistake`]. The parser reports the end of the
+    /// offending value or key, so the span extends backward from there.
     pub(super) fn from_json(text: &str, error: &serde_json::Error) -> Self {
         let mut lines = text.split_inclusive('\n');
         let offset: usize = lines
@@ -119,7 +127,8 @@ impl ProviderFile {
         self.check_hashes()
     }
 
-    /// The word that is underlined for a mistake in a rule.
+    /// Returns the string to underline for an error in `rule`: its first type, or else the provider
+    /// name.
     fn anchor(&self, rule: &OverlapRule) -> &'static str {
         rule.types.names().first().unwrap_or(&self.provider)
     }
@@ -223,8 +232,8 @@ impl ProviderFile {
         Ok(())
     }
 
-    /// Checks that a hashed attribute has the same forms in all rules, because a state keeps one
-    /// hash of each attribute.
+    /// Checks that all rules apply the same normal forms to a hashed attribute, because only one
+    /// hash is stored per attribute.
     fn check_hashes(&self) -> FirstMistake {
         let mut uses: BTreeMap<_, Vec<(&str, &[NormalForm])>> = BTreeMap::new();
         for rule in &self.rules {
@@ -256,8 +265,9 @@ impl ProviderFile {
         Ok(())
     }
 
-    /// Refuses the features and names that only built-in providers may use. A pull request can add
-    /// a file. It must neither change a built-in rule, nor print a state's values.
+    /// Rejects the features and names that are reserved for built-in providers. A pull request can
+    /// add a provider file, so the file must not be able to change a built-in rule or print state
+    /// values.
     pub(super) fn check_limits_of_users(&self) -> FirstMistake {
         let is_taken = |name: &str| {
             ProviderRules::built_in().any(|it| it.name == name || it.scope_name() == name)
@@ -294,7 +304,7 @@ impl ProviderFile {
                 "Only a built-in provider can have `derived`",
             );
         }
-        // A template would let a repository print any value of a state.
+        // An import template would let a repository print any value from the state.
         for (name, facts) in &self.types {
             require(
                 facts.import.is_none(),

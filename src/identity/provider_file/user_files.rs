@@ -1,8 +1,10 @@
-//! The provider files that workspaces add to the built-in ones.
+//! Registers user-supplied provider files, the JSON files with which a workspace adds rules for
+//! providers that aren't built in.
 //!
-//! The readers of states and plans ask for the rules of a type without knowing a workspace. So the
-//! process has one list, and the [registry](crate::IdentityRegistry) of each workspace says
-//! which of its files count there. Rules borrow from their text, which is therefore never freed.
+//! The state and plan readers look up a type's rules without knowing which workspace they are
+//! working for. The process therefore keeps one global list, and each workspace's
+//! [registry](crate::IdentityRegistry) says which of the files apply to it. Rules borrow from the
+//! file's text, so it is leaked rather than freed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,28 +22,30 @@ use super::{FileMistake, ProviderFile};
 
 const MAX_BYTES: usize = 256 * 1024;
 
-/// All versions so far. Of several for one provider, the last one counts.
+/// Every file version registered so far. If several define the same provider, the last one wins.
 static FILES: RwLock<Vec<&UserFile>> = RwLock::new(Vec::new());
 
-/// The length of [`FILES`]. It is atomic, so that reading a state takes no lock for each row.
+/// The length of [`FILES`], kept in an atomic so that the state reader doesn't take a lock for
+/// every resource instance.
 static COUNT: AtomicUsize = AtomicUsize::new(0);
 
-/// One valid version of a user's file.
+/// One valid version of a user-supplied provider file.
 pub struct UserFile {
-    /// A hash of its JSON, whichever way that is formatted.
+    /// A hash of the file's JSON that doesn't depend on its formatting.
     pub(crate) digest: u64,
     pub(crate) table: TypeTable,
 }
 
 impl UserFile {
-    /// Checks the texts of a workspace's files. Each gets its first mistake, if it has one.
+    /// Validates the contents of a workspace's provider files, and yields the first error in each,
+    /// if any.
     pub fn find_mistakes<'a>(
         texts: impl Iterator<Item = &'a str>,
     ) -> impl Iterator<Item = Option<FileMistake>> {
         read_all(texts).map(Result::err)
     }
 
-    /// Registers the valid files for the whole process. Returns their digests.
+    /// Registers the valid files for the whole process, and returns their digests.
     pub fn add_all<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<u64> {
         let valid = read_all(texts).flatten();
         valid
@@ -49,8 +53,9 @@ impl UserFile {
             .collect()
     }
 
-    /// Registers a user's provider file, or reuses the one with the same digest. Returns `None` if
-    /// the process has no number left for its table. The provider then has no rules.
+    /// Registers a file, or reuses the one with the same digest, and gives it precedence over
+    /// earlier versions. Returns `None` if the process has run out of table numbers, which leaves
+    /// the file's rules unloaded.
     fn add(mut file: ProviderFile, digest: u64) -> Option<&'static Self> {
         let mut files = FILES.write();
         let added = match files.iter().position(|it| it.digest == digest) {
@@ -86,12 +91,13 @@ impl UserFile {
         FILES.read().clone()
     }
 
-    /// Grows with each new version of a file.
+    /// Returns the number of file versions registered so far, which never decreases.
     pub fn count() -> usize {
         COUNT.load(Ordering::Acquire)
     }
 
-    /// A digest of all loaded files and of the ids of their rules.
+    /// Returns a digest of all registered files and their table numbers, which are part of their
+    /// rule IDs.
     pub fn digest_all() -> Digest {
         Digest::new(
             FILES
@@ -135,8 +141,8 @@ fn read(text: &'static str) -> Result<(ProviderFile, u64), FileMistake> {
     if !text.contains('\\') {
         return check_file(text, serde_json::from_str(text), digest);
     }
-    // A text with an escape cannot be borrowed from the file. The decoded JSON has no positions, so
-    // a copy without escapes locates the mistake.
+    // A string with escapes can't be borrowed from the file, so deserialize from the decoded JSON
+    // instead. That has no positions, so errors are located using a copy with the escapes masked.
     let decoded = ProviderFile::deserialize(intern_json(text, json));
     check_file(text, decoded, digest).map_err(|mistake| {
         let copy = intern(&mask_escapes(text));
@@ -164,7 +170,8 @@ fn check_file(
     Ok((file, digest))
 }
 
-/// Replaces the two first bytes of each escape in valid JSON, so that all offsets stay.
+/// Replaces the first two bytes of each escape sequence in valid JSON with underscores, preserving
+/// all offsets.
 fn mask_escapes(text: &str) -> String {
     let mut masked = String::with_capacity(text.len());
     let mut characters = text.chars();

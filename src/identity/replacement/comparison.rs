@@ -1,7 +1,10 @@
-//! Decides whether the configured value of one argument replaces an object.
+//! Decides whether an argument's configured value forces replacement, by comparing it with the
+//! value in the state. Both sides are digests (short hashes) rather than actual values.
 //!
-//! A wrong "replaces" warns about code that has no edit. So it needs a difference that a provider
-//! cannot have made itself, by completing a name or by filling in a default.
+//! The two often differ without any edit, because providers fill in defaults and expand names to
+//! full IDs. Wrongly predicting a replacement would warn about unchanged code, so
+//! [`ArgumentChange::Replaces`] requires a difference that the provider can't have introduced
+//! itself.
 
 use smallvec::SmallVec;
 
@@ -11,32 +14,35 @@ const TYPE_NAMES: [&str; 9] = [
     "bool", "dynamic", "list", "map", "number", "object", "set", "string", "tuple",
 ];
 
-/// The result of comparing one argument. Ordered from the weakest evidence to the strongest.
+/// The result of comparing one argument, ordered from the weakest evidence of a replacement to the
+/// strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum ArgumentChange {
-    /// It has its recorded value, or one that the provider takes without a replacement.
+    /// The argument is unchanged, or the provider accepts the new value without a replacement.
     Same,
-    /// One of the two values is unknown.
+    /// One of the two values is unknown or can't be compared.
     Unknown,
-    /// The values differ, but that proves no replacement.
+    /// The values differ, but that doesn't prove a replacement.
     MayReplace,
     Replaces,
 }
 
-/// The values of an argument in all blocks that can have it.
+/// An argument's configured values, collected from all blocks that can contain it.
 #[derive(Default)]
 pub struct ConfiguredArgument {
-    /// The number of these blocks. It is 1 for a top-level argument.
+    /// The number of blocks that can contain the argument. This is 1 for a top-level argument.
     pub blocks: usize,
-    /// One for each known value or element.
+    /// One digest for each known value or list element.
     pub digests: SmallVec<[ValueDigest; 4]>,
-    /// Whether one of the blocks leaves it out.
+    /// Whether at least one of the blocks omits the argument.
     pub is_omitted: bool,
-    /// Whether it has further values, which only the provider knows.
+    /// Whether there are additional values that are unknown, and so missing from `digests`.
     pub has_more: bool,
 }
 
 impl ComparedArgument {
+    /// Compares the digests from the state with the configured value to decide whether the object
+    /// is replaced.
     pub fn compare(
         &self,
         recorded: &[ValueDigest],
@@ -57,7 +63,7 @@ impl ComparedArgument {
         self.default.iter().any(|default| default.matches(value))
     }
 
-    /// Whether a value that is known only after the apply certainly replaces the object.
+    /// Whether a value that is only known after the apply is certain to force replacement.
     pub fn is_replaced_by_unknown(&self, recorded: &[ValueDigest]) -> bool {
         self.has(ArgumentTrait::Unknown)
             && !self.has(ArgumentTrait::May)
@@ -75,7 +81,8 @@ impl Comparison<'_> {
     fn find_change(&self) -> ArgumentChange {
         let written = &self.configured.digests;
         if self.recorded.contains(&ValueDigest::Unknown) {
-            // An older provider lacks a newer attribute, and a module may pass its neutral value.
+            // State from an older provider lacks newer attributes. A module may still pass an empty
+            // or default value for them, which changes nothing.
             let is_neutral = |it: &ValueDigest| !it.is_set() || self.argument.is_default(*it);
             return choose(written.iter().all(is_neutral), ArgumentChange::Unknown);
         }
@@ -106,13 +113,14 @@ impl Comparison<'_> {
             .any(|digest| digest.matches(recorded))
     }
 
+    /// Judges a configured value that doesn't appear in the state.
     fn judge_new_value(&self, new: ValueDigest) -> ArgumentChange {
         let argument = self.argument;
         let has_several_blocks = self.configured.blocks > 1;
         let lacks_block = self.recorded == [ValueDigest::NoBlock];
-        // The state of an older provider, or of an import, can lack a default.
+        // State written by an older provider or by an import may be missing a default.
         let may_lack_default = self.recorded.is_empty() || lacks_block || has_several_blocks;
-        // A provider drops the last dot of a DNS name, so it records the name `.` as empty.
+        // Providers drop a DNS name's trailing dot, so the name `.` is recorded as empty.
         let may_be_unrecorded =
             argument.has(ArgumentTrait::Ignorable) || new == ValueDigest::from_text(".");
         let is_ignored = may_be_unrecorded && self.set_values().next().is_none();
@@ -120,7 +128,7 @@ impl Comparison<'_> {
             return ArgumentChange::Same;
         }
         if lacks_block {
-            // The cloud fills in a computed block, and the state may then lose the written one.
+            // The cloud fills in a computed block, so the state may not reflect the configured one.
             let change = if argument.has(ArgumentTrait::Computed) {
                 ArgumentChange::MayReplace
             } else {
@@ -131,7 +139,7 @@ impl Comparison<'_> {
         if new == ValueDigest::Document {
             return ArgumentChange::Unknown;
         }
-        // A provider can record the ARN of a key for its alias.
+        // The same value may be recorded in another form, such as a key's ARN instead of its alias.
         let has_other_form = new.is_set()
             && self.set_values().next().is_some()
             && !self.set_values().any(|it| it.has_form_of(new));
@@ -143,7 +151,7 @@ impl Comparison<'_> {
         ArgumentChange::Replaces
     }
 
-    /// Judges an argument that gets no new value, but may lose recorded ones.
+    /// Judges an argument that has no new values, but may be missing some that are in the state.
     fn judge_lost_values(&self) -> ArgumentChange {
         let argument = self.argument;
         let configured = self.configured;
@@ -159,7 +167,7 @@ impl Comparison<'_> {
         if lost_count == 0 {
             return ArgumentChange::Same;
         }
-        // With several blocks, the digests do not show which block had the lost value.
+        // With several blocks, the digests don't show which block the missing value belonged to.
         let is_list = argument.has(ArgumentTrait::List);
         let proven = if configured.blocks == 1 && (is_list || self.recorded.len() == 1) {
             ArgumentChange::Replaces
@@ -174,7 +182,7 @@ impl Comparison<'_> {
                 ArgumentChange::Same
             }
             [] if is_switch || !argument.default.is_empty() => proven,
-            // The cloud may fill in a default that the table lacks.
+            // The cloud may fill in a default that the table doesn't list.
             [] | [ValueDigest::Empty] => ArgumentChange::MayReplace,
             _ if is_list && !argument.has(ArgumentTrait::LostElement) => ArgumentChange::Same,
             _ if is_list && !is_computed => proven,
@@ -183,8 +191,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// Judges a value of any type that gets no new part, but may lose recorded ones. Its state also
-    /// has the names of its types.
+    /// Judges a dynamically typed value that has no new parts, but may be missing some that are in
+    /// the state. The state also records the value's type, so type names are ignored.
     fn judge_lost_parts(&self) -> ArgumentChange {
         let is_type = |part| TYPE_NAMES.map(ValueDigest::from_text).contains(&part);
         let mut parts = self.recorded.iter().copied();
@@ -193,8 +201,8 @@ impl Comparison<'_> {
         choose(is_whole, ArgumentChange::Replaces)
     }
 
-    /// Judges an argument whose nested block is missing in the configuration. Providers also record
-    /// blocks that the configuration never had, so a missing one proves nothing.
+    /// Judges an argument whose enclosing block is absent from the configuration. Providers also
+    /// record blocks that were never configured, so a missing block doesn't prove a replacement.
     fn judge_removed_block(&self) -> ArgumentChange {
         let argument = self.argument;
         let was_written = argument.has(ArgumentTrait::NewBlock)

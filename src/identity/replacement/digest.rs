@@ -1,29 +1,36 @@
-//! Reduces a value to the little that shows a change of it.
+//! Reduces an argument's value to a tiny digest, which is enough to notice a change without storing
+//! a potential secret.
+//!
+//! Comparing digests from the state and the configuration shows whether an argument that forces
+//! replacement was edited. Differences that providers introduce themselves are normalized away,
+//! including case, whitespace and the expansion of a name to a path or ARN.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-/// A longer text counts as a document.
+/// Longer strings are treated as documents.
 const MAX_TEXT: usize = 1024;
 
-/// The form of one text, number or switch, and 16 bits of the hash of its normal text. So two values
-/// can have one digest, which only hides a change. Inventories store it, so it must never change.
+/// The kind of a string, number or Boolean, plus a 16-bit hash of its normalized form where
+/// applicable. Two values can have the same digest, but that can only hide a change, not invent
+/// one. Digests are stored in cached state, so the algorithm must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ValueDigest {
-    /// The state lacks the attribute, or marks it as sensitive.
+    /// The attribute is missing from the state or marked as sensitive.
     Unknown,
-    /// The state lacks the nested block of the attribute.
+    /// The state doesn't contain the attribute's enclosing block.
     NoBlock,
-    /// Null, `""`, `0` or an empty list. Providers do not keep these apart.
+    /// Null, `""`, `0` or an empty list. Providers don't distinguish between these.
     Empty,
     False,
-    /// JSON, XML or several lines. Providers reformat these, so nothing of the content is kept.
+    /// JSON, XML, or a multiline or very long string. Providers reformat these, so the content
+    /// isn't hashed.
     Document,
     Plain(u16),
-    /// An ARN, or a text with `/` and without a space. Only its last part counts, because providers
-    /// complete the others.
+    /// An ARN, or a string that contains `/` but no spaces. Only the last segment is hashed,
+    /// because providers fill in the others.
     Path(u16),
 }
 
@@ -40,7 +47,7 @@ impl ValueDigest {
         }
         let normal = text.trim_end_matches(['.', '/']);
         let last_part = if text.starts_with("arn:") {
-            // The ARN of a log group can end with `:*`.
+            // A log group's ARN can end with `:*`.
             normal.trim_end_matches(":*").rsplit(['/', ':']).next()
         } else if bytes.contains(&b'/') && !bytes.contains(&b' ') && !is_ip_range(text) {
             normal.rsplit('/').next()
@@ -76,7 +83,8 @@ impl ValueDigest {
         }
     }
 
-    /// Whether it stands for another value than null, `false` and their like.
+    /// Whether the digest represents an actual value, as opposed to one that is empty, `false`,
+    /// missing or unknown.
     pub(super) fn is_set(self) -> bool {
         matches!(self, Self::Document | Self::Plain(_) | Self::Path(_))
     }
@@ -85,7 +93,8 @@ impl ValueDigest {
         matches!(self, Self::Plain(_) | Self::Path(_))
     }
 
-    /// Whether two values are probably the same. A name can stand for the path that ends with it.
+    /// Whether two values are probably equal. A name matches a path that ends with it, and a
+    /// document never matches anything.
     pub fn matches(self, other: Self) -> bool {
         match (self, other) {
             (Self::Plain(a) | Self::Path(a), Self::Plain(b) | Self::Path(b)) => a == b,
@@ -98,7 +107,8 @@ impl ValueDigest {
         std::mem::discriminant(&self) == std::mem::discriminant(&other)
     }
 
-    /// Reads the text that [`fmt::Display`] writes. A form of a later release is unknown.
+    /// Parses the format written by [`fmt::Display`]. Anything unrecognized, such as a kind added
+    /// by a later release, becomes `Unknown`.
     pub fn parse(text: &str) -> Self {
         let with_hash =
             |form: fn(u16) -> Self| u16::from_str_radix(&text[1..], 16).map_or(Self::Unknown, form);
@@ -132,19 +142,20 @@ fn is_ip_range(text: &str) -> bool {
     text.len() < 44 && text.parse::<ipnet::IpNet>().is_ok()
 }
 
-/// Parses a text that may stand for a number. Terraform converts `"080"` if the argument takes a
-/// number.
+/// Parses a string that may represent a number. Terraform converts `"080"` to 80 if the argument
+/// takes a number.
 fn parse_number(text: &str) -> Option<f64> {
     let may_be_number = matches!(text.as_bytes(), [b'0'..=b'9' | b'-', ..]);
     may_be_number.then(|| text.parse().ok())?
 }
 
-/// Hashes a letter for each four bits, because [`hash`] would drop some bytes.
+/// Hashes a number by encoding every four bits as a letter, because [`hash`] would skip or
+/// lowercase some raw bytes.
 fn hash_number(number: f64) -> u16 {
     hash((0..16).map(|position| b'a' + (number.to_bits() >> (position * 4)) as u8 % 16))
 }
 
-/// FNV-1a of the text in lower case and without white space, folded to 16 bits.
+/// Computes FNV-1a over the lowercased input without whitespace, and folds the result to 16 bits.
 fn hash(text: impl Iterator<Item = u8>) -> u16 {
     let visible = text.filter(|byte| !byte.is_ascii_whitespace());
     let hash = visible.fold(0x811c_9dc5_u32, |hash, byte| {

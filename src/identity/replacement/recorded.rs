@@ -1,4 +1,9 @@
-//! The digests that a row keeps of its compared arguments.
+//! Stores digests (short hashes) of a resource instance's arguments, so that edits that force
+//! replacement can be detected without keeping the values themselves.
+//!
+//! The state reader collects a [`FoundValue`] for each value it encounters. Once the resource type
+//! is known, [`RecordedArguments::select`] keeps those that belong to the type's compared
+//! arguments. Without state, the digests can be predicted from the configuration instead.
 
 use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
@@ -9,7 +14,7 @@ use smallvec::SmallVec;
 
 use super::{ArgumentTrait, ComparedArgument, ConfiguredArgument, ValueDigest};
 
-/// Stands for the keys on the way to a value. The positions in lists do not count.
+/// A hash of the keys in an attribute path, ignoring list indices.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PathHash(u32);
 
@@ -22,25 +27,26 @@ impl PathHash {
     }
 }
 
-/// A value in the attributes of a resource whose type is not known yet.
+/// A value found in a resource's attributes, possibly before the resource type is known.
 #[derive(Clone, Copy)]
 pub struct FoundValue {
-    /// The top-level attribute that has it.
+    /// The top-level attribute that contains the value.
     pub attribute: PathHash,
     pub path: PathHash,
     pub digest: ValueDigest,
-    /// Whether a key in its attribute, or its own text as a label, is the name of a secret.
+    /// Whether the value is under a nested key that suggests a secret, or is itself a label that
+    /// does, as in `name = "PASSWORD"`.
     pub is_secret: bool,
 }
 
-/// Each digest follows the position of its argument in [`ComparedArgument::list`]. They are sorted,
-/// and [`ValueDigest::Empty`] is left out.
+/// The digests of one resource instance's compared arguments, each paired with the argument's index
+/// in [`ComparedArgument::list`]. The pairs are sorted, and [`ValueDigest::Empty`] is omitted.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RecordedArguments(Box<[(u16, ValueDigest)]>);
 
 impl RecordedArguments {
-    /// Selects the digests of the compared arguments among the values of a row. Returns `None`
-    /// without arguments.
+    /// Selects the digests of the compared arguments from all of a resource instance's values.
+    /// Returns `None` if `arguments` is empty.
     pub fn select(arguments: &[ComparedArgument], values: &[FoundValue]) -> Option<Self> {
         let mut digests = SmallVec::<[_; 32]>::new();
         for (position, argument) in (0..).zip(arguments) {
@@ -53,7 +59,7 @@ impl RecordedArguments {
                     digests.push((position, value.digest));
                 }
             }
-            // A weak password can be guessed from 16 bits of its hash.
+            // A weak password could be guessed even from a 16-bit hash.
             let is_secret = |value: &FoundValue| value.is_secret && value.digest.has_hash();
             if is_dynamic && values.iter().any(is_secret) {
                 digests.truncate(count);
@@ -72,8 +78,8 @@ impl RecordedArguments {
         Self::new(arguments, digests)
     }
 
-    /// The digests after the apply of a block. `read` gives `None` for an argument that the state need
-    /// not repeat.
+    /// Predicts the digests that the state will contain once a block is applied. `read` returns
+    /// `None` for an argument whose recorded value may differ from the configured one.
     pub fn predict_from_config(
         arguments: &[ComparedArgument],
         read: impl Fn(&ComparedArgument) -> Option<ConfiguredArgument>,
@@ -98,13 +104,14 @@ impl RecordedArguments {
         (!arguments.is_empty()).then(|| Self(digests[..].into()))
     }
 
-    /// The digests of the argument at a position.
+    /// Returns the digests of the argument at index `position`.
     pub(crate) fn get(&self, position: usize) -> SmallVec<[ValueDigest; 4]> {
         let own = self.0.iter().filter(|it| usize::from(it.0) == position);
         own.map(|(_, digest)| *digest).collect()
     }
 
-    /// Drops the digests of the arguments whose path is sensitive.
+    /// Redacts arguments with a sensitive path by replacing their digests with
+    /// `ValueDigest::Unknown`.
     pub fn redact_sensitive_paths(
         &mut self,
         arguments: &[ComparedArgument],
@@ -121,7 +128,8 @@ impl RecordedArguments {
         self.0 = digests.into();
     }
 
-    /// Drops all digests of each argument that has a secret one.
+    /// Redacts each argument that has a digest matching `is_secret`, by replacing all of its
+    /// digests with `ValueDigest::Unknown`.
     pub fn hide_digests(&mut self, is_secret: impl Fn(ValueDigest) -> bool) {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for of_argument in digests.chunk_by_mut(|a, b| a.0 == b.0) {
@@ -133,7 +141,8 @@ impl RecordedArguments {
         self.0 = digests.into();
     }
 
-    /// The form in an inventory: commas separate the arguments, and spaces the digests of one.
+    /// Serializes the digests for cached state. Commas separate the arguments, and spaces separate
+    /// the digests of one argument.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         let mut previous = None;
@@ -148,7 +157,8 @@ impl RecordedArguments {
         text
     }
 
-    /// Reads the result of [`Self::to_text`]. `stored_paths` are the arguments that its writer knew.
+    /// Parses the output of [`Self::to_text`]. `stored_paths` is the sorted list of arguments known
+    /// to the release that wrote it. Any other argument becomes unknown.
     pub fn parse(
         arguments: &[ComparedArgument],
         stored_paths: &[String],
@@ -169,13 +179,13 @@ impl RecordedArguments {
     }
 }
 
-/// Predicts the values that an apply records for an argument. Returns `None` if the provider can
-/// influence them.
+/// Predicts the values that an apply will record for an argument. Returns `None` if they are
+/// unknown or the provider can influence them.
 fn assume_values(
     argument: &ComparedArgument,
     written: ConfiguredArgument,
 ) -> Option<SmallVec<[ValueDigest; 4]>> {
-    // Providers also record blocks that the configuration never had.
+    // Providers also record blocks that were never configured.
     if written.has_more || written.blocks == 0 {
         return None;
     }
@@ -191,7 +201,7 @@ fn assume_values(
     Some(values)
 }
 
-/// Returns the values of one top-level attribute, which are neighbours in `values`.
+/// Returns the values of one top-level attribute, which are adjacent in `values`.
 fn values_of_attribute(values: &[FoundValue], attribute: PathHash) -> &[FoundValue] {
     let start = values.iter().position(|it| it.attribute == attribute);
     let values = &values[start.unwrap_or(values.len())..];

@@ -1,16 +1,19 @@
-//! The arguments whose effect depends on the version of the provider.
+//! Handles arguments that force replacement in some provider versions but not in others.
+//!
+//! The tables only record the behavior of a sample of versions. For any other version, the effect
+//! is inferred from the nearest sampled ones, and is uncertain if they disagree.
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// The major, minor and patch number of a provider.
+/// A provider's major, minor and patch version.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
 #[serde(try_from = "&str")]
 pub struct ProviderVersion(pub [u64; 3]);
 
 impl ProviderVersion {
-    /// Parses a version such as `5.31.0`. A pre-release counts as its release.
+    /// Parses a version such as `5.31.0`, ignoring any pre-release or build suffix.
     pub fn parse(text: &str) -> Option<Self> {
         let release = text.split(['-', '+']).next()?;
         let mut numbers = release.split('.').map(|number| number.parse().ok());
@@ -21,7 +24,7 @@ impl ProviderVersion {
         self.0[0]
     }
 
-    /// A version that is newer than all others with its major number.
+    /// Returns the highest possible version with the same major number.
     pub fn end_of_major(self) -> Self {
         Self([self.major(), u64::MAX, u64::MAX])
     }
@@ -35,7 +38,7 @@ impl TryFrom<&str> for ProviderVersion {
     }
 }
 
-/// The result of a new value in one version.
+/// Whether changing an argument forces replacement in one provider version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum VersionEffect {
@@ -44,15 +47,15 @@ pub(super) enum VersionEffect {
     Never,
 }
 
-/// The answers of the versions that were asked, and that have the argument.
+/// The effect of changing an argument in each sampled provider version that supports it.
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct VersionEffects(BTreeMap<ProviderVersion, VersionEffect>);
 
 impl VersionEffects {
-    /// Finds the effect in a version of the provider, from the nearest known versions. Between two
-    /// versions that disagree, the release with the change is not known.
+    /// Infers the effect in `version` from the nearest sampled versions. If those on either side
+    /// disagree, we don't know which release changed the behavior, so the result is `May`.
     pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {
-        // All patches of a release count as the one that was asked.
+        // Assume that all patch releases behave like the sampled one.
         let ProviderVersion([major, minor, _]) = version;
         let first = ProviderVersion([major, minor, 0]);
         let last = ProviderVersion([major, minor, u64::MAX]);

@@ -1,4 +1,8 @@
-//! Lists the names in the rows, so that a test can compare them with the schemas of the providers.
+//! Supports the tests that check our resource type tables against the real provider schemas.
+//!
+//! The tables refer to types and attributes by name, so a typo or a provider change would silently
+//! disable a rule. [`schema_names`] lists the names that must exist, and [`lacks_reader`] finds the
+//! data sources that the tables don't cover.
 
 use crate::EndpointObject;
 use crate::naming::is_name_argument;
@@ -8,8 +12,9 @@ use crate::template::ValueTemplate;
 
 use super::{ProviderRules, ResourceType};
 
-/// Each block that the rows of a provider name, with attributes that its schema must have. A block
-/// is `TYPE` or `data.TYPE`, and can occur twice. `a.b` is an attribute of a nested block or object.
+/// Lists each block that a provider's table entries refer to, with the attributes that its schema
+/// must contain. A block is written as `TYPE` or `data.TYPE`, and may be listed more than once.
+/// `a.b` is an attribute of a nested block or object.
 pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
     let mut blocks = Vec::new();
     for (name, row) in load_all_rows() {
@@ -53,7 +58,8 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
                 .chain(names))
             .map(|it| (*it).to_owned()),
         );
-        // Rows of data sources and of newer types inherit the default of their provider, `{id}`.
+        // Entries for data sources and newer types inherit the provider's default import template,
+        // `{id}`.
         let imported = row.import.iter().flat_map(|rule| rule.attributes());
         let imported = imported.filter(|name| *name != "id");
         own.extend(imported.map(String::from));
@@ -94,8 +100,9 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
     blocks
 }
 
-/// Whether a type is compared, but a data source with its name depends on no object. The lists have
-/// the attributes of the resource and of the data source, and the arguments of the data source.
+/// Whether resources of a type are compared across stacks, but we can't tell which object the data
+/// source of the same name reads. `attributes` lists the attributes of the resource and of the data
+/// source, and `arguments` lists the data source's arguments.
 pub fn lacks_reader(name: &str, attributes: [&[&str]; 2], arguments: &[&str]) -> bool {
     let row = ResourceType::find(name);
     let [has_id, finds_id] = attributes.map(|names| {
@@ -123,7 +130,8 @@ fn has_own_rules(name: &str, row: &ResourceType) -> bool {
         .any(|id| *id.rule().resource_type == *name)
 }
 
-/// Leaves out a rule for all types, because only some types have its attributes.
+/// Lists the attributes that the given overlap rules use. Rules for all types (`*`) are skipped,
+/// because only some types have their attributes.
 fn names_in_rules(ids: &[RuleId]) -> Vec<String> {
     let mut names = Vec::new();
     for rule in ids
@@ -140,7 +148,7 @@ fn names_in_rules(ids: &[RuleId]) -> Vec<String> {
             .chain(rule.destroys_with)
             .chain(rule.survives_with);
         names.extend(plain.chain(conditions).map(String::from));
-        // The entries of a JSON document are not in the schema.
+        // The fields inside a JSON document aren't part of the schema.
         if let Some(list) = rule.list.filter(|list| !list.ends_with("_data")) {
             let nested = rule.entry.iter().flat_map(ValueTemplate::attributes);
             let nested = nested.filter(|(name, _)| *name != ".");

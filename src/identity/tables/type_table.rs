@@ -1,4 +1,9 @@
-//! The rows of one provider.
+//! One provider's table of resource types, with a lazily parsed *row* of facts for each type.
+//!
+//! A row named `*SUFFIX` is a wildcard that supplies defaults to every type ending in that suffix.
+//! A lookup tries the type's own row, then its generated line in `ids.json`, and finally falls back
+//! to the wildcard row. Loading a row also assigns IDs to its overlap rules, which detect conflicts
+//! between different resources.
 
 use std::mem::take;
 use std::sync::LazyLock;
@@ -12,13 +17,14 @@ use crate::{EndpointObject, Mode, ProviderRules, ResourceType};
 
 use super::{EMPTY_ROW, TypesFile};
 
-/// The generated id forms. For a type that `types.json` lacks, its line is the whole row.
+/// The generated ID forms from `ids.json`. If `types.json` doesn't list a type, its line here
+/// serves as its row.
 static ID_FORMS: CloudTables<Box<ResourceType>> = CloudTables::new(|cloud| cloud.id_forms);
 
 type Lazy<T> = LazyLock<T, Box<dyn FnOnce() -> T + Send>>;
 
 pub struct TypeTable {
-    /// The first part of the id of its rules.
+    /// The table's number, which is the first part of each of its rule IDs.
     pub number: u16,
     pub provider: &'static ProviderRules,
     content: Lazy<Content>,
@@ -26,17 +32,17 @@ pub struct TypeTable {
 
 #[derive(Default)]
 struct Content {
-    /// In the order of their names.
+    /// The rows, sorted by name.
     rows: Vec<(&'static str, Lazy<Row>)>,
     positions: FxHashMap<&'static str, usize>,
-    /// Of several endings that fit, the last counts.
+    /// The wildcard rows and their suffixes. If several match a type, the last one wins.
     endings: Vec<(&'static str, &'static ResourceType)>,
     id_suffixes: Vec<IdSuffix>,
 }
 
 struct Row {
     facts: &'static ResourceType,
-    /// Without the rules that it inherits from an ending.
+    /// The row's own overlap rules, excluding those inherited from a wildcard row.
     rules: &'static [OverlapRule],
 }
 
@@ -53,7 +59,7 @@ impl TypeTable {
         }
     }
 
-    /// The row of one of the provider's types.
+    /// Returns the row for one of the provider's resource types.
     pub(super) fn find(&self, resource_type: &str) -> &'static ResourceType {
         let content = &*self.content;
         if let Some(&position) = content.positions.get(resource_type) {
@@ -80,7 +86,8 @@ impl TypeTable {
         &self.content.id_suffixes
     }
 
-    /// All written rows, each with its type or ending. A type that only `ids.json` has is left out.
+    /// Loads all explicit rows, each with its type name or wildcard suffix. Types that only appear
+    /// in `ids.json` are omitted.
     pub(crate) fn load_rows(&self) -> impl Iterator<Item = (&'static str, &'static ResourceType)> {
         self.content
             .rows
@@ -105,7 +112,8 @@ impl Content {
             id_suffixes: file.id_suffixes,
             ..Self::default()
         };
-        // `*` sorts before each type, so the rows to inherit from come first.
+        // `*` sorts before any type name, so wildcard rows are registered before the rows that
+        // inherit from them.
         for (row, (name, source)) in (0..).zip(file.types) {
             let context = RowContext {
                 name,
@@ -134,14 +142,14 @@ impl Content {
     }
 }
 
-/// The facts that a written row gets from its table.
+/// The information from the enclosing table that is needed to finish loading a row.
 struct RowContext {
     name: &'static str,
     table: u16,
     row: u16,
     provider: &'static ProviderRules,
     scopes: &'static Scopes,
-    /// The row of its ending.
+    /// The wildcard row to inherit from.
     general: &'static ResourceType,
 }
 

@@ -1,4 +1,9 @@
-//! Splits a `types.json` into its rows, without parsing them.
+//! Splits a cloud's `types.json` into *rows*, one per resource type, without parsing them.
+//!
+//! A run only needs a few of the rows, so they are located by the file's layout and parsed on first
+//! use. This module also expands *families*: sets of types with a common prefix, such as
+//! `google_apigee_environment_iam`, whose members (`_binding` and so on) follow the same rules in
+//! every family.
 
 use std::collections::BTreeMap;
 
@@ -10,23 +15,25 @@ use crate::mention::IdSuffix;
 use crate::overlap::{OverlapRule, Scopes};
 use crate::template::ValueTemplate;
 
-/// The content of one `types.json`.
+/// The contents of one `types.json`.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub(crate) struct TypesFile {
     pub(super) scopes: Scopes,
-    /// If several suffixes fit an id, the first one counts.
+    /// The ID suffixes that refer to a part of an object. If several match an ID, the first one
+    /// wins.
     pub(super) id_suffixes: Vec<IdSuffix>,
-    /// `*ENDING` stands for all types of the provider with that ending. They inherit from its row.
+    /// The unparsed rows by type name. A row named `*SUFFIX` is inherited by all of the provider's
+    /// types that end in that suffix.
     #[serde(skip)]
     pub(super) types: BTreeMap<&'static str, RowSource>,
-    /// The noun and the overlaps of the types that each family has, by their ending.
+    /// The noun and overlap rules for the types that every family contains, keyed by type suffix.
     family_types: BTreeMap<&'static str, ResourceType>,
-    /// The common start of the types of each family, with the key of their object.
+    /// Maps each family's type prefix to the key parts that identify the object its types apply to.
     families: BTreeMap<&'static str, Vec<ValueTemplate>>,
 }
 
-/// Makes a row as it is written.
+/// Produces a row on demand, before any inherited values are filled in.
 pub(crate) type RowSource = Box<dyn FnOnce() -> Box<ResourceType> + Send>;
 
 impl TypesFile {
@@ -68,8 +75,8 @@ impl TypesFile {
     }
 }
 
-/// The JSON without `types`, and the name and the JSON of each row. A row starts in the first column,
-/// and its further lines are indented.
+/// Splits the file into the JSON without `types`, and the name and JSON of each row. This relies on
+/// the layout: a row starts in the first column, and its continuation lines are indented.
 pub fn cut_out_rows(text: &str) -> Option<(String, Vec<(&str, &str)>)> {
     let (before, rest) = text.split_once("\n\"types\": {")?;
     let mut rows = Vec::new();

@@ -1,4 +1,9 @@
-//! The words after `|` in a template.
+//! The filters that can follow `|` in an ID or key template, as in `name|dns`.
+//!
+//! Providers accept several spellings of one value, such as `Example.com.` and `example.com`, so
+//! values have to be normalized before resources can be compared. A filter, or *normal form*, can
+//! also yield several values, mark a value as *unknown* (we can't tell what it refers to), or leave
+//! it *unset* so that the template's next alternative is tried.
 
 use std::borrow::Cow;
 
@@ -12,97 +17,103 @@ use crate::{Arn, ResourceType};
 
 use super::{KeyValues, unknown};
 
-/// Makes all spellings of a value equal.
+/// A filter that normalizes or transforms a template value, so that equivalent spellings compare
+/// equal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NormalForm {
     Lower,
-    /// A name in an id that the cloud may record in another case.
+    /// Leaves the value unchanged, but marks a name in an ID that the cloud may record in a
+    /// different case.
     AnyCase,
-    /// A domain name in lower case, without escapes and without the last dot.
+    /// Lowercases a domain name, decodes the `\052` escape for `*`, and removes the trailing dot.
     Dns,
-    /// A member of a Google grant. Only the case of a URL matters.
+    /// Lowercases a Google Cloud IAM member, unless it is a URL.
     Member,
-    /// The last segment of a path.
+    /// Selects the last segment of a path.
     Last,
-    /// `after:projects` is the segment after `projects`. It is not set if the path has none.
+    /// `after:projects` selects the path segment after `projects`. Unset if there is none.
     #[serde(skip)]
     After(&'static str),
-    /// `starts:sg-` makes all values without this start unknown.
+    /// `starts:sg-` makes values without this prefix unknown.
     #[serde(skip)]
     Starts(&'static str),
-    /// `only:https` is not set for a value without this start, so the next alternative counts.
+    /// `only:https` leaves values without this prefix unset, so that the next alternative is used.
     #[serde(skip)]
     Only(&'static str),
-    /// `not:AWS` is not set for a value with this start.
+    /// `not:AWS` leaves values with this prefix unset.
     #[serde(skip)]
     Not(&'static str),
-    /// `before:;` is the text before the first `;`, or all of it.
+    /// `before:;` selects the part before the first `;`, or the whole value if there is none.
     #[serde(skip)]
     Before(&'static str),
-    /// `behind:;` is the text after the first `;`, or all of it.
+    /// `behind:;` selects the part after the first `;`, or the whole value if there is none.
     #[serde(skip)]
     Behind(&'static str),
-    /// `with:user:` puts `user:` before the text.
+    /// `with:user:` prepends `user:`.
     #[serde(skip)]
     With(&'static str),
-    /// `suffix:.com` puts `.com` after the text.
+    /// `suffix:.com` appends `.com`.
     #[serde(skip)]
     Suffix(&'static str),
-    /// `then:self` is the text `self` for a flag that is true. It is not set for a false one.
+    /// `then:self` turns a true flag into the string `self`, and leaves a false one unset.
     #[serde(skip)]
     Then(&'static str),
-    /// The text before `/` in an `apiVersion`. Empty for the core group.
+    /// Selects the part of a Kubernetes `apiVersion` before `/`, which is empty for the core group.
     ApiGroup,
-    /// Without `/` at its start and its end.
+    /// Removes leading and trailing slashes.
     Path,
-    /// The paths above a path: `a` and `a/b` for `a/b/c`.
+    /// Yields a path's ancestors: `a` and `a/b` for `a/b/c`.
     Prefixes,
-    /// The IPv4 ranges that contain a range, up to a /8.
+    /// Yields the larger IPv4 ranges that contain a range, up to a /8.
     Supernets,
-    /// A name in place of a number is unknown.
+    /// Makes a value unknown unless it is a number.
     Number,
-    /// A number in place of a name is unknown.
+    /// Makes a value unknown if it is a number rather than a name.
     NoNumber,
-    /// An ARN in place of a name is unknown.
+    /// Makes a value unknown if it is an ARN rather than a name.
     NoArn,
-    /// `id:TYPE` is the id of an object of that type, and `id:*` any id. Other values are not set:
-    /// providers accept more spellings of an id, but rewrite them.
+    /// `id:TYPE` accepts an ID of that resource type, and `id:*` accepts any value. Other values
+    /// are left unset, because providers accept other spellings of an ID but rewrite them.
     #[serde(skip)]
     Id(&'static str),
-    /// A name, or the name at the end of an ARN.
+    /// Extracts the name from an ARN, and leaves a plain name unchanged.
     FromArn,
-    /// An event bus, followed by `/`. Empty for the default bus.
+    /// Appends `/` to the name of an event bus, or yields an empty string for the default bus.
     Bus,
-    /// Lower case, with one `-` for all characters between words. Unknown beyond ASCII.
+    /// Lowercases the value and joins its words with single hyphens. Non-ASCII values become
+    /// unknown.
     Slug,
-    /// Without a final dot.
+    /// Removes a trailing dot.
     NoDot,
-    /// Without `https://`.
+    /// Removes a leading `https://`.
     NoScheme,
-    /// Starts with `/`, which is added if it is missing.
+    /// Adds a leading `/` if it is missing.
     LeadingSlash,
-    /// The key of an S3 object. The provider rewrites it unless it is a clean path.
+    /// Makes an S3 object key unknown unless it is a clean path, because the provider rewrites
+    /// other keys.
     CleanPath,
-    /// The number of an IP protocol.
+    /// Converts the name of an IP protocol to its number.
     Protocol,
-    /// The numbers that stand for all ports are unknown.
+    /// Makes `0` and `-1` unknown, because they mean all ports.
     Port,
-    /// A flag that adds an unknown value if it is true.
+    /// Turns a true flag into an unknown value, and leaves a false one unset.
     Flag,
-    /// An Azure id without its last type and name.
+    /// Removes the last type and name from an Azure ID, and lowercases the rest.
     Parent,
-    /// An Azure id, and all ids above it.
+    /// Yields a lowercased Azure ID and its ancestors, up to the resource group.
     Ancestors,
-    /// The objects above a path of Google Cloud, without its project and its location.
+    /// Yields the objects that contain a Google Cloud path, other than its project and location.
     Containers,
-    /// The resource group that lists the Azure resource with this id.
+    /// Yields the resource group that lists the Azure resource with this ID. Unknown if the group
+    /// doesn't list it.
     ResourceGroup,
-    /// The value can name a person, so only its hash is stored. This must be the last form.
+    /// Marks a value that may identify a person, so that only its hash is stored. This must be the
+    /// last form.
     Hash,
 }
 
-/// Applies several forms in order.
+/// Applies `forms` to a value in order.
 pub(crate) fn normalize<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     let mut values: KeyValues = smallvec![Some(text)];
     for form in forms {
@@ -150,7 +161,8 @@ impl NormalForm {
     fn apply<'a>(self, text: &str) -> KeyValues<'a> {
         let known = |text: &str| Some(Cow::Owned(text.to_owned()));
         let known_if = |is_accepted: bool| if is_accepted { known(text) } else { None };
-        // An association joins the ids of two objects. The first one has it.
+        // An association's ID joins the IDs of two objects with `|`. The association belongs to the
+        // first.
         let azure_id = || text.split('|').next().unwrap_or_default().to_lowercase();
         let value = match self {
             Self::Hash | Self::AnyCase | Self::Id("*") => known(text),
@@ -211,7 +223,7 @@ impl NormalForm {
             Self::Parent => azure_id().rsplitn(3, '/').nth(2).and_then(known),
             Self::Ancestors => {
                 let id = azure_id();
-                // The shortest is `/subscriptions/S/resourcegroups/G`.
+                // The shortest ancestor is `/subscriptions/S/resourcegroups/G`.
                 let ends = id.match_indices('/').map(|(end, _)| end).chain([id.len()]);
                 return ends
                     .skip(4)
@@ -226,8 +238,8 @@ impl NormalForm {
     }
 }
 
-/// Lists the paths of the objects that contain the object at `path`. After the scope, each object
-/// adds two segments: `projects/P/locations/L/clusters/C/nodePools/N`.
+/// Lists the paths of the objects that contain the object at `path`. After the project and
+/// location, each object adds two segments: `projects/P/locations/L/clusters/C/nodePools/N`.
 fn list_containers(path: &str) -> impl Iterator<Item = &str> {
     let scope_length = match path.split('/').nth(2) {
         Some("locations" | "regions" | "zones") => 4,
@@ -238,8 +250,8 @@ fn list_containers(path: &str) -> impl Iterator<Item = &str> {
     ends.map(|(end, _)| &path[..end])
 }
 
-/// Lists the IPv4 ranges that contain a range, up to `/8`. An IPv6 subnet nearly always has one
-/// size, so equal ranges are enough for it.
+/// Lists the larger IPv4 ranges that contain `range`, up to a /8. IPv6 subnets nearly always have
+/// the same size, so comparing them for equality is enough.
 fn list_supernets(range: &str) -> impl Iterator<Item = Ipv4Net> {
     let first = range.parse::<Ipv4Net>().ok().and_then(|it| it.supernet());
     std::iter::successors(first, Ipv4Net::supernet).take_while(|it| it.prefix_len() >= 8)
@@ -266,7 +278,8 @@ fn protocol_number(name: &str) -> &str {
     }
 }
 
-/// The group in `GROUP/providers/NAMESPACE/TYPE/NAME`. A group does not list grants and locks.
+/// Returns the resource group from an ID of the form `GROUP/providers/NAMESPACE/TYPE/NAME`. Returns
+/// `None` for nested resources, role assignments and locks, which a group doesn't list.
 fn listing_group(id: &str) -> Option<&str> {
     let (group, resource) = id.split_once("/providers/")?;
     let is_listed =
