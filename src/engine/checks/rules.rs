@@ -1,6 +1,9 @@
-//! What is wrong? Each check, such as `duplicate-identity`, has one file.
+//! The registry of all checks. Each check, such as `duplicate-identity`, is a module that defines a
+//! `CHECK` constant with its code, default severity, logic and quick fixes.
 //!
-//! The doc comment of such a file becomes its help page in `docs/checks`.
+//! The module's doc comment is the source of the check's help page in `docs/checks`. Checks in
+//! `stacks` may not write free-form help, because bad cross-stack advice can destroy data. They
+//! choose from a fixed set of steps instead, which Clippy enforces below.
 
 #[expect(clippy::disallowed_methods, reason = "free-form help is harmless here")]
 mod comments;
@@ -62,7 +65,7 @@ pub static ALL: &[Check] = &[
     inputs::github_settings::CHECK,
 ];
 
-/// The codes of all checks, for the table of settings.
+/// The codes of all checks, used to validate and suggest names in settings and comments.
 pub const CHECK_CODES: &[&str] = &{
     let mut codes = [""; ALL.len()];
     let mut index = 0;
@@ -74,14 +77,14 @@ pub const CHECK_CODES: &[&str] = &{
 };
 
 impl Check {
-    /// The check with this code.
+    /// Looks up a check by its code, such as `duplicate-identity`.
     pub fn by_code(code: &str) -> Option<&'static Check> {
         ALL.iter().find(|check| check.code == code)
     }
 }
 
-/// Whether the check of a finding compares stacks or states, so that a colleague's work can cause
-/// it.
+/// Whether a finding comes from a check that compares stacks or states, which means that a
+/// colleague's work can cause it.
 pub fn is_cross_stack(finding: &Finding) -> bool {
     Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
 }

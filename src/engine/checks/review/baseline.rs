@@ -1,7 +1,10 @@
-//! Baselines: the known findings, so that `check` reports only new ones.
+//! Reads, writes and applies baselines. A baseline is a JSON file of accepted findings, which lets
+//! a team adopt `check` in CI without fixing every existing problem first.
 //!
-//! For example, `check --write-baseline` records that two stacks manage one bucket. A later `check`
-//! with that file hides the duplicate, but reports an edit that destroys the bucket.
+//! Each finding is stored as a fingerprint (a hash that survives unrelated edits) along with its
+//! harm (what the apply does to another stack). For example, `check --write-baseline` records that
+//! two stacks manage the same bucket. A later `check --baseline` hides that duplicate, but still
+//! reports an edit that destroys the bucket.
 
 mod fingerprint;
 mod older_findings;
@@ -26,16 +29,18 @@ use parties::AcceptedParties;
 const VERSION: u32 = 2;
 const VERSION_WITHOUT_HARM: u32 = 1;
 
-/// The content of a baseline file.
+/// The contents of a baseline file.
 #[derive(Serialize, Deserialize)]
 pub struct Baseline {
     version: u32,
-    /// Sorted, so that a new baseline has a small diff.
+    /// The fingerprints of the accepted findings, sorted so that regenerating the file produces a
+    /// small diff.
     fingerprints: BTreeSet<String>,
-    /// The accepted harm of each fingerprint that has one.
+    /// The accepted harm by fingerprint. Findings without a harm have no entry.
     #[serde(default)]
     harm: BTreeMap<String, Harm>,
-    /// Decides about findings with harm. An older release did not write it.
+    /// The stacks and resources involved in the accepted conflicts. For findings about a conflict,
+    /// these take precedence over fingerprints. `None` in baselines from older releases.
     #[serde(default)]
     conflicts: Option<AcceptedParties>,
 }
@@ -63,7 +68,8 @@ impl Baseline {
     /// Reads a baseline file.
     ///
     /// # Errors
-    /// The file cannot be read, or is not a baseline of a known version.
+    ///
+    /// Fails if the file can't be read, isn't a baseline or has an unsupported version.
     pub fn read(path: &Path) -> Result<Self, String> {
         let error = |reason: String| {
             let path = path.display();
@@ -82,7 +88,8 @@ impl Baseline {
     /// Writes the baseline as JSON.
     ///
     /// # Errors
-    /// The file cannot be written. An old baseline then stays as it was.
+    ///
+    /// Fails if the file can't be written, in which case an existing baseline is left intact.
     pub fn write(&self, path: &Path) -> Result<(), String> {
         let write = || {
             let text = serde_json::to_string_pretty(self)? + "\n";
@@ -91,8 +98,10 @@ impl Baseline {
         write().map_err(|error| format!("cannot write the baseline {}: {error}", path.display()))
     }
 
-    /// Removes the findings that the baseline accepts. Returns whether one of them may have victims
-    /// that are new, because the baseline is too old to tell.
+    /// Removes the findings that the baseline accepts, except for errors about apply order.
+    ///
+    /// Returns `true` if an accepted finding may affect additional consumers, which the baseline is
+    /// too old to detect.
     pub fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) -> bool {
         let mut known = self.find_known(snapshot, findings).into_iter();
         let mut is_uncertain = false;
@@ -107,7 +116,7 @@ impl Baseline {
         is_uncertain
     }
 
-    /// Whether the baseline accepts each finding.
+    /// Returns, for each finding, whether the baseline accepts it.
     pub(super) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
         let forms = FingerprintForm::ALL.map(|form| form.fingerprints(snapshot, findings));
         let by_parties = self
@@ -124,13 +133,15 @@ impl Baseline {
         known.collect()
     }
 
-    /// Whether the finding is known, and its harm is not new.
+    /// Whether the baseline contains `fingerprint` and accepts `harm` for it. Version 1 didn't
+    /// record harm, so it accepts everything short of destroying or renaming an object.
     fn accepts(&self, fingerprint: &str, harm: Option<Harm>) -> bool {
         let accepted = self.harm.get(fingerprint).copied();
         let is_harm_known = match harm {
             None => true,
             Some(harm) if self.version == VERSION_WITHOUT_HARM => !harm.is_loss(),
-            // An accepted takeover becomes a plain duplicate when it is applied.
+            // Any accepted harm covers overwriting, because a takeover turns into a plain duplicate
+            // once it is applied.
             Some(Harm::Overwrites) => accepted.is_some(),
             Some(_) => harm == accepted,
         };
@@ -138,7 +149,7 @@ impl Baseline {
     }
 }
 
-/// Whether a finding can gain a victim and keep its fingerprint.
+/// Whether a finding could affect an additional consumer without its fingerprint changing.
 fn has_unhashed_consumers(finding: &Finding) -> bool {
     finding.is_cause()
         && finding

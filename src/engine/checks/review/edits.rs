@@ -1,4 +1,5 @@
-//! Shows a new problem at its edit, if none of its findings has an edited location.
+//! Shows a new problem (a group of related findings) at the edit that caused it, when none of its
+//! findings is on an edited line.
 //!
 //! ```hcl
 //! provider "aws" {
@@ -9,8 +10,9 @@
 //! }
 //! ```
 //!
-//! A changed default tag can empty the search of another stack. The finding is at a VPC that the
-//! user has not touched. So the problem is shown at the tag, and a comment there accepts it.
+//! Changing this default tag can make another stack's data source lookup come up empty, but the
+//! finding is at a VPC that the user hasn't touched. The problem is therefore shown at the tag,
+//! where an `allow` comment can also suppress it.
 
 use std::collections::HashSet;
 use std::ptr;
@@ -25,8 +27,8 @@ use crate::model::{Finding, Severity};
 use crate::rules::is_cross_stack;
 use crate::run::allow::is_accepted_for;
 
-/// Finds the first edit without an `allow` comment for each `new` problem that has no edited
-/// location.
+/// For each problem among the `new` findings that isn't already at an edited location, returns the
+/// first of its edits that has no `allow` comment.
 pub(crate) fn anchor_at_edits<'a>(
     snapshot: &'a Snapshot,
     new: impl Iterator<Item = &'a Finding>,
@@ -40,12 +42,13 @@ pub(crate) fn anchor_at_edits<'a>(
         })
 }
 
-/// Removes the problems that have a comment at each of their edits.
+/// Removes the findings of new problems that are suppressed by an `allow` comment at every one of
+/// their edits.
 pub(super) fn drop_accepted_edits(snapshot: &Snapshot, findings: &mut Vec<ReviewedFinding>) {
     let new = findings.iter().filter(|it| it.is_new).map(|it| &it.finding);
     let mut accepted = HashSet::new();
     for sides in list_problems(snapshot, new) {
-        // A duplicate needs the comment at each block.
+        // A duplicate can only be suppressed at its own blocks.
         if sides
             .main
             .conflict
@@ -67,7 +70,8 @@ fn list_problems<'a>(
     new: impl Iterator<Item = &'a Finding>,
 ) -> Vec<FindingGroup<'a>> {
     let relevant = new
-        // An order comes from two edits, and stays in the stack that must wait.
+        // A required apply order results from edits in two stacks, so it stays in the stack that
+        // has to wait.
         .filter(|finding| !finding.is_about_order() && !finding.is_merge_advice())
         .filter(|finding| is_cross_stack(finding) || finding.severity >= Severity::Warning);
     FindingGroup::by_subject(snapshot, relevant)

@@ -1,7 +1,8 @@
-//! The parts of a change that could not be compared with its base.
+//! Lists the parts of a change that couldn't be compared with the base revision, so that a clean
+//! result from `check --since` isn't mistaken for a complete one.
 //!
-//! For example, a branch changes the `version` of a module, and the older version is not
-//! downloaded. The resources that the upgrade removes are then unknown, and the review says so.
+//! For example, if a branch changes a module's `version` and the old version isn't downloaded, we
+//! can't tell which resources the upgrade removes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -11,17 +12,19 @@ use gantrycd_base::text::{count_noun, describe_stacks, quote_briefly};
 
 use crate::model::{Command, Phrase};
 
+/// Something that couldn't be checked when comparing a change with its base revision.
 #[derive(Clone, PartialEq)]
 pub struct ComparisonGap {
-    /// The reason, its effect, and the remedy.
+    /// The explanation for the user: the cause, its effect and any remedy.
     pub message: Phrase,
-    /// Whether it hides the user's own edits, and not only those of the tip.
+    /// Whether the gap affects the user's own edits, as opposed to newer commits on the base
+    /// branch.
     pub hides_edits: bool,
 }
 
 impl ComparisonGap {
-    /// Lists the gaps of a review. `filtered` are the files that may have changed, and that only a
-    /// filter of git can restore.
+    /// Lists the gaps in a comparison of `snapshot` with `older`. `filtered` holds the files that
+    /// may have changed, but whose old contents can only be restored by running a Git filter.
     pub(super) fn list(
         older: &OlderSnapshot,
         snapshot: &Snapshot,
@@ -96,7 +99,8 @@ impl ComparisonGap {
     }
 }
 
-/// Names, for each base, those `paths` that a stack of `users` uses.
+/// Selects the `paths` that some stack in `users` depends on, and groups them by base revision.
+/// Returns each revision with its file names, formatted for a message.
 fn name_used_files<'a>(
     reviewed: &'a Snapshot,
     users: &Snapshot,

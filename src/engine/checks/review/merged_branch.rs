@@ -1,5 +1,6 @@
-//! Relates the findings of a checkout that is behind to those of its merge with the tip, the newest
-//! commit of the base's branch.
+//! Explains findings to a user whose branch is behind. Such a branch is analyzed as if it had been
+//! merged with the *tip* (the latest commit on the base branch), so findings can involve code that
+//! isn't in the user's checkout.
 //!
 //! ```hcl
 //! # events: the user's branch renames the queue "jobs".
@@ -9,8 +10,9 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! The user cannot see the reader, so a note says that only the tip has it. A finding that the
-//! merge ends gives the advice to merge.
+//! The user can't see this data source, so the finding gets a note that it only exists on
+//! `origin/main`. Conversely, if merging would resolve a cross-stack finding in the checkout, the
+//! user is advised to merge.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -28,8 +30,9 @@ use crate::run::CheckRunner;
 use crate::run::allow::is_accepted;
 
 impl CheckRunner {
-    /// Updates the findings for the merge of the checkout with the tip. See
-    /// [`Analyzer::analyse_merge`]. The findings belong to the analyzer, and follow it.
+    /// Updates the findings for an in-memory merge of the checkout with the base branch's tip. See
+    /// [`Analyzer::analyse_merge`]. The findings are updated with each intermediate snapshot, so
+    /// that they stay in sync with `analyzer`.
     pub fn update_for_merge(
         &mut self,
         (workspace, analyzer): (&mut Workspace, &mut Analyzer),
@@ -44,8 +47,11 @@ impl CheckRunner {
 }
 
 impl Reviewer<'_> {
-    /// Says where the findings of a merge need the tip, and advises the merge for each stack whose
-    /// findings it ends. `merged` are the findings of the merge without a base.
+    /// Adjusts the findings of a merge for the user's checkout. Adds a note to those that involve
+    /// code from the tip, and a `branch-behind` finding for stacks whose findings the merge
+    /// resolves.
+    ///
+    /// `merged` holds the findings for the merged files, computed without a base revision.
     pub(super) fn relate_to_checkout(
         &self,
         snapshot: &Snapshot,
@@ -83,13 +89,15 @@ impl Reviewer<'_> {
     }
 }
 
-/// Whether a finding may come from edits of the tip that the merge leaves out.
+/// Whether a cross-stack finding may only exist because some of the tip's edits had to be left out
+/// of the merge.
 fn rests_on_partial_merge(snapshot: &Snapshot, finding: &Finding) -> bool {
     let merge = snapshot.merge.as_ref();
     is_cross_stack(finding) && merge.is_some_and(|it| it.is_partial_for(finding.involved_stacks()))
 }
 
-/// The note for a finding that leads to text which only the tip has.
+/// Returns a note if the finding or one of its related locations points to code that only exists in
+/// the tip.
 fn describe_newer_text(snapshot: &Snapshot, finding: &Finding) -> Option<FindingNote> {
     let locations = finding
         .text
@@ -105,9 +113,9 @@ fn describe_newer_text(snapshot: &Snapshot, finding: &Finding) -> Option<Finding
     Some(FindingNote::from(uncertainty).because(format!("merge {tip} first")))
 }
 
-/// Whether the user has the text at a location of the merge.
+/// Whether the code at a location in the merged files also exists in the user's checkout.
 pub(crate) fn is_in_checkout(snapshot: &Snapshot, location: &Location) -> bool {
-    // An empty span stands for a block that the user has deleted.
+    // An empty span marks where the user deleted a block, so there is no text to match exactly.
     if location.span.is_empty() {
         return snapshot.nearest_span_in_checkout(location).is_some();
     }

@@ -1,7 +1,12 @@
-//! Compares the findings of a review with their **proofs**: the findings of `check` without a base.
+//! Makes sure that comparing with a base revision doesn't weaken what the real state already
+//! proves.
 //!
-//! The states of `a` and `b` prove that `b` loses its topic. If the base adds `c` as a reader, that
-//! is an assumption. It must not turn the error into a warning.
+//! The comparison assumes that the base revision was applied, and uses this *assumed state* where
+//! real state is missing. Findings that rely on it have a limited severity. A *proof* is a finding
+//! that `check` also reports without a base.
+//!
+//! For example, the states of `a` and `b` prove that `b` loses its topic. If the assumed state adds
+//! `c` as another consumer, the error must not be downgraded to a warning.
 
 use std::collections::{HashMap, HashSet};
 
@@ -16,7 +21,8 @@ use crate::rules::is_cross_stack;
 use crate::run::CheckRunner;
 use crate::run::allow::is_accepted;
 
-/// Keeps the findings that are worth a report, each with whether it has a proof.
+/// Filters `found` down to the findings that are worth reporting, and pairs each with whether it is
+/// proven. `proven` holds the findings computed without a base revision.
 pub(super) fn compare_with_proofs(
     snapshot: &Snapshot,
     found: Vec<Finding>,
@@ -35,7 +41,8 @@ pub(super) fn compare_with_proofs(
     let mut kept = Vec::new();
     for (mut finding, is_unchanged) in found.into_iter().zip(is_unchanged) {
         if has_assumed_scopes && finding.asks_for_scope() {
-            // Its advice would repeat the assumption as a fact, so its proof is restored instead.
+            // This finding's advice would present an assumed scope as a fact, so drop it.
+            // `restore_own_findings` adds the version without assumptions.
             continue;
         }
         if is_unchanged {
@@ -56,7 +63,8 @@ pub(super) fn compare_with_proofs(
     kept
 }
 
-/// Adds the proofs about a single stack that its assumed state has ended, such as a malformed tag.
+/// Adds back the proven findings that the assumptions made disappear, if they are about a single
+/// stack (such as a malformed tag) or an unknown scope.
 fn restore_own_findings(
     snapshot: &Snapshot,
     mut proofs: Vec<Finding>,
@@ -78,7 +86,7 @@ fn restore_own_findings(
             && !is_accepted(snapshot, proof)
     });
     for mut proof in proofs {
-        // An assumed state gives the rows other numbers.
+        // Row IDs differ under assumed state, so refer to the whole stack instead.
         for party in proof.parties.iter_mut().filter(|party| is_assumed(party)) {
             *party = party.stack.into();
         }
@@ -87,8 +95,11 @@ fn restore_own_findings(
     }
 }
 
-/// Whether a finding is a proof with what the base adds. An output that no state has is a
-/// `missing-output`, but with an assumed state a `breaks-reader`.
+/// Whether `finding` is the same problem as `proof`, with additional information from the base
+/// revision.
+///
+/// The check codes may differ: an output that isn't in any state is reported as `missing-output`,
+/// but as `breaks-reader` once state is assumed.
 fn extends(snapshot: &Snapshot, finding: &Finding, proof: &Finding) -> bool {
     let output = output_block(snapshot, finding);
     let has_same_subject = finding.subject() == proof.subject()
@@ -97,8 +108,8 @@ fn extends(snapshot: &Snapshot, finding: &Finding, proof: &Finding) -> bool {
     has_same_subject && !ends_uses_of(finding, proof)
 }
 
-/// Whether a finding shows that all victims of a proof may give up the object. Only the older
-/// revision can show that for a partly unknown argument.
+/// Whether `finding` shows that every consumer in `proof` may stop using the object. For a partly
+/// unknown argument, only a comparison with the base revision can reveal this.
 fn ends_uses_of(finding: &Finding, proof: &Finding) -> bool {
     let (Some(own), Some(other)) = (&finding.conflict, &proof.conflict) else {
         return false;

@@ -1,5 +1,6 @@
-//! Checks of the inputs of the analysis: files, modules and states that cannot be read, and
-//! settings such as `gantrycd.hcl`.
+//! Checks for problems with the analysis's own inputs: files, modules and states that can't be
+//! read, and mistakes in settings files such as `gantrycd.hcl`. Most of these findings tell the
+//! user that something wasn't checked, and why.
 
 pub(crate) mod analysis_limit;
 pub(crate) mod github_settings;
@@ -17,7 +18,7 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::eval::Location;
 
-/// The location for a finding about a whole file.
+/// Returns a file's first line, where findings about the whole file are shown.
 fn first_line(file: &ConfigFile) -> Location {
     let source = file.source();
     let all = Span::new(0, source.text().len());

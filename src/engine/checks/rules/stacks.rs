@@ -1,5 +1,9 @@
-//! Checks that compare stacks with each other and with their states, for example to find an apply
-//! that destroys a topic which another stack reads.
+//! Checks that compare stacks with each other and with their state, for example to find an apply
+//! that destroys a topic which another stack reads. Terraform can't warn about this, because it
+//! only sees one state at a time.
+//!
+//! Most of the detection happens in the `claims` and `analysis` crates. These modules turn the
+//! results into findings by choosing the location, severity, wording and advice.
 
 pub(crate) mod abandoned_state;
 pub(crate) mod apply_order;

@@ -1,7 +1,9 @@
-//! The fingerprints that identify findings across commits.
+//! Computes fingerprints: hashes that identify a finding across commits, so that a baseline (a file
+//! of accepted findings) can recognize it later.
 //!
-//! A finding at `resource "aws_s3_bucket" "logs"` keeps its fingerprint if the user adds lines
-//! above the block. A new label or another file gives another fingerprint.
+//! For example, a finding at `resource "aws_s3_bucket" "logs"` keeps its fingerprint when lines are
+//! added above the block, but not when the resource is renamed or moved to another file. Users
+//! commit their baselines, so the fingerprints that older releases wrote must still match.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -16,23 +18,24 @@ use crate::evidence::calls::find_unread_call;
 use crate::model::Finding;
 use crate::run::allow::locate_backend;
 
-/// The ways in which a baseline can have hashed a finding.
+/// The different ways in which a finding may have been hashed when a baseline was written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum FingerprintForm {
     Current,
-    /// Version 0.1 hashed Windows line ends without converting them.
+    /// The form used by version 0.1, which didn't normalize Windows line endings.
     RawLineEnds,
-    /// A duplicate was a `same-slot`, or the other way round.
+    /// The form with the counterpart check code, for a duplicate that was reported as `same-slot`
+    /// at the time, or vice versa.
     OtherCode,
 }
 
-/// The fingerprint of each finding.
+/// Returns the fingerprint of each finding, in the current form.
 pub fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
     FingerprintForm::Current.fingerprints(snapshot, findings)
 }
 
-/// A fingerprint that changes with the harm, so that a known duplicate does not hide its
-/// destruction.
+/// Appends the finding's harm (its effect on another stack) to `fingerprint`, so that a known
+/// duplicate doesn't mask a later finding that the object is destroyed.
 pub fn with_harm(fingerprint: &str, finding: &Finding) -> String {
     let harm = finding.harm().map_or("none", Harm::as_str);
     format!("{fingerprint}:{harm}")
@@ -41,7 +44,8 @@ pub fn with_harm(fingerprint: &str, finding: &Finding) -> String {
 impl FingerprintForm {
     pub(super) const ALL: [Self; 3] = [Self::Current, Self::RawLineEnds, Self::OtherCode];
 
-    /// Returns the fingerprint of each finding in this form. Equal findings are numbered.
+    /// Returns the fingerprint of each finding in this form, as `HASH:N`. The counter `N`
+    /// distinguishes findings that have the same hash.
     pub(super) fn fingerprints(self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
         let mut counts: HashMap<String, usize> = HashMap::new();
         let numbered = findings.iter().map(|finding| {
@@ -53,8 +57,11 @@ impl FingerprintForm {
         numbered.collect()
     }
 
-    /// A hash of code, relative path, stack, address, underlined text and the files of listed
-    /// victims. Lines and messages are left out, because they change with other parts of the code.
+    /// Hashes a finding's check code, relative path, stack, address and underlined text. If the
+    /// finding lists affected consumers, their files are included too, or their stack keys if they
+    /// are in another repository.
+    ///
+    /// Line numbers and messages are left out because unrelated edits change them.
     fn hash(self, snapshot: &Snapshot, finding: &Finding) -> String {
         let (code, lists_consumers) = match (self, finding.code) {
             (Self::OtherCode, "duplicate-identity" | "duplicate-elsewhere") => ("same-slot", true),
@@ -95,8 +102,9 @@ impl FingerprintForm {
     }
 }
 
-/// The fingerprints that versions up to 0.6 gave an `unknown-scope` finding, which they reported once
-/// per stack at its backend. If that file is a symbolic link, they may have used either name.
+/// Returns the fingerprints that an `unknown-scope` finding had up to version 0.6, when it was
+/// reported once per stack at the backend block. If that block's file is a symlink, either path may
+/// have been hashed.
 pub(super) fn backend_fingerprints(snapshot: &Snapshot, finding: &Finding) -> Vec<String> {
     let stack = finding.stack().filter(|_| finding.asks_for_scope());
     let Some(backend) = stack.and_then(|stack| locate_backend(snapshot, stack)) else {
@@ -114,11 +122,11 @@ pub(super) fn backend_fingerprints(snapshot: &Snapshot, finding: &Finding) -> Ve
     fingerprints(snapshot, &old_findings)
 }
 
-/// Hashes a list of texts to 32 hexadecimal digits.
+/// Hashes a list of strings to 32 hexadecimal digits.
 pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
     let mut hash = Sha256::new();
     for part in parts {
-        // The lengths keep different lists of parts apart.
+        // The length prefix keeps `["ab", "c"]` distinct from `["a", "bc"]`.
         hash.update((part.len() as u64).to_le_bytes());
         hash.update(part);
     }
@@ -126,11 +134,13 @@ pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String
     hash[..16].iter().map(|it| format!("{it:02x}")).collect()
 }
 
-/// The location of a finding, or the header of the block if it is at an argument that replaces the
-/// object. With a real plan, the same finding is at that header.
+/// Returns the location to hash, which is usually the finding's own. A finding at an argument that
+/// forces replacement uses the block's header instead, because that is where the same finding
+/// appears when a real plan is checked.
 fn stable_location(snapshot: &Snapshot, finding: &Finding) -> Location {
     let row = finding.parties.first().and_then(|party| party.row());
-    // Stored fingerprints have the state for a duplicate in a module that is not downloaded.
+    // A duplicate in a module that isn't downloaded is shown at the module call, but existing
+    // baselines hashed the location of the state file.
     if let Some(row) = row
         && finding.object().is_some()
         && find_unread_call(snapshot, row).as_ref() == Some(&finding.location)

@@ -1,8 +1,10 @@
-//! The findings of an older revision. Unlike a baseline, they are recognised after a file or a
-//! stack has moved.
+//! Matches current findings against those of the base revision, so that `check --since` and the
+//! editor can tell which ones are new.
 //!
-//! For example, a block with a misspelt tag moves from `main.tf` to `storage.tf`. Its finding keeps
-//! its code, its text and its address, so `check --since` takes it as old.
+//! The matching starts from a baseline of the old findings, but also recognizes a finding after its
+//! file or stack has moved. For example, if a block with a misspelled tag moves from `main.tf` to
+//! `storage.tf`, its finding keeps the same check code, underlined text and address, so it isn't
+//! reported as new.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -16,15 +18,17 @@ use super::parties::{AcceptedParties, tracked_conflict};
 use super::{Baseline, fingerprints};
 use crate::model::Finding;
 
+/// The findings of the base revision, along with the snapshot they refer to.
 pub(crate) struct OlderFindings<'a> {
     snapshot: &'a Snapshot,
     findings: Vec<Finding>,
-    /// The same findings, with today's names of their stacks.
+    /// A baseline of `findings`, in which conflicts are recorded under the current names of their
+    /// stacks.
     baseline: Baseline,
 }
 
-/// The parts of a fingerprint that a move leaves as they are: the code, the underlined text, and
-/// either the file or the address.
+/// The parts of a fingerprint that survive a move: the check code, the underlined text, and either
+/// the file or the address.
 #[derive(PartialEq, Eq, Hash)]
 struct MoveKey<'a> {
     code: &'static str,
@@ -50,7 +54,8 @@ impl<'a> MoveKey<'a> {
     }
 }
 
-/// The parts of a `duplicate-in-stack` that a new label of one of its resources leaves as they are.
+/// The parts of a `duplicate-in-stack` finding that don't change when one of its resource blocks is
+/// renamed.
 #[derive(PartialEq, Eq, Hash)]
 struct UnlabelledDuplicate {
     stack: Option<StackId>,
@@ -99,7 +104,7 @@ impl<'a> OlderFindings<'a> {
         }
     }
 
-    /// Whether the older revision has each finding.
+    /// Returns, for each of the current `findings`, whether the base revision has it too.
     pub(crate) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
         let mut is_known = self.baseline.find_known(snapshot, findings);
         let current: HashSet<_> = fingerprints(snapshot, findings).into_iter().collect();
@@ -108,7 +113,7 @@ impl<'a> OlderFindings<'a> {
             .iter()
             .zip(fingerprints(self.snapshot, &self.findings));
         let gone = older.filter(|(_, fingerprint)| !current.contains(fingerprint));
-        // Each finding that is gone can stand for one new finding.
+        // Each old finding that has disappeared can be matched with at most one moved finding.
         let mut gone: Vec<_> = gone.map(|(finding, _)| Some(finding)).collect();
         let mut by_key: HashMap<_, Vec<usize>> = HashMap::new();
         for (position, finding) in gone.iter().copied().flatten().enumerate() {
@@ -119,10 +124,12 @@ impl<'a> OlderFindings<'a> {
         let old_duplicates = UnlabelledDuplicate::count_all(self.snapshot, &self.findings);
         let duplicates = UnlabelledDuplicate::count_all(snapshot, findings);
         for (finding, is_known) in findings.iter().zip(&mut is_known) {
-            // A further copy of a block raises the number, and so is new.
+            // Renaming a block keeps the count the same, whereas another copy increases it and is
+            // therefore new.
             *is_known |= UnlabelledDuplicate::new(snapshot, finding)
                 .is_some_and(|it| old_duplicates.get(&it) >= duplicates.get(&it));
-            // The parties decide about a finding with harm.
+            // Conflicts have already been matched by the stacks and resources involved, and that
+            // result is final.
             if *is_known || tracked_conflict(finding).is_some() {
                 continue;
             }

@@ -1,4 +1,6 @@
-//! Records the parties (the causes and victims) of the conflicts that a baseline accepts.
+//! Records who is involved in each conflict that a baseline (a file of accepted findings) contains.
+//! A conflict's *parties* are the resources or stacks that cause it, and the consumers that it
+//! affects.
 //!
 //! ```hcl
 //! # The baseline accepts that events destroys this queue, although app reads it.
@@ -6,8 +8,10 @@
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! A further victim has no finding of its own, but it is new harm. So `check` reports the finding
-//! in `events` again.
+//! The additional consumer has no finding of its own, so fingerprints alone could miss that
+//! `billing` now breaks too. Because `billing` isn't a recorded party, `check` reports the finding
+//! in `events` again. It does the same if the harm (the effect on the consumers) changes, or if the
+//! evidence gets stronger.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,30 +25,32 @@ use super::fingerprint::hash_parts;
 use crate::model::{Finding, Severity};
 use crate::run::allow::list_codes;
 
-/// The accepted harm, by the hash of a party.
+/// The accepted harms, keyed by the hash of a party.
 type HarmsByParty = BTreeMap<String, BTreeSet<Harm>>;
 
-/// Gives a stack the id under which it is looked up later.
+/// Maps a stack to the ID it will be looked up by, which differs if the stack has moved since the
+/// base revision.
 type Rename<'a> = &'a dyn Fn(StackId) -> StackId;
 
+/// The hashed causes and consumers of all conflicts in a baseline.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct AcceptedParties {
     causes: HarmsByParty,
     #[serde(rename = "victims")]
     consumers: HarmsByParty,
-    /// The victims whose harm was not proven. An older release did not write them, so its baseline
-    /// accepts the proof too.
+    /// The certainty of each consumer whose harm wasn't proven, keyed by hash. Older releases
+    /// didn't write this field, so their baselines also accept a harm that has since been proven.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     unproven: BTreeMap<String, Certainty>,
 }
 
-/// The evidence for the harm of one victim, from the weakest to the strongest.
+/// The strength of the evidence that a consumer is affected, ordered from weakest to strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Certainty {
     Weak,
     Doubtful,
-    /// The victim has no doubt, but the finding is no error.
+    /// There is no uncertainty about the consumer, but the finding isn't an error.
     Likely,
     Proven,
 }
@@ -68,7 +74,8 @@ impl AcceptedParties {
             let Some(conflict) = tracked_conflict(finding) else {
                 continue;
             };
-            // A severity from the settings is no evidence, so a change of it makes nothing new.
+            // A severity from the settings says nothing about the evidence. Record it as proven, so
+            // that changing the setting doesn't make the finding new.
             let is_error = finding.severity == Severity::Error || finding.has_custom_severity;
             let kind = ConflictKind::new(finding, conflict, rename);
             let added = added.entry(kind).or_default();
@@ -101,13 +108,15 @@ impl AcceptedParties {
         *self.unproven.get(consumer).unwrap_or(&Certainty::Proven)
     }
 
-    /// Whether the loss of an object was accepted before its owner's apply. It had rows for its
-    /// parties then.
+    /// Whether the removal of an object was accepted before its owner applied it. At that time the
+    /// conflict's parties were resource instances rather than stacks, so this reconstructs the
+    /// hashes they would have had.
     fn accepts_applied(&self, snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> bool {
         let (Some(owner), Some(object)) = (finding.stack_name(), finding.address.as_deref()) else {
             return false;
         };
-        // Only the hash of a broken read includes the object that was read.
+        // The owner and object are only part of the hash if the harm was `Breaks`, so try both
+        // forms.
         let contains = |accepted: &HarmsByParty, stack: &str, address: &str, part: &str| {
             list_codes(finding, false).iter().any(|code| {
                 [(owner, object), ("", "")]
@@ -121,15 +130,17 @@ impl AcceptedParties {
         let is_known = |consumer: &AffectedConsumer| {
             let stack = consumer.party.stack;
             if !consumer.is_read {
-                // The hash has the attribute with the id, which only the old row of the owner could
-                // show.
+                // This consumer's hash includes the attribute that held the object's ID, which
+                // can't be found without the owner's old state. Accept the consumer unless the
+                // change edits its stack.
                 return snapshot
                     .revision
                     .as_ref()
                     .is_some_and(|revision| !revision.edits(stack));
             }
             let reader = consumer.part.as_deref().unwrap_or_default();
-            // A recorded read, a search, and a read that is not applied yet.
+            // The consumer may have been hashed as a data source in the state, a data source
+            // lookup, or a data source that hadn't been applied yet.
             [(reader, ""), (reader, object), ("", reader)]
                 .into_iter()
                 .any(|(address, part)| contains(&self.consumers, stack.name(), address, part))
@@ -137,8 +148,8 @@ impl AcceptedParties {
         contains(&self.causes, owner, object, "") && conflict.consumers.iter().all(is_known)
     }
 
-    /// Decides for each finding whether all its parties are known with this harm. A finding without
-    /// harm gets `None`.
+    /// Returns, for each finding, whether all of its parties are accepted with the current harm.
+    /// The result is `None` for findings that [`tracked_conflict`] doesn't select.
     pub(super) fn find_accepted(
         &self,
         snapshot: &Snapshot,
@@ -176,7 +187,8 @@ impl AcceptedParties {
                 };
                 accepted.get(&hash).is_some_and(|it| it.contains(&harm))
             }
-            // An accepted takeover becomes a plain duplicate when it is applied.
+            // Either role and any accepted harm will do, because a takeover turns into a plain
+            // duplicate once it is applied.
             _ => [&self.causes, &self.consumers]
                 .into_iter()
                 .filter_map(|accepted| accepted.get(&hash))
@@ -185,18 +197,22 @@ impl AcceptedParties {
     }
 }
 
-/// Returns the conflict of a finding if a baseline recognises it by its parties.
+/// Returns a finding's conflict if baselines match it by its parties instead of its fingerprint.
+/// This applies to conflicts that do harm or are about a shared object.
 pub(super) fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
     let conflict = finding.conflict.as_deref()?;
     (finding.harm().is_some() || conflict.is_about_managed_object()).then_some(conflict)
 }
 
-/// Everything about a conflict that decides whether a party is accepted. If 500 stacks create one
-/// bucket, each has a finding with the same 500 victims. So a party is hashed once for each kind.
+/// The properties of a conflict that determine whether a party is accepted.
+///
+/// They also serve as a cache key. If 500 stacks create the same bucket, each has a finding with
+/// the same 500 consumers, so a party is hashed once per kind instead of once per finding.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct ConflictKind<'a> {
     code: &'static str,
-    /// The stack and the address of a broken read. A stack can read many objects and outputs.
+    /// The stack that owns the object or output whose readers break. Together with `read_address`,
+    /// it distinguishes the many things that one consumer may read.
     read_stack: Option<StackId>,
     read_address: Option<&'a str>,
     harm: Option<Harm>,
@@ -208,7 +224,7 @@ struct ConflictKind<'a> {
 struct Party<'a> {
     id: RowOrStack,
     part: Option<&'a str>,
-    /// `None` for a cause.
+    /// The evidence that a consumer is affected, or `None` if this party is a cause.
     certainty: Option<Certainty>,
 }
 
@@ -216,7 +232,8 @@ impl<'a> ConflictKind<'a> {
     fn new(finding: &'a Finding, conflict: &Conflict, rename: Rename) -> Self {
         let read = (conflict.harm == Some(Harm::Breaks)).then_some(finding);
         Self {
-            // The code of a shared object changes when the states gain or lose its id.
+            // A shared object is reported by different checks depending on whether the states
+            // record its ID, so use one code for all of them.
             code: if conflict.is_about_managed_object() {
                 "object"
             } else {
@@ -244,7 +261,8 @@ impl<'a> ConflictKind<'a> {
     }
 }
 
-/// Lists the causes and the victims, without those for which another finding answers.
+/// Lists the causes and consumers that `finding` accounts for, skipping those that are left to
+/// another stack's finding.
 fn list_parties<'a>(
     finding: &Finding,
     conflict: &'a Conflict,
@@ -273,7 +291,7 @@ fn list_parties<'a>(
     })
 }
 
-/// The stack and the address of a party, as they stay across commits.
+/// Returns a party's stack name and address, which unlike row IDs are stable across commits.
 fn identify(snapshot: &Snapshot, party: RowOrStack, rename: Rename) -> (String, Option<String>) {
     let Some(row) = party.row() else {
         return (rename(party.stack).name().to_owned(), None);
@@ -284,7 +302,7 @@ fn identify(snapshot: &Snapshot, party: RowOrStack, rename: Rename) -> (String, 
             published.shown_address().map(String::from),
         ),
         None => {
-            // The facts have most addresses, so a cached stack needs no plan.
+            // The claim index knows most addresses, which avoids having to plan a cached stack.
             let address = snapshot.claims.address(row);
             let address = address.unwrap_or_else(|| snapshot.address(row));
             (

@@ -50,7 +50,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         .collect()
 }
 
-/// Reports only the first unknown word: the others may be a reason without `--`.
+/// Reports a comment that names no check, or else its first unknown code. The words after that are
+/// skipped because they may be a reason that is missing its `--`.
 fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
     let usage = format!("write `{ALLOW} CODE, CODE -- reason`");
     if comment.codes.is_empty() {

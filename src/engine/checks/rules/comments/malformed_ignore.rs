@@ -58,8 +58,9 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     findings.collect()
 }
 
-/// The correct comment. `None` if the meaning is not clear, if the comment would hide harm, or if
-/// the rest of the line would break it again.
+/// Builds the fix that corrects the comment. Returns `None` if the intended value is unclear, if
+/// ignoring the resource would hide something worse than overwritten settings, or if the rest of
+/// the line would make the new comment invalid too.
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;

@@ -65,7 +65,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     findings.collect()
 }
 
-/// The reason why a valid comment has no effect at its location, or `None` if it has an effect.
+/// Explains why a well-formed ignore comment has no effect where it is. Returns `None` if the
+/// comment is placed correctly or is malformed.
 fn misplaced_reason(
     snapshot: &Snapshot,
     file: &Arc<ConfigFile>,
@@ -105,8 +106,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     fixes
 }
 
-/// Moves the comment above the block that it is in, or above the next block if only blank lines and
-/// comments are between them.
+/// Builds the fix that moves a nested comment above its top-level block. A detached comment is
+/// moved directly above the next block, provided that only blank lines and comments are in between.
 fn move_comment_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let file = snapshot.file(&finding.location.path)?;
     let comment = file

@@ -54,7 +54,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let has_calls = has_comments(snapshot, stack);
     let rows = &snapshot.stacks.plan(stack).rows;
     if has_calls {
-        // Each row is then read, and that is faster for all at once.
+        // Finding the commented module calls reads every row, and unpacking them all at once is
+        // faster.
         rows.unpack_all();
     }
     for row in rows.indices() {
@@ -86,14 +87,15 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Why a row would have no identity without the comment, neither now nor after the next apply.
-/// `None` if it would have one, or if that is not known.
+/// Explains why a resource instance would have no identity even without its ignore comment, both
+/// now and after the next apply. Returns `None` if it would have one, or if we can't tell.
 fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIdentity> {
     let stack = snapshot.stack(row_ref);
     let record = stack.record(row_ref.row)?;
     if let Some(inventory) = record.inventory_verdict() {
         return match &inventory.identity {
-            // The tool that wrote the inventory may have read the comment.
+            // The program that wrote the inventory may have honored this very comment, so the
+            // identity without it is unknown.
             Err(NoIdentity::OptedOutByComment) => None,
             Err(NoIdentity::DataSource) if inventory.looks_up.is_some() => None,
             identity => identity.as_ref().err().cloned(),
@@ -107,7 +109,8 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
             .has_keys(&address.resource_type, &record.row.provider)
         && OverlapType::find(&address.resource_type).is_some()
     {
-        // The comment removes its keys.
+        // The comment still has an effect, because it stops the resource from being compared by its
+        // arguments (its overlap keys).
         return None;
     }
     let source = IdSource::for_type(&address.resource_type, address.mode);
@@ -117,7 +120,8 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
             NoIdentity::NoRecordedIdentity | NoIdentity::ForeignArn(_)
         )
     {
-        // The next apply may record a Terraform identity.
+        // The next apply may record a Terraform `identity` in the state, from which the ID would be
+        // read.
         return None;
     }
     if record.row.attributes.tags_all.is_some() {
@@ -131,8 +135,8 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
     Some(reason)
 }
 
-/// Why none of the rows would have an identity without a comment: the reason of the first row.
-/// `None` if a row would have one, if that is not known, or if there are no rows.
+/// If none of `rows` would have an identity even without an ignore comment, returns the reason for
+/// the first one. Returns `None` if any would have one, if we can't tell, or if `rows` is empty.
 pub(crate) fn refusal_of_all_rows(
     snapshot: &Snapshot,
     rows: impl IntoIterator<Item = RowRef>,

@@ -52,7 +52,8 @@ pub(crate) const CHECK: Check = Check {
         CheckScope::Workspace(check_searches),
     ]),
     fixes: |snapshot, finding| {
-        // At the backend, the comment would also hide the limits of each later change.
+        // Don't offer an `allow` comment at the backend block, where it would also hide any limit
+        // that a later change exceeds.
         allow_fix(snapshot, finding, &finding.location)
             .filter(|_| !finding.lacks_block(snapshot))
             .into_iter()
@@ -73,7 +74,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Gives one finding for all stacks in which a search ends at the same limit and expression.
+/// Reports the searches for breaking changes or moved objects that were truncated by a limit.
+/// Stacks that hit the same limit at the same expression share a finding.
 fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
     let mut groups = BTreeMap::<_, BTreeSet<StackId>>::new();
     for search in truncated_searches(snapshot)
@@ -105,7 +107,7 @@ fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
     for ((limit, location, is_for_move), stacks) in groups {
         let of_stack = || stacks.iter().find_map(|id| snapshot.target_location(*id));
         let Some(location) = location.or_else(of_stack) else {
-            // The gap still names the limit.
+            // There is nowhere to show a finding, but the coverage report still names the limit.
             continue;
         };
         let location = cut_to_first_line(snapshot, location);
@@ -146,7 +148,8 @@ fn move_finding(
             "objects removed from {names} may be recreated by other stacks"
         ))
         .with_help("split the change into smaller ones");
-    // A common type alone is too little evidence of a move to fail the check.
+    // `StackPairs` only means that stacks lose and gain resources of the same type, which is too
+    // little evidence of a move to justify a warning.
     if limit != Limit::StackPairs
         && stacks
             .iter()
@@ -166,12 +169,13 @@ fn cut_to_first_line(snapshot: &Snapshot, mut location: Location) -> Location {
     location
 }
 
-/// Reports a limit that a workflow exceeds, but only if the workflow applies a stack.
+/// Reports a limit exceeded by a GitHub Actions workflow, provided that the workflow applies a
+/// stack.
 fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let repository = snapshot.github().of_file(&file.path);
     let workflow = repository.and_then(|it| it.workflows.get(&file.path));
     let workflow = workflow.filter(|it| !it.applies.is_empty());
-    // Findings at one location are merged, so only the first limit is reported.
+    // Findings at the same location are merged anyway, so only report the first limit.
     let limit = workflow.and_then(|it| it.exceeded_limits.first());
     limit
         .map(|it| limit_finding(super::first_line(file), "this workflow", *it))

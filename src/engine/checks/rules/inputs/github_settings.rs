@@ -49,7 +49,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Vec<Finding>> {
     let repository = snapshot.github().of_file(path)?;
     let file = repository.settings.as_ref()?;
     if let Some(workflow) = repository.workflows.get(path) {
-        // a reusable workflow has the environments of the repository that calls it
+        // Skip reusable workflows, which use the environments of the repository that calls them.
         let is_pruned =
             file.settings.prunes_environments() && !file.has_errors() && !workflow.is_reusable;
         return is_pruned.then(|| find_pruned_environments(repository, workflow));
@@ -81,8 +81,8 @@ fn error(path: &Arc<Path>, problem: &SettingsProblem) -> Finding {
     finding
 }
 
-/// Warns at the first variable of the repository that exceeds GitHub's limit for their total size.
-/// GitHub also counts the variables of the organisation, which are not known here.
+/// Warns at the first repository variable that takes the total size past GitHub's limit.
+/// Organization variables also count toward that limit, but they aren't known here.
 fn check_total_size(repository: &GithubRepository) -> Option<Finding> {
     let (max_bytes, limit) = match &repository.cache {
         Some(cache) if cache.is_enterprise_server => (10 << 20, "10 MB"),

@@ -1,5 +1,5 @@
-//! The part of `workspace-file` that finds values which reach no stack, because another block
-//! counts.
+//! The part of the `workspace-file` check that finds values in `gantrycd.hcl` which never reach a
+//! stack, because another `stack` block takes precedence.
 //!
 //! ```hcl
 //! # gantrycd.hcl, in a repository with only the stacks live/a and live/b
@@ -7,7 +7,8 @@
 //! stack "live/{a,b}" { variables = { size = 3 } }
 //! ```
 //!
-//! The values of two blocks are not merged. Only the second one counts, so no stack gets `region`.
+//! Values from different blocks aren't merged. The second block wins for both stacks, so neither
+//! receives `region`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::config::ConfigFile;
@@ -23,7 +24,7 @@ pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     for top in snapshot.tops() {
         if snapshot.settings_at(top).stack.iter().next().is_some() {
             let repository = snapshot.of_repository(&top.into());
-            // No block hides one with the exact name of a stack.
+            // A block that names a stack exactly can't be overridden, so skip those.
             let weak = repository
                 .settings()
                 .stack
@@ -45,7 +46,8 @@ fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {
             continue;
         }
         let counting = stack.origin.find_block(&settings.stack)?;
-        // The block serves this stack, so the others are deliberate exceptions.
+        // The block wins for at least this stack, so any overrides for other stacks are deliberate
+        // exceptions.
         if counting.label == block.label {
             return None;
         }
@@ -68,7 +70,8 @@ fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {
     Some(finding.with_severity(Severity::Warning))
 }
 
-/// The first key with values that a stack loses because another block counts.
+/// Returns the first setting in `hidden` with values that are lost because `counting`, the block
+/// that takes precedence, doesn't define them.
 fn find_lost_key(
     settings: &Settings,
     hidden: &StackSettings,

@@ -1,4 +1,5 @@
-//! The part of `workspace-file` that compares `scopes` with provider blocks and states.
+//! The part of the `workspace-file` check that compares the `scopes` setting with provider blocks
+//! and state. A scope is the account, project or subscription that a stack deploys to.
 //!
 //! ```hcl
 //! # gantrycd.hcl
@@ -8,8 +9,9 @@
 //! provider "aws" { allowed_account_ids = ["111122223333"] }
 //! ```
 //!
-//! The provider block shows another account, so the setting is ignored for this stack. A label such
-//! as `aws = "prod"` is reported too, if its stacks turn out to have different accounts.
+//! The provider block names a different account, so the setting is ignored for this stack. A label
+//! such as `aws = "prod"` is also reported if the stacks that share it turn out to use different
+//! accounts.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +23,7 @@ use gantrycd_language::eval::Location;
 use super::workspace_file::CHECK;
 use crate::model::{Finding, Severity};
 
-/// Reports each contradicted value of `scopes` once, however many stacks contradict it.
+/// Reports each contradicted `scopes` value once, no matter how many stacks contradict it.
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for contradiction in find_scope_contradictions(snapshot) {

@@ -45,7 +45,8 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
-    // The checks workspace-file and github-settings report the errors in their files.
+    // Syntax errors in settings and provider files are reported by `workspace-file` and
+    // `github-settings` instead.
     let file = snapshot
         .file(path)
         .filter(|_| !is_settings_file(path) && snapshot.provider_files().all(|it| it.path != *path))
@@ -57,7 +58,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
             .finding(Location::new(path, span), capitalize(&error.to_string()))
             .with_note("values that depend on this code are unknown");
         if error.limit().is_some() || matches!(error, SyntaxError::InvalidYaml(_)) {
-            // Terraform accepts deeper nesting than our parser, and GitHub some invalid YAML.
+            // The file may be fine: Terraform allows deeper nesting than our parser, and GitHub
+            // accepts some invalid YAML.
             finding.severity = Severity::Hint;
         } else if *is_old {
             finding = finding.with_severity(Severity::Hint).with_note(
@@ -65,7 +67,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
                  0.12 and later",
             );
         } else if is_unused(snapshot, path) {
-            // Such a file is often a template, and breaks no apply.
+            // A module that no stack calls is often a template, and can't break an apply.
             finding.severity = Severity::Information;
         }
         finding
@@ -73,7 +75,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Whether only Terraform 0.11 reads a file. A module that no stack calls may be for any stack.
+/// Whether every stack that uses a file requires Terraform 0.11 or older. A file that no stack uses
+/// could be meant for any of them, so one old stack in the workspace is enough.
 fn has_old_syntax(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     if file.syntax().is_none() || snapshot.is_terragrunt_file(&file.path) {
         return false;

@@ -47,7 +47,7 @@ pub(crate) const CHECK: Check = Check {
     code: "unchecked-module",
     page: include_str!("../../../../../docs/checks/unchecked-module.md"),
     severity: Severity::Information,
-    // It needs two snapshots, so the review reports it.
+    // This check needs both revisions, so the review calls `find_unchecked_modules` directly.
     scope: CheckScope::Workspace(|_| Vec::new()),
     fixes: no_fixes,
 };
@@ -70,12 +70,12 @@ enum Caller<'a> {
     Unit(&'a Unit),
 }
 
-/// Reports the module calls with an edited `source` or `version` that lack a download. Each edited
-/// line gets one finding, however many stacks use it.
+/// Reports module calls whose `source` or `version` changed, if the old or new module hasn't been
+/// downloaded. Each edited line gets one finding, no matter how many stacks use it.
 pub(crate) fn find_unchecked_modules(older: &OlderSnapshot, snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = BTreeMap::new();
     for &older_id in &older.diff.stacks {
-        // A new or a deleted stack has no edited call.
+        // Added and deleted stacks have no pair of calls to compare.
         if let Some(old_stack) = older.snapshot.stacks.get_lazy(older_id)
             && let Some(id) = older.revision.successor(older_id)
             && let Some(new_stack) = snapshot.stacks.get_lazy(id)
@@ -98,7 +98,7 @@ pub(crate) fn find_unchecked_modules(older: &OlderSnapshot, snapshot: &Snapshot)
 }
 
 fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option<Finding> {
-    // The coverage already counts a missing module that the change leaves alone.
+    // A missing module that the change doesn't touch is already listed as not checked.
     if old.source == new.source && old.version == new.version {
         return None;
     }
@@ -123,8 +123,8 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
     Some(finding)
 }
 
-/// Finds the edited line that gives a Terragrunt unit its new source. A unit can take its version
-/// from a local, or from a file that many units share.
+/// Finds the edited line responsible for a Terragrunt unit's new source, falling back to the unit's
+/// own location. The version may come from a local value, or from a file that many units share.
 fn locate_unit_source(snapshot: &Snapshot, unit: &Unit, old: &str, new: &str) -> Location {
     const SEPARATORS: [char; 4] = ['/', '?', '&', '='];
     if locate_edit(snapshot, &unit.location).is_some() {
@@ -147,7 +147,8 @@ fn locate_unit_source(snapshot: &Snapshot, unit: &Unit, old: &str, new: &str) ->
     unit.location.clone()
 }
 
-/// The calls in the user's own files, by their path from the root module. That of a unit is empty.
+/// Collects the module calls in a stack's editable files, keyed by their call path from the root
+/// module. A Terragrunt unit's `source` is included under the empty path.
 fn list_calls(stack: &StackInput) -> BTreeMap<Vec<Box<str>>, Call<'_>> {
     let mut calls = BTreeMap::new();
     if let Some(unit) = &stack.unit

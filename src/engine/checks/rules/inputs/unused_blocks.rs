@@ -1,4 +1,5 @@
-//! The part of `workspace-file` that finds the `stack` blocks without an effect.
+//! The part of the `workspace-file` check that finds `stack` blocks in `gantrycd.hcl` which have no
+//! effect, or which match fewer stacks than they appear to.
 //!
 //! ```hcl
 //! # gantrycd.hcl
@@ -7,7 +8,8 @@
 //! }
 //! ```
 //!
-//! The stack of the default workspace is called `live/prod`, so this block matches no stack.
+//! The stack for Terraform's default workspace is just called `live/prod`, so this block matches
+//! nothing and its variables would be silently ignored.
 
 use std::cell::LazyCell;
 
@@ -57,7 +59,7 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
             let is_ignored = has_list && !reached.any(|it| it.is_declared);
             return is_ignored.then(|| report_list(file, block))?;
         }
-        // A label that matches no directory is an error already.
+        // A label that matches no directory is already reported as an error.
         let has_error = problems
             .iter()
             .any(|it| header.range().contains(&it.span.range().start));
@@ -66,8 +68,8 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Reports a label such as `live/**@prod` that misses a stack in a deeper directory. Beside other
-/// characters, `**` is only a `*`.
+/// Reports a label such as `live/**@prod` that fails to match a stack in a deeper directory. Next
+/// to other characters, `**` behaves like `*`.
 fn check_depth(
     snapshot: &Snapshot,
     settings: &Settings,
@@ -96,15 +98,15 @@ fn check_depth(
 
 fn reaches(settings: &Settings, block: &StackSettings, stack: &StackDefinition) -> bool {
     let blocks = &settings.stack;
-    // These keys count for all Terraform workspaces of a directory.
+    // The backend and `tool` settings apply to all Terraform workspaces in a directory.
     let is_for_directory = block.completes_backend() || block.tool.is_some();
     block.matches(&blocks.local_name(&stack.name))
         || block.matches(&blocks.local_name(stack.base_name()))
             && (is_for_directory || stack.origin.uses_directory_block(blocks))
 }
 
-/// Reports a block that matches no stack. This is only a note, because the block may be for a
-/// workspace whose state is not fetched here.
+/// Reports a block that matches no stack. This is only informational, because the block may be
+/// meant for a Terraform workspace whose state hasn't been fetched.
 fn report_block(header: Location, block: &StackSettings) -> Finding {
     let is_glob = block.label.contains(['*', '?', '[', '{']);
     let help = if block.label.ends_with("@default") {

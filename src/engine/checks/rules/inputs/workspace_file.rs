@@ -140,7 +140,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     syntax_errors.chain(problems).collect()
 }
 
-/// The mistakes in a `gantrycd.hcl`, except for syntax errors.
+/// Returns the mistakes in a `gantrycd.hcl`, other than syntax errors.
 pub(super) fn settings_problems(snapshot: &Snapshot, file: &ConfigFile) -> Vec<SettingsProblem> {
     let blocks = &snapshot.settings_at(&file.path).stack;
     let names: Vec<_> = snapshot

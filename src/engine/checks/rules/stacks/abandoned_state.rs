@@ -81,18 +81,18 @@ pub(crate) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-/// The start of a described address in `cloud` or in the `remote` backend.
+/// The prefix of a formatted state address for a `cloud` block or the `remote` backend.
 const SERVICE_PREFIX: &str = "remote:";
 
-/// The edit that has left a state behind. It decides the advice.
+/// The kind of edit that left a state behind, which determines the wording and advice.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AddressChange<'a> {
-    /// Another key, bucket, server or type of backend.
+    /// The backend's key, bucket, server or type changed.
     Move,
 
-    /// The workspace has another name in the same organization of a service such as HCP Terraform.
+    /// The workspace name changed within the same organization of a service such as HCP Terraform.
     WorkspaceName { old: &'a str, new: &'a str },
-    /// The stack has no backend any more, so it is probably retired.
+    /// The backend was removed, which probably means that the stack is being retired.
     LostBackend,
 }
 
@@ -115,8 +115,8 @@ impl<'a> AddressChange<'a> {
         }
     }
 
-    /// Whether users usually make this edit on purpose. The code cannot show that they have done
-    /// their part elsewhere.
+    /// Whether this kind of edit is usually deliberate. The configuration can't show whether the
+    /// user has done the rest, such as renaming the workspace in the service.
     fn is_usually_intended(self) -> bool {
         matches!(self, Self::WorkspaceName { .. } | Self::LostBackend)
     }
@@ -127,11 +127,12 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let all = find_abandoned_states(snapshot);
     for state in &all {
         if takes_other_state(snapshot, &state.relocated_stacks) {
-            // `shared-state` reports this edit. A copy would overwrite the state of the other
-            // stack.
+            // `shared-state` reports this edit. Advising a migration here would overwrite the other
+            // stack's state.
             continue;
         }
-        // The backend files of a directory share one block.
+        // Stacks that only differ in their `-backend-config` file share a backend block, and
+        // therefore a finding.
         let mut by_location: BTreeMap<Location, Vec<StackId>> = BTreeMap::new();
         for &relocated_stack in &state.relocated_stacks {
             if let Some(location) = snapshot.stacks.lazy(relocated_stack).backend_location() {
@@ -148,7 +149,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// Whether a stack has left its state for one over which it has a conflict with another stack.
+/// Whether `relocated_stacks` is a single stack whose new state address conflicts with another
+/// stack's.
 pub(super) fn takes_other_state(snapshot: &Snapshot, relocated_stacks: &[StackId]) -> bool {
     let [relocated_stack] = *relocated_stacks else {
         return false;
@@ -166,8 +168,8 @@ pub(super) fn takes_other_state(snapshot: &Snapshot, relocated_stacks: &[StackId
         })
 }
 
-/// Builds the finding at one backend. `relocated_stacks` are the stacks with that backend which have the code
-/// of the abandoned state.
+/// Builds the finding for one backend block. `relocated_stacks` are the stacks that use this block
+/// and have the abandoned state's configuration, but a different state address.
 fn describe(
     snapshot: &Snapshot,
     state: &AbandonedState,
@@ -232,7 +234,8 @@ fn describe(
         .map(|&relocated_stack| relocated_stack.into())
         .collect();
     finding.moved_stacks = relocated_stacks.to_vec();
-    // After a move or a split, the directory or the file is new, and no argument is to blame.
+    // Only point at a backend argument if the stack itself is the same. After a move or split, the
+    // cause is a new directory or file instead.
     if relocated_stacks == [state.former]
         && let Some(argument) =
             locate_new_address(snapshot, snapshot.stacks.lazy(state.former), &state.address)
@@ -261,7 +264,7 @@ fn describe_addresses(
             let (old, new) = (quote(old), quote(new));
             format!("{former} used workspace {old}, but {new_state} in workspace {new}")
         }
-        // The text of an address leaves out its server.
+        // Formatted addresses omit the server, so if they look equal, the server is what changed.
         _ if quoted_addresses == old => {
             format!(
                 "{former} kept its state {old} on a different server, but {new_state} on the new \

@@ -74,9 +74,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// Drops the conflicts that are only about objects of an unfinished move. "Apply the old stack
-/// first" would destroy an object that the user wants to move. The findings of the move say so, and
-/// also make its stacks wait.
+/// Drops conflicts that only concern objects in an unfinished move between stacks. Advising the
+/// user to apply the old stack first would destroy an object that they want to keep. The move's own
+/// findings explain this, and also make its stacks wait.
 fn remove_unfinished_moves(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut moving = BTreeSet::<(RowOrStack, StackId)>::new();
     for found in stack_moves(snapshot).iter().filter(|it| !it.is_finished()) {
@@ -104,10 +104,10 @@ fn remove_unfinished_moves(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     });
 }
 
-/// The stacks that must wait for each other.
+/// The groups of stacks that must wait for each other, so that no apply order is safe.
 struct StackCycles {
     cycles: Vec<Vec<StackId>>,
-    /// The position in `cycles`.
+    /// The index in `cycles` for each stack that is part of one.
     by_stack: BTreeMap<StackId, usize>,
 }
 
@@ -132,8 +132,8 @@ impl StackCycles {
         is_on_cycle.then(|| &*self.cycles[*cycle])
     }
 
-    /// Builds a title such as "Apply stack `web` first: it still uses this zone". `reason`
-    /// follows the names of the stacks that come first, as in `uses this zone`.
+    /// Builds a title such as "Apply stack `web` first: it still uses this zone". `reason` is the
+    /// verb phrase that describes the stacks to apply first, such as `still uses this zone`.
     fn title(&self, conflict: &Conflict, reason: &str) -> String {
         let stacks = conflict.consumer_stacks();
         let first = describe_stacks(&stacks);
@@ -144,7 +144,8 @@ impl StackCycles {
         }
     }
 
-    /// Adds the help for the cause of a conflict.
+    /// Adds the advice to apply the other stacks first. If the stacks wait for each other, raises
+    /// the finding to a warning and advises splitting the change instead.
     fn advise(&self, finding: Finding, conflict: &Conflict) -> Finding {
         let Some(cycle) = self.find(conflict) else {
             return finding.with_step(Apply {

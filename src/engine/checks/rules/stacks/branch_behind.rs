@@ -46,13 +46,14 @@ pub(crate) const CHECK: Check = Check {
     code: codes::BRANCH_BEHIND,
     page: include_str!("../../../../../docs/checks/branch-behind.md"),
     severity: Severity::Information,
-    // It needs the findings of two snapshots, so the review reports it.
+    // This check compares the findings before and after a merge, so the review calls `advise_merge`
+    // directly.
     scope: CheckScope::Workspace(|_| Vec::new()),
     fixes: no_fixes,
 };
 
-/// Advises a merge, with one finding for each stack. `replaced` are the findings of the checkout
-/// that the merge ends.
+/// Advises merging the base branch, with one finding per affected stack. `replaced` are the
+/// findings in the checkout that the merge resolves.
 pub(crate) fn advise_merge<'a>(
     snapshot: &Snapshot,
     merge: &Merge,
@@ -62,7 +63,8 @@ pub(crate) fn advise_merge<'a>(
     let changed = merge.select_changed(replaced.iter().flat_map(|it| it.involved_stacks()));
     let mut stacks = changed.clone();
     for finding in &replaced {
-        // The tip can also add the stack that another one needs.
+        // The base branch can resolve a finding without changing its stacks, for example by adding
+        // a missing dependency.
         if !finding.involved_stacks().any(|id| changed.contains(&id)) {
             stacks.extend(finding.stack());
         }
@@ -73,7 +75,7 @@ pub(crate) fn advise_merge<'a>(
         } else {
             "affect"
         };
-        // A stack of a current repository needs no merge.
+        // Skip stacks whose repository is already up to date.
         let revision = snapshot.unmerged_base_of(stack)?;
         let title = format!(
             "Your branch is missing commits from {} that {verb} {stack}",
@@ -83,7 +85,7 @@ pub(crate) fn advise_merge<'a>(
             .finding(locate(snapshot, merge, stack)?, title)
             .with_note("applying from this checkout can undo those commits")
             .with_step(Investigate::Merge(revision.to_owned()));
-        // The tip may have deleted the stack.
+        // The base branch may have deleted the stack.
         finding.parties.extend(
             snapshot
                 .stacks
@@ -95,7 +97,8 @@ pub(crate) fn advise_merge<'a>(
     findings.collect()
 }
 
-/// The first block of a file that the user edits, or else the backend.
+/// Picks the location for a stack's finding: the first block of a file in its directory that the
+/// user has edited, or else its backend.
 fn locate(snapshot: &Snapshot, merge: &Merge, id: StackId) -> Option<Location> {
     let stack = snapshot.checkout().stacks.get_lazy(id)?;
     let edited = merge

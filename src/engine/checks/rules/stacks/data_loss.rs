@@ -66,8 +66,11 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .collect()
 }
 
-/// Reports the losses of one stack, except for the `moving` rows. The result is cached, because a
-/// pending change can replace objects in all stacks, and an unchanged stack must need no plan.
+/// Reports the resource instances in one stack that lose data, except for those that are `moving`
+/// to another stack.
+///
+/// The result is cached. A pending change can replace objects in every stack, and we don't want to
+/// plan the unchanged ones again on each run.
 fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>) -> Vec<Finding> {
     let to_row = |row| RowRef {
         stack: stack.id,
@@ -92,8 +95,9 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
     snapshot.query((CHECK.code, surroundings, &moving), stack, find)
 }
 
-/// The facts outside of a stack that decide the location of a finding, and whether a fix keeps its
-/// object. `None` if a location depends on unsaved edits.
+/// Hashes the facts outside a stack that determine where its findings are shown and whether a fix
+/// can keep their objects, for use in the cache key. Returns `None` if a location may depend on
+/// blocks deleted in the editor, in which case the result can't be cached.
 fn digest_surroundings(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest> {
     let mut builder = DigestBuilder::default();
     for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
@@ -102,7 +106,8 @@ fn digest_surroundings(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest>
             return None;
         }
         builder.add(snapshot.nodes_of_directory(directory).len() == 1);
-        // This reads the files of git, and no fix keeps a replaced object.
+        // `takes_blocks` reads Git's ignore files, so skip it if objects are only replaced. No fix
+        // can keep those anyway.
         if stack.outline.destroys_data {
             for file in &node.module.files {
                 builder.add(takes_blocks(snapshot, file));

@@ -72,23 +72,27 @@ pub(crate) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-/// More stacks of a cycle than these are only counted.
+/// The maximum number of stack names shown in a cycle's path. The rest are summarized as a count.
 const MAX_NAMED: usize = 8;
 
-/// The search for a path stops after this many stacks, because it runs for each dependency.
+/// The maximum number of stacks to visit when searching for a path around a cycle. The search runs
+/// for every dependency, so it has to be cheap.
 const MAX_SEARCHED: usize = 128;
 
-/// The reader and the owner.
+/// A dependency edge: the downstream stack (the reader), followed by the upstream stack (the
+/// owner).
 type StackPair = (StackId, StackId);
 
-/// The cycles of the recorded or of the planned dependencies.
+/// The dependency cycles at one point in time: either as recorded in the state, or as planned for
+/// after the next apply.
 struct Cycles<'a> {
-    /// One dependency for each pair on a cycle. Prefers one that is both recorded and planned.
+    /// A representative dependency for each edge on a cycle, preferably one that exists both before
+    /// and after the next apply.
     pairs: BTreeMap<StackPair, &'a StackDependency>,
     graph: DiGraphMap<StackId, usize>,
-    /// For each stack on a cycle, all stacks of that cycle.
+    /// Maps each stack on a cycle to the sorted list of that cycle's stacks.
     members: BTreeMap<StackId, Arc<[StackId]>>,
-    /// By reader. Filled when a finding needs them.
+    /// The unused `terraform_remote_state` blocks of each downstream stack, computed on demand.
     unused_reads: RefCell<BTreeMap<StackId, UnusedReads>>,
 }
 
@@ -103,7 +107,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .flat_map(|reader| snapshot.dependencies_of(reader))
         .filter(|dependency| dependency.forces_order())
         .collect();
-    // Of several dependencies at one location, report one that the next apply does not remove.
+    // If several dependencies share a location, prefer reporting one that survives the next apply.
     dependencies.sort_by_key(|dependency| !dependency.timing.is_planned());
     let mut reported: BTreeSet<(Location, StackId)> = BTreeSet::new();
     let mut findings = Vec::new();
@@ -126,7 +130,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// The few dependencies whose reader is on a cycle. Timing is ignored here.
+/// Narrows the dependencies down to those whose downstream stack is on a cycle, without
+/// distinguishing between before and after the next apply.
 fn find_candidates(snapshot: &Snapshot) -> Vec<&StackDependency> {
     let all = snapshot.dependencies();
     let mut all: Vec<_> = all.filter(|it| it.forces_order()).collect();
@@ -157,7 +162,8 @@ impl<'a> Cycles<'a> {
                     .get(reader)
                     .is_some_and(|it| it.binary_search(owner).is_ok())
         });
-        // Prefer a path whose dependencies are all both recorded and planned, even if it is longer.
+        // Weight the edges so that a path which exists both before and after the next apply wins,
+        // even if it is longer.
         let max_weight = pairs.len() + 1;
         let edges = pairs.iter().map(|((reader, owner), dependency)| {
             let is_always = dependency.timing == Timing::Always;
@@ -171,7 +177,8 @@ impl<'a> Cycles<'a> {
         }
     }
 
-    /// The help for a dependency that only unused blocks make.
+    /// Returns the advice to delete unused `terraform_remote_state` blocks, if they are the only
+    /// reason that `reader` depends on `owner`.
     fn advise_deletion(&self, snapshot: &Snapshot, (reader, owner): StackPair) -> Option<Add> {
         let mut known = self.unused_reads.borrow_mut();
         let reads = known
@@ -184,7 +191,8 @@ impl<'a> Cycles<'a> {
         ))
     }
 
-    /// The path from the owner back to the reader. `None` if the search takes too long.
+    /// Finds a path from `owner` back to `reader`, including both ends. Returns `None` if the
+    /// search reaches [`MAX_SEARCHED`] stacks.
     fn return_path(&self, (reader, owner): StackPair) -> Option<Vec<StackId>> {
         let direct = self.graph.edge_weight(owner, reader);
         if direct == Some(&1) || direct.is_some() && self.members[&owner].len() > MAX_SEARCHED {
@@ -200,8 +208,9 @@ impl<'a> Cycles<'a> {
     }
 }
 
-/// Finds the stacks that depend on each other, by pairs of reader and owner. Cycles that share a
-/// stack are one. The cycles and their stacks are sorted.
+/// Finds the groups of stacks that depend on each other, given `(downstream, upstream)` pairs. The
+/// groups are strongly connected components, so cycles that share a stack are merged. Both the
+/// groups and their stacks are sorted.
 pub fn find_cycles(dependencies: &[(StackId, StackId)]) -> Vec<Vec<StackId>> {
     let graph: DiGraphMap<StackId, (), FxBuildHasher> = dependencies.iter().copied().collect();
     let mut cycles = tarjan_scc(&graph);
@@ -215,7 +224,7 @@ fn stack_pair(dependency: &StackDependency) -> StackPair {
     (dependency.reader.stack, dependency.owner.stack)
 }
 
-/// Names the target of a dependency: `an object in STACK` or `the state of STACK`.
+/// Describes the target of a dependency as `an object in STACK` or `the state of STACK`.
 fn describe_owner(dependency: &StackDependency) -> String {
     let part = dependency
         .owner
@@ -224,7 +233,7 @@ fn describe_owner(dependency: &StackDependency) -> String {
     format!("{part} {}", dependency.owner.stack)
 }
 
-/// The stacks of a cycle in order, from the reader back to it.
+/// Formats a cycle as `a → b → a`, starting and ending at `reader`. Long cycles are abbreviated.
 fn describe_path(reader: StackId, return_path: &[StackId]) -> String {
     let stacks = std::iter::once(&reader).chain(return_path);
     let mut names: Vec<_> = stacks.map(|stack| stack.label()).collect();
@@ -235,8 +244,9 @@ fn describe_path(reader: StackId, return_path: &[StackId]) -> String {
     names.join(" → ")
 }
 
-/// Builds the finding for one dependency, with the path that leads back to its reader. `timing`
-/// tells when the dependency is on a cycle.
+/// Builds the finding for one dependency, including the path that leads back to its downstream
+/// stack. `timing` says whether the dependency is on a cycle before the next apply, after it, or
+/// both.
 fn finding(
     snapshot: &Snapshot,
     dependency: &StackDependency,

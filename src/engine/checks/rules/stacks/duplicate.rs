@@ -1,5 +1,5 @@
-//! Reports a duplicate: a group of resources that manage one object. All checks for duplicates use
-//! this module.
+//! Builds the findings for a duplicate: a group of resources that manage the same object.
+//! `duplicate-identity`, `duplicate-in-stack` and `duplicate-elsewhere` all share this code.
 //!
 //! ```hcl
 //! # orders
@@ -9,8 +9,9 @@
 //! resource "aws_sqs_queue" "work" { name = "jobs" }
 //! ```
 //!
-//! Each resource instance (a row) has a claim on the queue. Each block gets one finding that points
-//! to the others, however many instances and stacks share that block.
+//! Each resource instance (a *row*) has a *claim* on the queue, because its identity resolves to
+//! that object. Each block gets one finding that points to the others, no matter how many instances
+//! and stacks share the block.
 
 pub(super) mod ignored_loss;
 pub(crate) mod realm_advice;
@@ -39,23 +40,25 @@ use crate::remedies::shared_object::offer_to_read;
 use realm_advice::RealmAdvice;
 use wording::{DuplicateWording, NamedRows, find_newcomer, find_owners};
 
-/// The words in which the checks for duplicates differ.
+/// The phrases that differ between the duplicate checks.
 pub struct DuplicateTexts {
-    /// Stands between the addresses of the claims.
+    /// The phrase that joins the resources' addresses, such as "manages the same object as".
     pub(super) relation: &'static str,
     pub consequence: &'static str,
 }
 
-/// The duplicate that some conflicts are about.
+/// Returns the duplicate that `conflicts` are about, if any.
 pub(super) fn find<'a>(index: &'a ClaimIndex, conflicts: &[Conflict]) -> Option<&'a Duplicate> {
     let key = conflicts.iter().find_map(Conflict::duplicate_key)?;
     index.duplicates.get(key).map(|group| &**group)
 }
 
-/// Reports one finding at every block of the group. The other blocks are its related locations.
+/// Reports a duplicate with one finding per block, listing the other blocks as related locations.
 ///
-/// A row without a block is shown at its call or state, but only has a finding there if no row of
-/// the group has a block. If the group has rows of other repositories, the texts name only these.
+/// A resource instance without a block is located at its module call or state file, but only gets a
+/// finding there if no member of the group has a block. If some members are in other repositories,
+/// the messages name only those. Members in stacks that may never be deployed (tentative claims)
+/// get separate notes.
 pub(crate) fn findings(
     snapshot: &Snapshot,
     index: &ClaimIndex,
@@ -146,7 +149,7 @@ fn report_group(
             .finding()
             .with_details(&settings)
             .with_notes(uninstalled.clone());
-        // With an object for each resource, a `removed` block would abandon one.
+        // If each resource has its own object, a `removed` block would leave one unmanaged.
         if group.is_loss() && objects != ClaimedObjects::OneEach {
             let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
             finding = offer_to_keep(snapshot, finding, causes.filter_map(|it| it.row()));
@@ -159,7 +162,7 @@ fn report_group(
             .iter()
             .map(|block| (claim, block))
             .chain(located);
-        // Large groups have thousands of claims: format only those that are shown.
+        // A large group can have thousands of claims, so only format those that are shown.
         finding.text.related = limit_related(related, |(other, at)| {
             let message = if other.row == claim.row {
                 format!("{} is declared here", quote(snapshot.address(claim.row)))
@@ -192,8 +195,8 @@ fn report_group(
     blocks.into_iter().map(to_finding).collect()
 }
 
-/// The claims that each finding stands for, starting with the one that it describes. The first
-/// finding also stands for the claims without a block.
+/// Groups the claims by the location of their finding. Each list starts with the claim that the
+/// message describes. Claims that have no finding of their own are appended to the first list.
 fn claims_by_block<'a>(
     group: &Duplicate,
     claims: &'a [Claim],
@@ -209,7 +212,8 @@ fn claims_by_block<'a>(
         };
         let own = blocks.entry(location).or_default();
         own.push(claim);
-        // The harm of one claim must not hide behind another claim of the same block.
+        // Describe the most harmful claim, so that a milder one from the same block doesn't mask
+        // it.
         if claim.harm > own[0].harm && (group.is_loss() || group.timing() == Timing::Always) {
             own.rotate_right(1);
         }
@@ -220,12 +224,14 @@ fn claims_by_block<'a>(
     blocks
 }
 
-/// Whether all claims change to the same realm. The duplicate in that realm then has the findings.
+/// Whether the next applies move all claims into the same new realm. The duplicate is then reported
+/// for that realm instead.
 fn is_reported_in_planned_realm(snapshot: &Snapshot, group: &Duplicate) -> bool {
     group.is_resolved() && have_one_identity(snapshot, group, ResolvedRow::planned_claim)
 }
 
-/// Whether `identity` gives the id of the group, in one realm, for all its rows.
+/// Whether `identity` returns the group's ID and the same realm for every resource instance in the
+/// group.
 fn have_one_identity(
     snapshot: &Snapshot,
     group: &Duplicate,
@@ -244,8 +250,10 @@ fn have_one_identity(
         .is_some_and(|first| realms.all(|realm| realm == Some(first)))
 }
 
-/// The fixes of a finding. If the next apply destroys the object, only those that keep it are
-/// offered: the `usual` ones would hide the finding.
+/// Selects the quick fixes for a duplicate finding, which are normally the check's `usual` ones.
+///
+/// Returns none if the next apply destroys or renames the object, because they would only hide the
+/// finding. The fix that keeps the object is attached separately, by `offer_to_keep`.
 pub(crate) fn fixes(
     snapshot: &Snapshot,
     finding: &Finding,
@@ -257,26 +265,29 @@ pub(crate) fn fixes(
     } else if finding.is_loss_of_shared_object() || group.is_some_and(Duplicate::is_loss) {
         Vec::new()
     } else if finding.object().is_some() && has_correct_caller(snapshot, &finding.location) {
-        // A tag would also change the objects of the other callers.
+        // The block is shared with module callers that have no duplicate, and a tag would change
+        // their objects too.
         ignore_fixes(snapshot, finding)
     } else {
         usual()
     }
 }
 
-/// A claim and where to show it: at its block, otherwise at its call or its state file.
+/// A resource instance in a duplicate, and where to show it: at its block, or else at its module
+/// call or state file.
 struct Claim {
     row: RowRef,
     location: Option<Location>,
     has_block: bool,
-    /// The harm of its own next apply.
+    /// What this resource's next apply does to the others, if it is to blame for a conflict.
     harm: Option<Harm>,
 }
 
 impl Claim {
     fn new(snapshot: &Snapshot, group: &Duplicate, row: RowRef) -> Self {
         let harm = group.caused_by(row).and_then(|conflict| conflict.harm);
-        // The user who deleted the block must see that this harms another stack.
+        // If the block was deleted, use the location of the deletion, so that the user sees that it
+        // affects another stack.
         let block = if group.claimants().across_stacks && harm.is_some() {
             snapshot.change_location(row)
         } else {
@@ -290,7 +301,7 @@ impl Claim {
         }
     }
 
-    /// The address and the stack, because several stacks can share a file.
+    /// Formats the claim's address along with its stack, because several stacks can share a file.
     fn describe(&self, snapshot: &Snapshot) -> String {
         let stack = self.row.stack;
         format!("{} in {stack}", describe_address(snapshot, self.row))
@@ -329,7 +340,8 @@ fn describe_address(snapshot: &Snapshot, row: RowRef) -> String {
     }
 }
 
-/// The note if one of the rows is in a module that `init` has not installed.
+/// Returns a note if any of `rows` is in a module that isn't installed, since ignore comments in
+/// that module can't be read.
 fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<Phrase> {
     let is_in_uninstalled = rows.iter().any(|row| {
         let tree = snapshot.stacks.lazy(row.stack).tree.as_ref();
@@ -339,7 +351,8 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<P
     is_in_uninstalled.then(|| Phrase::from(note).then(". ").then(Command::download([])))
 }
 
-/// A note with the settings of the object that are duplicates too.
+/// Returns a note listing the object's settings, such as a bucket's policy, that are duplicated
+/// along with it and aren't reported separately.
 fn describe_settings(snapshot: &Snapshot, index: &ClaimIndex, group: &Duplicate) -> Option<String> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for setting in listed_settings(index, group) {
@@ -363,7 +376,8 @@ fn describe_settings(snapshot: &Snapshot, index: &ClaimIndex, group: &Duplicate)
     ))
 }
 
-/// The object's overlapping settings without an identity, from the stack that has the most.
+/// Returns the object's duplicated settings that have no identity and are matched as slots
+/// (settings that can exist only once). They are taken from the stack that has the most.
 fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
     if claims.overlaps.is_empty() {
         return Vec::new();
@@ -384,7 +398,7 @@ fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
     by_stack.max_by_key(Vec::len).unwrap_or_default()
 }
 
-/// The id, the type and the realm of the object.
+/// Formats the object's ID, resource type and realm.
 fn describe_object(group: &Duplicate) -> String {
     let realm = match &group.key.realm {
         Some(realm) => format!("realm {}", quote(realm)),
@@ -397,7 +411,8 @@ fn describe_object(group: &Duplicate) -> String {
     )
 }
 
-/// The block of the resource, if the finding is at a module call instead.
+/// Returns the header of the resource's block if the finding is shown somewhere else, such as at a
+/// module call.
 fn related_block(
     snapshot: &Snapshot,
     row: RowRef,

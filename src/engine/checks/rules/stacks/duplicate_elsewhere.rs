@@ -62,7 +62,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     };
     let texts = &duplicate_identity::TEXTS;
     let mut findings = duplicate::findings(snapshot, claims, group, &CHECK, texts);
-    // `duplicate-identity` warns the other stacks of this workspace of a loss.
+    // If the object is lost, only keep the finding for the cause. `duplicate-identity` already
+    // warns the other stacks in this workspace.
     findings.retain(|it| !it.elsewhere.is_empty() && (it.is_cause() || !group.is_loss()));
     findings
 }

@@ -90,7 +90,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     findings
 }
 
-/// Builds the finding at the resource that a list removes, if that list is in another repository.
+/// Builds the finding at the resource that an authoritative list removes. This is used when the
+/// list is in another repository, where we can't show a finding.
 fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Option<Finding> {
     let list = conflict.causes[0];
     let rule = conflict.overlap_use()?.rule();
@@ -142,7 +143,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     }
     let scheme = TagScheme::for_type(&wording.snapshot.address(wording.cause).resource_type);
     let list = used.rule().list?;
-    // Terraform does not apply `ignore_changes` when it creates a resource.
+    // `ignore_changes` has no effect when a resource is created, so only suggest it for an applied
+    // one.
     let is_applied = wording
         .snapshot
         .stack(wording.cause)

@@ -1,15 +1,17 @@
-//! Titles and labels that several checks use to describe what an apply does.
+//! Phrases that several cross-stack checks use in their titles, labels and notes, so that they all
+//! describe an apply the same way. An example is "stack `live/legacy` destroys
+//! `aws_s3_bucket.files`, because it is tainted".
 
 use crate::remedies::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{capitalize, quote};
 use gantrycd_claims::RowRef;
 
-/// Names an object: `this topic`, or ``the topic `aws_sns_topic.all["news"]` `` if its block has
-/// several.
+/// Refers to a resource's object as `this topic`, or as ``the topic `aws_sns_topic.all["news"]` ``
+/// if its block has several instances.
 pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> String {
     let address = snapshot.address(row).to_string();
-    // An address without a key says no more than the block does.
+    // Without an instance key, the address adds nothing to the block that the finding is shown at.
     if address.contains('[') && is_one_of_instances(snapshot, row) {
         format!("the {noun} {}", quote(address))
     } else {
@@ -17,10 +19,11 @@ pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> Strin
     }
 }
 
-/// The note below a title that says "takes over", for a type that needs equal settings.
+/// The note that qualifies a takeover, for resource types that only adopt an existing object if its
+/// settings match.
 pub(super) const FAILS_IF_DIFFERENT: &str = "if the settings differ, the apply fails instead";
 
-/// The title if other stacks create an object that no state has yet.
+/// Builds the title for an object that isn't in any state yet, but that other stacks create too.
 pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) -> String {
     let object = capitalize(object);
     let result = if fails {
@@ -31,7 +34,7 @@ pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) 
     format!("{object} is also created by {stacks}, so {result}")
 }
 
-/// Words the change of a resource, as in
+/// Describes what the next apply does to a resource and why, as in
 /// ``stack `live/legacy` destroys `aws_s3_bucket.files`, because it is tainted``.
 pub(super) fn describe_change(snapshot: &Snapshot, row: RowRef) -> String {
     let change = &snapshot.row(row).change;

@@ -74,12 +74,14 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         };
         let claims = snapshot.claims_of(conflict);
         let owners = claims.states.owners(&output.state);
-        // If several directories write the state, one declaration may be enough.
+        // If several stacks write to this state, it may be enough for one of them to declare the
+        // output.
         let mut all = owners.iter().map(|owner| &claims.facts(*owner).outputs);
         if !all.all(|outputs| outputs.seems_to_lack(&output.name)) {
             continue;
         }
-        // The finding of the owner is enough for readers whose states are empty.
+        // If the consumers aren't harmed, for example because their states are empty, the finding
+        // in the upstream stack is enough.
         let is_teardown = output.is_recorded && conflict.harm.is_none();
         if output.owner == owners[0] && !is_teardown {
             findings.extend(reader_findings(snapshot, claims, conflict, output));
@@ -132,7 +134,8 @@ fn reader_findings(
         let is_proven = match unread {
             None => true,
             Some(UnreadOutputs::Hook(_)) => false,
-            // The reader may be on only where the owner has its other source.
+            // The reference may only be active in cases where the upstream stack uses the `source`
+            // that wasn't read.
             Some(UnreadOutputs::Source(_)) => is_required && !readers.iter().all(is_excluded),
         };
         CHECK
@@ -152,7 +155,8 @@ fn reader_findings(
     findings.collect()
 }
 
-/// Reports the expressions whose names, keys or types do not fit the outputs that they read.
+/// Reports expressions that use an index, key or type which the upstream stack's outputs don't
+/// provide.
 fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<Item = Finding> {
     let owner = conflict.causes[0].stack;
     let mut locations = BTreeMap::<_, Vec<_>>::new();
@@ -193,8 +197,8 @@ fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> FindingNote {
     }
 }
 
-/// Groups the readers of an output by the location of the read, which stacks with one module share.
-/// The flag says whether a reader needs the output there without a condition.
+/// Groups an output's consumers by the location of their reference, which stacks share if they use
+/// the same module. The flag is `true` if any of them requires the output there unconditionally.
 fn readers_by_location<'a>(
     snapshot: &'a Snapshot,
     conflict: &Conflict,

@@ -93,18 +93,20 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     merge_by_location(snapshot, findings)
 }
 
-/// The stack that had a state address.
+/// The stack that previously wrote to a state address.
 struct FormerOwner<'a> {
     stack: StackId,
-    /// The stacks that have its configuration today.
+    /// The stacks that have the former owner's configuration, but a different state address. Empty
+    /// if the configuration was deleted.
     relocated_stacks: Vec<StackId>,
-    /// The revision that shows the address. `None` if a stored state does.
+    /// The base revision in which the stack used the address, or `None` if we know this from cached
+    /// state.
     revision: Option<&'a str>,
 }
 
 impl<'a> FormerOwner<'a> {
-    /// Finds the stack that had an address, from a stored state or else from the older revision.
-    /// `stored` are the stacks with an abandoned state, by the digest of its address.
+    /// Finds the stack that previously wrote to `address`, using cached state or else the base
+    /// revision. `stored` maps the address digest of each abandoned cached state to its stack.
     fn find(
         snapshot: &'a Snapshot,
         address: &StateAddress,
@@ -135,7 +137,7 @@ impl<'a> FormerOwner<'a> {
     }
 }
 
-/// Reports the Terragrunt dependencies on a directory that is not a unit.
+/// Reports Terragrunt dependencies on a directory that isn't a unit.
 fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) -> Vec<Finding> {
     if snapshot.may_be_unit(directory) {
         return Vec::new();
@@ -176,7 +178,7 @@ fn describe_failure(dependency: &DeclaredDependency) -> &'static str {
     }
 }
 
-/// Reports the data sources that read a state which its former owner no longer writes.
+/// Reports the data sources that read a state which its former owner no longer writes to.
 fn state_findings(
     snapshot: &Snapshot,
     address: &StateAddress,
@@ -242,7 +244,8 @@ fn state_findings(
     findings.collect()
 }
 
-/// The blocks that need an object of a stack which the change under review deletes.
+/// Reports the blocks that depend on an object from a stack which the change deletes. This requires
+/// a base revision.
 fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
     let Some(revision) = &snapshot.revision else {
         return Vec::new();
@@ -286,7 +289,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 /// Merges the findings of stacks that share a module or an included file. The merged finding
-/// describes the first stack that has resources.
+/// describes the first stack whose state isn't empty, and is only informational if all of them are.
 fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding> {
     let is_destroyed = |party: RowOrStack| snapshot.claims.facts(party.stack).has_empty_state;
     let mut groups: BTreeMap<Location, Vec<Finding>> = BTreeMap::new();

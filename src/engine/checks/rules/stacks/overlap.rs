@@ -1,12 +1,14 @@
-//! The parts that all findings about overlaps have in common.
+//! Shared code for building findings about *overlaps*: conflicts in which a resource (the cause)
+//! affects different resources in another stack (the consumers) through one of the following:
 //!
-//! In an overlap, a resource harms a resource of another stack through one of these:
+//! - A *slot*, which can exist only once, such as a bucket's notification configuration.
+//! - An authoritative *list*, which removes all other entries, such as the `members` of a Google
+//!   IAM binding.
+//! - A *parent*, such as a DNS zone that contains another stack's records.
 //!
-//! - a slot, which can exist only once, such as the notification configuration of a bucket
-//! - a list that removes all other entries, such as the `members` of a Google IAM binding
-//! - a parent, such as a DNS zone that contains the records of another stack
-//!
-//! The key of an overlap comes from the arguments in which the resources meet, such as `bucket`.
+//! The resources are matched by a *key* built from the arguments they have in common, such as
+//! `bucket`. `same-slot`, `exclusive-list`, `destroys-parent` and `breaks-reader` each supply their
+//! own wording.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,18 +25,19 @@ use crate::model::steps::Step;
 use crate::model::{Check, Finding, NoteVisibility};
 use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
 
-/// The phrases that the checks for overlaps share.
+/// One overlap conflict, with helpers for the phrases that the overlap checks share.
 pub(super) struct OverlapWording<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) conflict: &'a Conflict,
     pub(super) cause: RowRef,
     pub(super) used: &'a OverlapUse,
     location: Location,
-    /// The resources that do the same harm from the same block of a module, starting with `cause`.
+    /// The resource instances from the same block that have the same effect, starting with `cause`.
     causes: Vec<RowOrStack>,
 }
 
-/// Builds one finding for each block that causes an overlap. `describe` has the words of the check.
+/// Builds one finding for each block that causes an overlap of the given `relation`. `describe`
+/// supplies the check's wording.
 pub(super) fn findings(
     snapshot: &Snapshot,
     conflicts: &[Conflict],
@@ -63,12 +66,14 @@ pub(super) fn findings(
     findings.collect()
 }
 
+/// Merges overlaps that come from the same block and have the same effect, provided that the first
+/// one already names all affected consumers.
 fn join_by_block<'a>(all: impl Iterator<Item = OverlapWording<'a>>) -> Vec<OverlapWording<'a>> {
     let mut joined: Vec<OverlapWording> = Vec::new();
     let mut positions = BTreeMap::new();
     for wording in all {
         let conflict = wording.conflict;
-        // Each removal has its own reason and its own fix.
+        // Don't merge removals, because each has its own reason and its own fix.
         let is_removal =
             conflict.relation() == Some(OverlapRelation::Parent) || wording.is_removal();
         let key = (
@@ -87,7 +92,8 @@ fn join_by_block<'a>(all: impl Iterator<Item = OverlapWording<'a>>) -> Vec<Overl
 }
 
 impl<'a> OverlapWording<'a> {
-    /// Prepares the words for a conflict. Returns `None` if the cause is in another repository.
+    /// Prepares to describe a conflict. Returns `None` if the cause is in another repository or has
+    /// no location.
     fn new(snapshot: &'a Snapshot, conflict: &'a Conflict) -> Option<Self> {
         let cause = conflict.causing_row();
         let cause = cause.filter(|row| !row.stack.is_elsewhere())?;
@@ -102,7 +108,8 @@ impl<'a> OverlapWording<'a> {
         })
     }
 
-    /// Whether this finding names each victim of another overlap.
+    /// Whether every consumer of `other` is already part of this finding, either as a consumer or
+    /// as its cause.
     fn covers(&self, other: &Conflict) -> bool {
         other
             .consumers
@@ -110,7 +117,8 @@ impl<'a> OverlapWording<'a> {
             .all(|party| party == self.cause.into())
     }
 
-    /// A finding at the cause, with the victims as its related locations. `verb` says what they do.
+    /// Starts a finding at the cause, with the consumers as related locations. `verb` completes
+    /// each consumer's message, as in "manages it".
     pub(super) fn finding(&self, check: &Check, title: String, verb: &str) -> Finding {
         let finding = check.finding(self.location.clone(), title);
         (self.describe_endpoint().into_iter())
@@ -135,14 +143,15 @@ impl<'a> OverlapWording<'a> {
         })
     }
 
-    /// A note that names the stacks, if the block of a module does not show them.
+    /// Returns a note naming the stacks that share the block, if there are several.
     fn describe_shared_block(&self) -> Option<String> {
         let stacks: BTreeSet<_> = self.causes.iter().map(|cause| cause.stack).collect();
         let names = describe_stacks(&stacks);
         (stacks.len() > 1).then(|| format!("{names} share this block"))
     }
 
-    /// The address of a resource in a module. Editors and reports show the call or the stack.
+    /// Returns a note with the full address of a resource in a module. Only single-line messages
+    /// need it, since editors and reports show the module call or stack.
     fn describe_resource(&self) -> Option<String> {
         let snapshot = self.snapshot;
         let cause = self.cause;
@@ -151,7 +160,8 @@ impl<'a> OverlapWording<'a> {
             .then(|| format!("the resource is {}", snapshot.describe_party(cause)))
     }
 
-    /// Adds the change that destroys the object, and the fix that keeps it.
+    /// Adds a label describing the change that removes the object, and offers the fix that keeps it
+    /// if it is destroyed.
     pub(super) fn with_removal(&self, finding: Finding) -> Finding {
         let snapshot = self.snapshot;
         let cause = self.cause;
@@ -169,12 +179,12 @@ impl<'a> OverlapWording<'a> {
         offer_to_keep(snapshot, finding.with_label(label), [cause])
     }
 
-    /// The step if the victims need an object that the cause removes.
+    /// Chooses the advice for when the cause removes an object that the consumers need.
     pub(super) fn advise_on_removal(&self) -> Step {
         let consumers = self.conflict.consumer_stacks();
         match self.snapshot.row(self.cause).change.action {
             Action::Destroy => advise_on_deletion(self.snapshot, self.cause, consumers),
-            // An edit of its key has the same effect as a replacement.
+            // Changing an argument in the key has the same effect as a replacement.
             _ => advise_on_replacement(self.snapshot, self.cause, consumers),
         }
     }
@@ -183,7 +193,8 @@ impl<'a> OverlapWording<'a> {
         self.used.action == Action::Destroy
     }
 
-    /// Whether a victim already uses the key in its state.
+    /// Whether any consumer already uses the key in its state, rather than only after its next
+    /// apply.
     pub(super) fn has_recorded_consumer(&self) -> bool {
         self.conflict
             .consumers
@@ -191,15 +202,15 @@ impl<'a> OverlapWording<'a> {
             .any(|consumer| !consumer.is_new)
     }
 
-    /// The word for the slot, the child or the parent.
+    /// Returns the noun that messages use for the slot, list entry or parent.
     pub(super) fn noun(&self) -> &str {
         let resource_type = &self.snapshot.address(self.cause).resource_type;
         let noun = self.used.rule().noun;
         noun.unwrap_or_else(|| object_noun(resource_type))
     }
 
-    /// Writes `word`, then the attributes of the key with their values, as in ` for bucket "logs"`.
-    /// The text is empty if no attribute can be shown.
+    /// Formats the key's attributes and values, preceded by `word`, as in `` for `bucket` "logs"``.
+    /// The result starts with a space, or is empty if no attribute can be shown.
     pub(super) fn key_after(&self, word: &str) -> String {
         let stack = self.snapshot.stack(self.cause);
         match stack.describe_overlap_use(self.used) {
@@ -208,13 +219,13 @@ impl<'a> OverlapWording<'a> {
         }
     }
 
-    /// The number and the list of the names of the other stacks.
+    /// Returns the number of affected stacks and a formatted list of their names.
     pub(super) fn stack_names(&self) -> (usize, String) {
         let stacks = self.conflict.consumer_stacks();
         (stacks.len(), describe_stacks(&stacks))
     }
 
-    /// The other rows with their stacks.
+    /// Formats a list of the affected resources, each with its stack.
     pub(super) fn row_names(&self) -> String {
         let names = self
             .conflict
@@ -226,7 +237,7 @@ impl<'a> OverlapWording<'a> {
 }
 
 /// Turns `zone_id "Z1", name "www"` into `` `zone_id` "Z1" and `name` "www" ``. A key in any other
-/// form is returned as it is.
+/// format is returned unchanged.
 fn format_key(key: &str) -> String {
     // An escaped quote could be mistaken for the end of a value.
     let pairs = key.strip_suffix('"').filter(|_| !key.contains('\\'));

@@ -187,11 +187,12 @@ fn describe_slot(wording: &OverlapWording) -> String {
         .naming_arguments()
         .any(|it| is_name_argument(&rule.resource_type, it));
     let mut key = wording.key_after(if has_name { "with" } else { "for" });
-    // A value that may name a person is not shown.
+    // The name can't be shown, for example because it may identify a person and is only kept as a
+    // hash.
     if key.is_empty() && has_name {
         key += " with this name";
     }
-    // An account has many settings, so only the resource type says which one is meant.
+    // An account has many settings, so use the resource type to say which one is meant.
     let subject = if wording.noun() == "setting" || rule.key.is_empty() {
         quote(&wording.snapshot.address(wording.cause).resource_type)
     } else {

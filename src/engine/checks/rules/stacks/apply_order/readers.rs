@@ -1,4 +1,5 @@
-//! A stack must wait until another stack has created an output or an object that it reads.
+//! The part of `apply-order` that reports a stack which reads an output or object that another
+//! stack has yet to create.
 //!
 //! ```hcl
 //! # network: this output is not applied yet.
@@ -8,7 +9,9 @@
 //! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! The plan of `app` fails until `network` is applied. The finding is at the read.
+//! Planning `app` fails until `network` has been applied, so the finding is shown at the reference
+//! in `app`. In these conflicts, the waiting reader is stored in `causes`, and the owner it waits
+//! for in `consumers`.
 
 use std::collections::BTreeMap;
 
@@ -21,16 +24,16 @@ use gantrycd_plan::object_noun;
 use super::{CHECK, StackCycles};
 use crate::model::{Finding, RelatedLocation, limit_related};
 
-/// A read that works only after the apply of the owner.
+/// A reference or data source that only works once the upstream stack has been applied.
 struct EarlyRead<'a> {
     conflict: &'a Conflict,
     location: Location,
-    /// For example, ``the output `vpc_id` ``.
+    /// A description of what is read, such as ``the output `vpc_id` ``.
     subject: String,
 }
 
-/// Builds one finding for each reader and owner, at the first read. Readers that share this read
-/// also share the finding.
+/// Builds one finding for each pair of downstream and upstream stack, located at the first read.
+/// Downstream stacks that share this location also share the finding.
 pub(super) fn findings(
     snapshot: &Snapshot,
     conflicts: &[&Conflict],

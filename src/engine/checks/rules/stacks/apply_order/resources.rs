@@ -1,4 +1,5 @@
-//! A resource must wait until other stacks no longer use its object, or have created it.
+//! The part of `apply-order` that reports a resource whose change has to wait for other stacks, for
+//! example until they stop using its object or create one that it needs.
 //!
 //! ```hcl
 //! # network: the edit turns the zone off.
@@ -8,8 +9,9 @@
 //! resource "aws_route53_record" "www" { zone_id = "Z9876543210" }
 //! ```
 //!
-//! The finding at the zone says "Apply stack `web` first". A `removed` block waits in the same way
-//! for the stack that imports its object.
+//! The finding at the zone says "Apply stack `web` first". Similarly, a `removed` block has to wait
+//! for the stack that imports its object. In these conflicts, the waiting resource is the *cause*,
+//! and the *consumers* are what must be applied first.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
@@ -110,8 +112,8 @@ pub(super) fn finding(
     Some(finding.with_conflict(snapshot, &conflict, vec![cause.into()]))
 }
 
-/// A note that names the resources which the advised apply destroys or replaces. That apply can end
-/// a use by destroying the resource that has it.
+/// Returns a note listing the consumers that are destroyed or replaced by the apply we recommend
+/// running first. The user should know if that is how the other stack stops using the object.
 fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
     let destroyed: Vec<_> = conflict
         .consumer_rows()
@@ -132,8 +134,8 @@ fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<
     ))
 }
 
-/// Builds the finding for the old stack of a finished move, which must wait for the import before
-/// it forgets `count` objects.
+/// Builds the finding for the old stack in a finished move between stacks. It must wait for the new
+/// stack's import before removing `count` objects from its own state.
 fn import_finding(
     snapshot: &Snapshot,
     conflict: &Conflict,

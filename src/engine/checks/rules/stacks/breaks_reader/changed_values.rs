@@ -1,4 +1,5 @@
-//! With the next value of an output or a parameter, another stack destroys an object or fails.
+//! The part of `breaks-reader` that reports an output or parameter (such as an SSM parameter) whose
+//! new value makes a downstream stack destroy an object or fail.
 //!
 //! ```hcl
 //! # base: the value was "shop".
@@ -10,7 +11,8 @@
 //! }
 //! ```
 //!
-//! No plan fails, but the next apply of `app` replaces the table by an empty one.
+//! No plan fails here, but the new prefix forces replacement, so the next apply of `app` swaps the
+//! table for an empty one. The finding is shown at the output.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -32,7 +34,7 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     value_harms(snapshot)
         .found
         .chunk_by(|a, b| a.source == b.source && discriminant(&a.effect) == discriminant(&b.effect))
-        // A warning names only the great losses, which come first.
+        // Serious effects sort first. If there are any, leave the minor ones out of the warning.
         .filter_map(|harms| harms.chunk_by(|a, b| a.is_small == b.is_small).next())
         .filter_map(|harms| finding(snapshot, harms))
         .collect()

@@ -1,4 +1,5 @@
-//! The change takes an object or an output away, but no plan shows that.
+//! The part of `breaks-reader` that reports breaking changes which no plan shows, for example
+//! because the user has already applied the removal of an object or output.
 //!
 //! ```hcl
 //! # events: the branch changes the name from "sales", and the user has applied that already.
@@ -8,8 +9,8 @@
 //! data "aws_sns_topic" "sales" { name = "sales" }
 //! ```
 //!
-//! The plan of `events` is empty, but that of `billing` fails. Only the older revision shows that
-//! `events` had the topic.
+//! The plan for `events` is empty, but the one for `billing` fails. Only the base revision reveals
+//! that `events` provided the topic, which is why we call it a *former object*.
 
 use gantrycd_analysis::{
     FormerAddress, FormerObject, ObjectChange, Snapshot, former_objects, locate_deletion,
@@ -36,7 +37,7 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .iter()
         .filter_map(|it| finding(snapshot, it))
         .collect();
-    // The instances of one block often have the same users.
+    // Instances of the same block often have the same consumers, and only need one finding.
     findings.dedup_by(|a, b| a.location == b.location && a.conflict == b.conflict);
     findings
 }
@@ -147,7 +148,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         );
     }
     for cause in causes {
-        // No state points at these texts any more, so only an edit makes one of them the cause.
+        // No state confirms these locations anymore, so one should only be blamed if it was edited.
         add_known_site(
             &mut finding,
             snapshot.written_location(cause),
@@ -168,8 +169,9 @@ fn describe_use(consumer: &AffectedConsumer) -> String {
     }
 }
 
-/// Whether a reader may search in another account, because a scope is unknown. The object of such a
-/// reader may only get other tags, and still exist.
+/// Whether a consumer is a data source that may be looking in a different account, because a scope
+/// is unknown. The object it looks for may merely be retagged, so the title must not say that it is
+/// removed.
 fn may_ask_elsewhere(consumer: &AffectedConsumer) -> bool {
     consumer.is_read
         && consumer.uncertainty
@@ -186,7 +188,8 @@ fn needs_apply(consumer: &AffectedConsumer) -> bool {
     consumer.uncertainty == Some(HarmUncertainty::Weak(WeakUse::NeedsApply))
 }
 
-/// The innermost block of the address, or the line at which the change has deleted it.
+/// Locates the innermost block for the former object's address, or the line where the change
+/// deleted that block.
 fn locate_block(snapshot: &Snapshot, former: &FormerObject) -> Option<Location> {
     let tree = snapshot.stacks.lazy(former.owner).tree.as_ref()?;
     let locate = |node: NodeId, block: Option<&MergedBlock>, header: &[&str]| {

@@ -1,4 +1,5 @@
-//! The next apply removes an object that another stack reads or uses.
+//! The part of `breaks-reader` that reports an apply which removes or renames an object that
+//! another stack reads with a data source or refers to in an argument.
 //!
 //! ```hcl
 //! # events: the name was "alerts", so the apply replaces the topic.
@@ -10,8 +11,8 @@
 //! }
 //! ```
 //!
-//! The alarm then refers to a topic that is gone, which is a warning. If a data source reads the
-//! topic and certainly fails, the finding is an error.
+//! The alarm is left pointing to a topic that no longer exists, which is a warning. If a data
+//! source reads the topic and is certain to fail, the finding is an error.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stacks, quote, with_article};
@@ -30,9 +31,11 @@ use crate::model::{Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::{advise_on_deletion, advise_on_replacement, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
 
-/// The maximum number of stacks whose use gets its own note.
+/// The maximum number of downstream stacks that are described in a note of their own.
 const MAX_NOTES: usize = 3;
 
+/// Builds the finding at the resource whose object is removed or changed. The most seriously
+/// affected consumer determines the severity and most of the wording.
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let owner = conflict.causing_row()?;
     let action = snapshot.row(owner).change.action;
@@ -49,7 +52,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_renamed = !action.removes_object() && first.confidence != Confidence::Proven;
     let noun = snapshot.noun(owner);
     let user = first.party.stack;
-    // The title must not state a possible use as a certain one.
+    // Don't mix possible and certain uses in the title, which would overstate the possible ones.
     let alike = consumers
         .iter()
         .filter(|it| it.confidence.is_possible() == first.confidence.is_possible());
@@ -82,7 +85,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
                 "the provider in {user} can then no longer authenticate"
             ))
         }
-        // The title says it all.
+        // The title already says everything we know.
         Some(_) if first.confidence.is_possible() => None,
         Some(_) if !is_read => Some(format!("{user} is left with a reference to the old {noun}")),
         _ if first.uncertainty == Some(HarmUncertainty::Weak(WeakUse::InList)) => Some(format!(
@@ -118,7 +121,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             _ => verb.to_owned(),
         },
     );
-    // The id can be a sensitive value of a stack that only mentions it.
+    // Only print the ID of an object that is read. For a stack that merely has it in an attribute,
+    // the ID may be a sensitive value.
     let object = match &conflict.subject {
         ConflictSubject::ReadObject(object) => {
             Some(format!("the {noun} is {}", readable_id(&object.id)))
@@ -183,7 +187,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
 }
 
-/// One victim for each stack, from the worst harm to the mildest.
+/// Returns the most seriously affected consumer in each stack, ordered from worst to mildest.
 fn worst_of_each_stack<'a>(
     snapshot: &Snapshot,
     conflict: &'a Conflict,
@@ -204,8 +208,8 @@ fn worst_of_each_stack<'a>(
     consumers
 }
 
-/// The argument in which a victim has the id or name of the object. Returns `None` for a block that
-/// asks for the object by its name or id.
+/// Returns the argument in which a consumer refers to the object's ID or name, or `None` for a
+/// block that reads the object by name or ID.
 fn harmed_argument<'a>(snapshot: &Snapshot, consumer: &'a AffectedConsumer) -> Option<&'a str> {
     match find_new_read(&snapshot.claims, consumer) {
         Some(_) => None,

@@ -1,4 +1,5 @@
-//! The next apply removes a recorded output that another stack reads, or changes its shape.
+//! The part of `breaks-reader` that reports an apply which removes an output from the state, or
+//! changes its shape, while a downstream stack still reads it.
 //!
 //! ```hcl
 //! # network: the state has this output under the name vpc_id.
@@ -8,8 +9,8 @@
 //! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
 //! ```
 //!
-//! After the apply of `network`, each plan of `app` fails. A new shape does the same, for example
-//! if a map loses a key that `app` reads.
+//! Once `network` is applied, every plan for `app` fails. A change of shape has the same effect,
+//! for example when a map loses a key that `app` reads.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +34,8 @@ pub(super) fn finding(
 ) -> Option<Finding> {
     let owner = snapshot.stacks.plan(output.owner);
     let name = output.name.as_str();
-    // A real plan also removes a declared output: with `-destroy`, or if its value becomes null.
+    // An output can be removed even though it is still declared, either by a `-destroy` plan or
+    // because its value becomes null.
     let block = owner.module().and_then(|root| root.outputs.get(name));
     let location = block
         .map(|block| block.base().header_location())
@@ -56,7 +58,8 @@ pub(super) fn finding(
     Some(finding)
 }
 
-/// The finding in the stack that removes or changes an output.
+/// Builds the finding for the upstream stack that removes or changes an output. `missing-output`
+/// uses this too, for outputs that aren't in the state.
 pub(crate) fn owner_finding(
     check: &Check,
     snapshot: &Snapshot,
@@ -67,7 +70,8 @@ pub(crate) fn owner_finding(
     let owner = output.owner;
     let name = &output.name;
     let is_uncertain = conflict.is_uncertain();
-    // The victims that are left out here get their own notes.
+    // If any consumer is certain to break, name only the certain ones. The others get notes of
+    // their own.
     let affected_consumers = conflict
         .consumers
         .iter()
@@ -117,8 +121,10 @@ pub(crate) fn owner_finding(
         .with_conflict(snapshot, conflict, vec![owner.into()])
 }
 
-/// Names the lost keys that a reader has in its code, or that an instance of the owner has. A state
-/// keeps only their hashes.
+/// Describes which keys an output loses, or returns `None` if none can be named.
+///
+/// We only keep hashes of the keys in the state, so the names are recovered by hashing candidates:
+/// the words on the consumers' source lines, and the owner's `for_each` keys.
 fn describe_lost_keys(
     snapshot: &Snapshot,
     conflict: &Conflict,

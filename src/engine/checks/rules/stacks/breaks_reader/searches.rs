@@ -1,4 +1,5 @@
-//! The next apply removes or changes all objects that the search of another stack finds.
+//! The part of `breaks-reader` that reports an apply after which another stack's data source lookup
+//! (a *search* by tags or attributes) no longer matches anything.
 //!
 //! ```hcl
 //! # network: the tag was "main".
@@ -8,8 +9,8 @@
 //! data "aws_vpc" "main" { tags = { Name = "main" } }
 //! ```
 //!
-//! The VPC stays, but the data source finds nothing, so the plan of `app` fails. A search for a
-//! list, such as `aws_subnets`, gets an empty one instead.
+//! The VPC still exists, but the data source can't find it, so the plan for `app` fails. A data
+//! source that returns a list, such as `aws_subnets`, returns an empty one instead.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stacks, join_briefly, quote, with_article};
@@ -90,7 +91,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
 }
 
-/// Whether a victim among the readers and users of an object searches for it.
+/// Whether a consumer is a data source in this workspace that finds the object by its tags or
+/// attributes.
 pub(super) fn is_search(snapshot: &Snapshot, consumer: &AffectedConsumer) -> bool {
     let row = consumer.party.row().filter(|row| !row.stack.is_elsewhere());
     consumer.part.is_some() && row.is_some_and(|row| snapshot.address(row).mode == Mode::Data)
@@ -103,7 +105,7 @@ pub(super) fn describe_search(snapshot: &Snapshot, consumer: &AffectedConsumer) 
     format!("{} {verb}", snapshot.describe_party(consumer.party))
 }
 
-/// Names the tag or attribute by which a victim searches. The value of a tag is never printed.
+/// Names the tag or attribute that a consumer's lookup filters on. Tag values are never printed.
 fn describe_property(consumer: &AffectedConsumer) -> String {
     let name = consumer.part.as_deref().unwrap_or(FILTER_BLOCK);
     match name.strip_prefix(TAG_FILTER) {

@@ -1,4 +1,5 @@
-//! The next apply gives a second result to a search of another stack that needs exactly one.
+//! The part of `breaks-reader` that reports an apply which adds a second match to another stack's
+//! data source lookup, when that lookup requires exactly one result.
 //!
 //! ```hcl
 //! # network: the second block is a new copy of the first.
@@ -9,7 +10,8 @@
 //! data "aws_vpc" "main" { tags = { Name = "main" } }
 //! ```
 //!
-//! The apply removes nothing, but the plan of `app` then fails, because two VPCs match.
+//! Nothing is removed, but once `network` is applied, the plan for `app` fails because two VPCs
+//! match. The finding is shown at the block that becomes the second match.
 
 use gantrycd_analysis::{Snapshot, second_matches};
 use gantrycd_base::text::{describe_stacks, quote};

@@ -1,4 +1,5 @@
-//! Reports an apply that ends the name by which other stacks know an object.
+//! The part of `breaks-reader` that reports an apply which renames or destroys an object that other
+//! stacks refer to by name.
 //!
 //! ```hcl
 //! # platform: the name was "shop".
@@ -8,9 +9,10 @@
 //! data "github_repository" "shop" { name = "shop" }
 //! ```
 //!
-//! The object is a slot (a name that can exist only once) or a parent (it contains other
-//! resources), so it needs no identity. GitHub redirects the old name, so this example is only
-//! information. A removal that makes the reader's plan fail is an error.
+//! The object is a *slot* (a name that can exist only once) or a *parent* (a container for other
+//! resources). Both are matched by their arguments, so they don't need an identity. GitHub
+//! redirects the old name, so this example is only informational, whereas a removal that makes the
+//! consumer's plan fail is an error.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::with_article;
@@ -57,7 +59,7 @@ fn finding(wording: &OverlapWording) -> Finding {
                 "the old name redirects to the {noun}, but only until someone reuses that name"
             )),
         ),
-        // The title says it all.
+        // The title already says everything we know.
         _ if used.is_renamed() || used.role() == OverlapRole::Parent => (Severity::Warning, None),
         OverlapEffect::Empty => (
             Severity::Warning,

@@ -1,4 +1,5 @@
-//! Finds the `terraform_remote_state` blocks that are all that keeps a cycle closed.
+//! Finds `terraform_remote_state` blocks that nothing refers to, so that `dependency-cycle` can
+//! suggest deleting them.
 //!
 //! ```hcl
 //! # network: web reads this stack, and no expression refers to this block.
@@ -8,7 +9,8 @@
 //! }
 //! ```
 //!
-//! Terraform reads the state even so. The help names the block, because deleting it ends the cycle.
+//! Terraform reads the state even though the result is unused, so the block still makes `network`
+//! depend on `web`. Deleting it is the easiest way to break the cycle.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::StackDependency;
@@ -18,8 +20,8 @@ use rustc_hash::FxHashMap;
 
 const DATA_TYPE: &str = "terraform_remote_state";
 
-/// For each stack that a reader depends on: the addresses of the data sources that cause this.
-/// `None` unless the user can delete all of them without a further edit.
+/// Maps each upstream stack to the addresses of the unused data sources that cause the dependency
+/// on it. The value is `None` if deleting unused blocks isn't enough to remove the dependency.
 pub(super) type UnusedReads = FxHashMap<StackId, Option<Vec<String>>>;
 
 pub(super) fn find_unused_reads(snapshot: &Snapshot, reader: StackId) -> UnusedReads {
@@ -40,7 +42,8 @@ pub(super) fn find_unused_reads(snapshot: &Snapshot, reader: StackId) -> UnusedR
     reads
 }
 
-/// A `terraform_remote_state` block with its module. `None` for other blocks.
+/// Returns the `terraform_remote_state` block behind a dependency, along with its module. Returns
+/// `None` for any other kind of block, or if the file is shared through a symlink.
 fn find_block<'a>(
     snapshot: &'a Snapshot,
     dependency: &StackDependency,
@@ -51,7 +54,7 @@ fn find_block<'a>(
     let ("data", [data_type, _]) = (block.keyword, &block.labels[..]) else {
         return None;
     };
-    // Another module may use a linked file.
+    // A symlinked file may be part of another module, which could refer to the block.
     if data_type.text != DATA_TYPE || snapshot.has_other_names(&file.path) {
         return None;
     }

@@ -1,4 +1,5 @@
-//! Reports the removal of an object that another resource manages under an ignore comment.
+//! Reports an apply that destroys or renames an object which another resource manages under an
+//! ignore comment.
 //!
 //! ```hcl
 //! # account: the name was "shop-logs", so the apply replaces the bucket.
@@ -9,7 +10,9 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "shop-logs" }
 //! ```
 //!
-//! The comment hides the duplicate, but `legacy` still loses its bucket.
+//! The comment suppresses the duplicate, but `legacy` would still lose its bucket. The finding is
+//! reported as `duplicate-identity`, or as `duplicate-in-stack` if all the resources are in one
+//! stack.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stacks, quote_briefly, with_article};
@@ -39,7 +42,8 @@ pub(crate) fn check_in_stack(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec
         .collect()
 }
 
-/// The row that removes the object. `None` for any other kind of conflict.
+/// Returns the resource instance that removes the ignored object, or `None` for any other kind of
+/// conflict.
 fn find_cause(conflict: &Conflict) -> Option<RowRef> {
     if !matches!(conflict.subject, ConflictSubject::IgnoredObject(_)) {
         return None;
@@ -53,8 +57,8 @@ fn is_in_one_stack(conflict: &Conflict) -> bool {
         .all(|party| party.stack == conflict.causes[0].stack)
 }
 
-/// Builds the finding at the resource that removes the object. The victims get none, because they
-/// have opted out.
+/// Builds the finding at the resource that removes the object. The affected resources get no
+/// finding, because they have opted out.
 fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let cause = find_cause(conflict)?;
     let (check, keepers) = if is_in_one_stack(conflict) {

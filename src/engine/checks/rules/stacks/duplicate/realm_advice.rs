@@ -1,4 +1,5 @@
-//! The help for a duplicate whose objects may only have the same id, as on two emulators.
+//! Chooses the advice for a duplicate that may really be separate objects with the same ID, for
+//! example on two emulators.
 //!
 //! ```hcl
 //! # Two stacks have this code, and each runs against its own LocalStack.
@@ -8,9 +9,9 @@
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
-//! The help suggests a realm, which is a tag that keeps equal ids apart, or an ignore comment if
-//! the type takes no tags. It replaces the usual help, because a `removed` block would leave one of
-//! two objects in no state.
+//! We suggest a realm (a tag that keeps equal IDs apart), or an ignore comment if the resource type
+//! doesn't support tags. This replaces the usual advice to add a `removed` block, which would leave
+//! one of the two objects unmanaged.
 
 use std::collections::BTreeSet;
 
@@ -26,16 +27,17 @@ use crate::model::steps::Add;
 use crate::model::{Finding, FixData};
 
 pub(super) struct RealmAdvice {
-    /// The reason why the objects may only look the same.
+    /// Why the resources may be separate objects despite having the same identity.
     reason: String,
     pub(super) step: Add,
-    /// Whether the user has kept the stacks apart, with tags that this type does not take.
+    /// Whether an ignore comment is needed, because the user separated the stacks with tags that
+    /// this resource type doesn't support.
     pub(super) needs_comment: bool,
 }
 
 impl RealmAdvice {
     /// Finds the advice for a duplicate. Returns `None` if neither a tag nor an emulator suggests
-    /// separate objects.
+    /// that the objects are separate.
     pub(super) fn find(snapshot: &Snapshot, group: &Duplicate, rows: &[RowRef]) -> Option<Self> {
         if let Some((row, declaration)) = find_separating_declaration(snapshot, rows) {
             return Some(Self::for_untaggable_type(snapshot, row, &declaration));
@@ -48,8 +50,8 @@ impl RealmAdvice {
             .iter()
             .map(|row| find_missed_declaration(snapshot, *row))
             .collect();
-        // Endpoints decide nothing: `localhost` is another emulator on each machine, and one
-        // emulator can have several addresses.
+        // Compare realms rather than endpoints: `localhost` is a different emulator on each
+        // machine, and one emulator can have several addresses.
         let has_one_realm =
             group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
         (group.claimants().across_stacks && !has_one_realm).then(|| Self {
@@ -72,7 +74,8 @@ impl RealmAdvice {
             format!("the {declaration} in {stack}")
         };
         Self {
-            // Released editor plugins recognize this duplicate by the words "does not reach".
+            // Released editor plugins recognize this kind of duplicate by the words "does not
+            // reach", so keep them.
             reason: format!(
                 "{subject} does not reach {}, so the resources get the same identity",
                 quote(resource_type)

@@ -1,8 +1,10 @@
-//! Puts the harm of a duplicate into words: title, label, notes and help.
+//! Chooses the title, label, notes and advice for a duplicate (several resources that manage the
+//! same object), from the point of view of one resource instance, or *row*.
 //!
-//! The words depend on the next apply. Two applied buckets give "This bucket is also managed by
-//! stack `legacy`", and the deletion of one block gives "The next apply destroys a bucket managed
-//! by stack `legacy`".
+//! The wording depends on the conflict's harm, meaning what the next apply does to the other
+//! resources. If both buckets have been applied, the title is "This bucket is also managed by stack
+//! `legacy`". Deleting one of the blocks changes it to "The next apply destroys a bucket managed by
+//! stack `legacy`".
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
 use gantrycd_base::text::{
@@ -26,7 +28,7 @@ use crate::rules::stacks::harm_wording::{
     FAILS_IF_DIFFERENT, describe_change, describe_double_creation, name_object,
 };
 
-/// The finding of one row of a duplicate, before it has words.
+/// Everything needed to word the finding for one resource instance in a duplicate.
 pub(super) struct DuplicateWording<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) group: &'a Duplicate,
@@ -35,21 +37,21 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) texts: &'a DuplicateTexts,
     pub(super) row: RowRef,
     pub(super) location: &'a Location,
-    /// The addresses of the claims, and their identity.
+    /// A summary that lists the resources' addresses and their shared identity.
     pub(super) facts: String,
     pub(super) objects: ClaimedObjects,
     pub(super) claimants: &'a NamedRows<'a>,
-    /// See [`find_owners`].
+    /// The resources that already manage or are importing the object. See [`find_owners`].
     pub(super) owners: &'a [RowRef],
-    /// See [`find_newcomer`].
+    /// The one resource that the change adds to the duplicate. See [`find_newcomer`].
     pub(super) newcomer: Option<RowRef>,
     pub(super) realm_advice: Option<&'a RealmAdvice>,
 }
 
-/// Some sorted rows, and the stacks that a text names for them.
+/// A sorted list of resource instances, and the stacks to name for them in a message.
 pub(super) struct NamedRows<'a> {
     rows: &'a [RowRef],
-    /// If some are in other repositories, only these.
+    /// The stacks of `rows`. If any are in other repositories, only those are kept.
     stacks: Vec<StackId>,
 }
 
@@ -64,7 +66,8 @@ impl<'a> NamedRows<'a> {
     }
 }
 
-/// The rows that have or import the object. Those of other repositories come first.
+/// Returns the resource instances that have the object in their state or are importing it. Those in
+/// other repositories are always included, and come first.
 pub(super) fn find_owners(snapshot: &Snapshot, group: &Duplicate) -> Vec<RowRef> {
     let has_object = |row: &RowRef| {
         let row = snapshot.row(*row);
@@ -79,7 +82,8 @@ pub(super) fn find_owners(snapshot: &Snapshot, group: &Duplicate) -> Vec<RowRef>
     owners
 }
 
-/// The only resource that the change adds to a duplicate. The base has all others.
+/// Returns the resource that the change adds to a duplicate, provided that it has yet to be created
+/// and all the others exist in the base revision.
 pub(super) fn find_newcomer(snapshot: &Snapshot, rows: &[RowRef]) -> Option<RowRef> {
     let mut added = rows
         .iter()
@@ -106,7 +110,8 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The note for a duplicate that only matters if a stack without state is ever applied.
+    /// Builds the informational finding for a duplicate that only matters if a stack without state
+    /// is ever applied.
     fn tentative(&self) -> Finding {
         let mut rows = [&self.row].into_iter().chain(self.claimants.rows);
         let tentative = *rows
@@ -131,7 +136,8 @@ impl DuplicateWording<'_> {
         .with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
     }
 
-    /// The finding for resources that share an identity tag, although each has its own object.
+    /// Builds the finding for resources that share an identity tag even though each has its own
+    /// object.
     fn copied_tag(&self) -> Finding {
         self.titled(self.also_managed())
             .with_note("these are different objects, but the tag makes gantrycd treat them as one")
@@ -146,7 +152,7 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The finding for an apply that destroys or renames the object.
+    /// Builds the finding for an apply that destroys or renames the object.
     fn loss(&self, cause: RowRef, harm: Harm) -> Finding {
         let verb = harm.as_str();
         let noun = self.noun();
@@ -166,8 +172,8 @@ impl DuplicateWording<'_> {
         finding.with_step(advise_on_loss(self.snapshot, cause))
     }
 
-    /// The finding for an apply that creates or imports an object which another resource has or
-    /// creates.
+    /// Builds the finding for an apply that creates or imports an object which another resource
+    /// already manages or also creates.
     fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
         let noun = self.noun();
         let apply = self.apply_of(cause);
@@ -216,7 +222,8 @@ impl DuplicateWording<'_> {
                 advise_handover(self.snapshot, *old, cause.stack)
             }
             None if change.action == Action::Import => Investigate::WhichStateOwns.into(),
-            // The owner may be giving the object up, and another name would then hide its loss.
+            // The owner's next apply is unknown and may be giving up the object. Advising a
+            // different name would then hide its destruction.
             Some(old)
                 if old.stack != cause.stack
                     && !old.stack.is_elsewhere()
@@ -228,7 +235,8 @@ impl DuplicateWording<'_> {
         })
     }
 
-    /// The finding for a duplicate that stays, starts with new tags, or ends in an unknown way.
+    /// Builds the finding for resources that overwrite each other's changes. The duplicate may
+    /// already exist, be introduced by new tags, or be resolved in a way that we can't predict.
     fn overwriting(&self) -> Finding {
         let changes_only_realm =
             || have_one_identity(self.snapshot, self.group, ResolvedRow::recorded_claim);
@@ -244,7 +252,7 @@ impl DuplicateWording<'_> {
         let finding = self.titled(self.also_managed()).with_notes(next_apply);
         match self.realm_advice {
             Some(advice) => advice.add_to(finding),
-            // An equal tag usually comes from a copy or from `count`.
+            // Identical identity tags usually come from a copied block or from `count`.
             None if self.objects == ClaimedObjects::Unknown => finding
                 .with_note("they have the same identity tag, so gantrycd treats them as one object")
                 .with_detail(format!(
@@ -258,7 +266,8 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The step if the resources share one object, and no apply does more than overwrite it.
+    /// Chooses the advice for resources that share an object, when no apply does more than
+    /// overwrite its settings.
     fn advise(&self) -> Step {
         let rows = self.claimants.rows.iter().copied();
         let mut candidates = self
@@ -291,7 +300,8 @@ impl DuplicateWording<'_> {
         claim.is_some_and(|claim| claim.origin == IdOrigin::Declared)
     }
 
-    /// The finding for a duplicate that the configuration ends, while no stack loses the object.
+    /// Builds the finding for a duplicate that the next apply resolves without any stack losing the
+    /// object. If `prevent_destroy` makes that plan fail, the finding says so instead.
     fn ending(&self) -> Finding {
         let protected = ChangeEvidence::Prediction(PlanReason::PreventDestroy);
         let mut rows = self
@@ -321,7 +331,8 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// Names the apply that ends a duplicate, as in ``stack `legacy` is applied``.
+    /// Describes the apply that resolves the duplicate, to follow "until", as in
+    /// ``stack `legacy` is applied``.
     fn resolving_apply(&self) -> String {
         let key = &self.group.key;
         let leaves = |row: &&RowRef| {
@@ -341,7 +352,7 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The finding for objects on different servers, which only have the same id.
+    /// Builds the finding for objects that have the same ID but are on different servers.
     fn separate(&self) -> Finding {
         let (_, others) = self.names(self.claimants);
         let servers = &self.group.separate_servers;
@@ -410,7 +421,8 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The number and the list of the other stacks. Without any, those of the other addresses.
+    /// Returns the number of other stacks in `named` and a formatted list of them. If there are
+    /// none, counts and lists the other resources' addresses instead.
     fn names(&self, named: &NamedRows) -> (usize, String) {
         let own = self.row.stack;
         let count = named.stacks.len() - usize::from(named.stacks.binary_search(&own).is_ok());
@@ -426,7 +438,8 @@ impl DuplicateWording<'_> {
         )
     }
 
-    /// The stack of a row, or its address if `viewer` is in the same stack.
+    /// Names `row` from the point of view of `viewer`: by its address if they are in the same
+    /// stack, and otherwise by its stack.
     fn name(&self, row: RowRef, viewer: RowRef) -> String {
         if row.stack == viewer.stack {
             quote(self.snapshot.address(row))

@@ -1,5 +1,5 @@
-//! Finds the new resources that have the name of another one in their stack, although their ids are
-//! unknown.
+//! The part of `duplicate-in-stack` that finds new resources with the same name as another resource
+//! in their stack, even when their IDs can't be predicted.
 //!
 //! ```hcl
 //! # The account is unknown, and so are the ARNs.
@@ -7,8 +7,8 @@
 //! resource "aws_sqs_queue" "retries" { name = "jobs" }
 //! ```
 //!
-//! Both use one provider configuration, so they collide in any account: the apply fails, or both
-//! manage one queue.
+//! Both resources use the same provider configuration, so they collide whatever the account is.
+//! Either the apply fails, or both end up managing the same queue.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
@@ -85,7 +85,8 @@ fn report(
         finding = finding.tentative_in(stack.id);
     }
     finding.address = Some(new.address.to_string());
-    // With an applied owner, a finding does not name the other new resources.
+    // Group the new resources into one problem, unless the name belongs to an applied resource. In
+    // that case each finding names only that resource, not the other new ones.
     finding.problem_id = (new.owner.is_none()).then(|| Digest::new((stack.id, &group[0].address)));
     let blocks = others.into_iter().filter(|(_, block)| *block != new.block);
     let blocks = blocks

@@ -1,4 +1,5 @@
-//! A Terragrunt unit reads the outputs of a unit that a stack file does not declare.
+//! The part of `missing-stack` that reports a Terragrunt unit which reads the outputs of a unit
+//! that the stack file (`terragrunt.stack.hcl`) doesn't declare.
 //!
 //! ```hcl
 //! # base/terragrunt.stack.hcl
@@ -9,7 +10,8 @@
 //! inputs = { subnet = dependency.base.outputs.subnets.id }
 //! ```
 //!
-//! The name after `outputs` selects a unit. `base` has no unit `subnets`, so `app` fails.
+//! When a dependency points to a stack file's directory, the name after `outputs` selects one of
+//! its units. `base` has no unit called `subnets`, so applying `app` fails.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{capitalize, describe_stack, quote};
