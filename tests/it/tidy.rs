@@ -5,5 +5,6 @@ mod dependencies;
 mod docs;
 mod examples;
 mod layers;
+mod layout;
 mod settings_reference;
 mod words;

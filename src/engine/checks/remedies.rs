@@ -5,7 +5,7 @@
 //! | Remedy | Required evidence | Module |
 //! |---|---|---|
 //! | Copy a state | Exactly one old and one new address for the same deployment | [`state_copy`] |
-//! | Give a stack its own backend key | The stack is new or edited, or the state shows its owner | [`own_state`] |
+//! | Change a backend key | The stack is new or edited, or the state shows its owner | [`own_state`] |
 //! | Forget a shared object | Another stack has it in its state and keeps it | [`shared_object`] |
 //! | Forget any other object | The user's change removes its block | [`kept_object`] |
 //! | Import an object | The same, and another stack has a block for it | [`moves`] |

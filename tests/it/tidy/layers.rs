@@ -214,10 +214,7 @@ fn source_files() -> Vec<SourceFile> {
         let module = path.strip_prefix(&root).unwrap().with_extension("");
         let module = module.to_str().unwrap().replace('\\', "/");
         SourceFile {
-            module: module
-                .trim_end_matches("/mod")
-                .trim_end_matches("/lib")
-                .to_owned(),
+            module: module.trim_end_matches("/lib").to_owned(),
             text: fs::read_to_string(&path).unwrap(),
         }
     });
@@ -243,23 +240,23 @@ fn each_layer_uses_only_those_before_it() {
 }
 
 #[test]
-fn each_folder_of_the_plan_answers_a_question_with_those_before_it() {
+fn each_folder_of_the_plan_uses_only_those_before_it() {
     assert_order_of_folders("engine/plan/", PLAN_FOLDERS);
 }
 
 #[test]
-fn each_folder_of_the_checks_answers_a_question_with_those_before_it() {
+fn each_folder_of_the_checks_uses_only_those_before_it() {
     assert_order_of_folders("engine/checks/", CHECK_FOLDERS);
 }
 
 #[test]
-fn each_folder_of_the_claims_answers_a_question_with_those_before_it() {
+fn each_folder_of_the_claims_uses_only_those_before_it() {
     assert_order_of_folders("engine/claims/", CLAIM_FOLDERS);
     assert_methods_stay_in("engine/claims/index", "ClaimIndex");
 }
 
 #[test]
-fn each_folder_of_the_analysis_answers_a_question_with_those_before_it() {
+fn each_folder_of_the_analysis_uses_only_those_before_it() {
     assert_order_of_folders("engine/analysis/", ANALYSIS_FOLDERS);
     assert_methods_stay_in("engine/analysis/snapshot", "Snapshot");
 }
@@ -290,8 +287,7 @@ fn assert_order_of_folders(parent: &str, folders: &[&str]) {
         };
         let own = rank(module).unwrap_or_else(|| panic!("{module} is in no folder of the list"));
         if rest == folders[own] {
-            let first_line = file.text.lines().next().unwrap();
-            assert!(first_line.contains('?'), "{module} names no question");
+            assert!(file.text.starts_with("//!"), "{module} needs a header");
         }
         for item in file.used_items() {
             // An item of the crate itself could come from any folder.

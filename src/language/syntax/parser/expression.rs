@@ -538,14 +538,15 @@ impl Parser<'_> {
                 (self.pos, self.height) = (word.range().end, 1);
                 word
             }
-            _ => match self.parse_expression()? {
-                Expression {
-                    kind:
-                        ExpressionKind::Bool(_) | ExpressionKind::Null | ExpressionKind::Variable(_),
-                    span,
-                } => span,
-                other => return Ok(KeyExpression::Expression(other)),
-            },
+            _ => {
+                let key = self.parse_expression()?;
+                match key.kind {
+                    ExpressionKind::Bool(_)
+                    | ExpressionKind::Null
+                    | ExpressionKind::Variable(_) => key.span,
+                    _ => return Ok(KeyExpression::Expression(key)),
+                }
+            }
         };
         let text = self.source.slice(span).into();
         Ok(KeyExpression::Name(Name { text, span }))
