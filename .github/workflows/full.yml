@@ -22,7 +22,7 @@ jobs:
       image: rust:1.95.0-bookworm
       # Chromium needs more shared memory than the default
       options: --shm-size=1g
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -34,3 +34,6 @@ jobs:
           init-shell: none
       - run: rustup component add clippy
       - run: .ci/full ${{ matrix.area }}
+        env:
+          # The dev profile turns these off to keep everyday builds fast
+          CARGO_PROFILE_DEV_DEBUG_ASSERTIONS: "true"
