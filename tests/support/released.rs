@@ -11,15 +11,17 @@ use super::paths;
 use super::terraform::write_files;
 
 /// The releases that have results for the repositories in `organization`.
-pub const RELEASES_WITH_INDEX: [&str; 6] = [
-    "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae",
+pub const RELEASES_WITH_INDEX: [&str; 7] = [
+    "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc",
 ];
 
 /// The releases that also have their codes, fingerprints, modules and the answers of their server.
-pub const RELEASES_WITH_SERVER: [&str; 5] = ["8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae"];
+pub const RELEASES_WITH_SERVER: [&str; 6] = [
+    "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc",
+];
 
 /// The releases that also have consent files, and the commands and settings of their editor plugins.
-pub const RELEASES_WITH_EDITORS: [&str; 2] = ["16be018", "7d8fcae"];
+pub const RELEASES_WITH_EDITORS: [&str; 3] = ["16be018", "7d8fcae", "c967cdc"];
 
 pub fn released(path: &str) -> PathBuf {
     paths::repository().join("tests/released").join(path)

@@ -14,11 +14,12 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
-const RELEASES: [&str; 8] = [
+const RELEASES: [&str; 9] = [
     "e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae",
+    "c967cdc",
 ];
 
-const RELEASES_WITH_MOVES: [&str; 4] = ["5e8e99f", "8ba7de5", "16be018", "7d8fcae"];
+const RELEASES_WITH_MOVES: [&str; 5] = ["5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc"];
 
 /// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
 fn findings(workspace: &Example) -> Vec<String> {

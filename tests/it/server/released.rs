@@ -54,7 +54,7 @@ fn assert_answers(release: &str) {
 fn the_stored_variables_of_github_are_shown() {
     const WORKFLOW: &str = ".github/workflows/apply.yml";
     for release in [
-        "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae",
+        "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc",
     ] {
         let workspace = stored_by(release);
         workspace.write(
