@@ -1,7 +1,10 @@
-//! The configuration of one directory: resources, providers, module calls, variables, locals and
-//! refactorings, each with its location.
+//! Reads the Terraform configuration in one directory: its resources, providers, module calls,
+//! variables, local values, and `moved`, `removed` and `import` blocks, each with its source
+//! location. Start with `ConfigFile`, which is one file, and `Module`, which combines a directory's
+//! files.
 //!
-//! Evaluates only the expressions that `init` needs; `plan` evaluates the others.
+//! This layer only evaluates the expressions that `terraform init` needs, such as module sources
+//! and backend arguments. The `plan` crate evaluates the rest.
 
 mod address_index;
 mod allow_comment;

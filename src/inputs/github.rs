@@ -1,9 +1,10 @@
-//! GitHub settings as code: environments and Actions variables of a repository.
+//! GitHub settings as code: a repository's deployment environments and Actions variables. The
+//! `github` commands sync these with GitHub, and the analysis reads them because workflows can pass
+//! the variables to Terraform.
 //!
-//! [`mod@file`] reads what `.github/settings.hcl` declares.
-//!
-//! The analysis sends no requests. [`repository`] joins the settings file, the [`workflows`], and
-//! the [`cache`] of the last command. [`inputs`] computes the values that reach a stack.
+//! [`mod@file`] reads the declarations in `.github/settings.hcl`. The analysis makes no network
+//! requests, so [`repository`] combines that file with the [`workflows`] and the [`cache`] left by
+//! the last `github` command. [`inputs`] then computes the values that reach a stack.
 
 pub mod cache;
 pub mod file;

@@ -1,14 +1,19 @@
-//! Finds the `moved`, `removed` and `import` blocks that may name an address, without a search
-//! through all of them.
+//! Indexes `moved`, `removed` and `import` blocks by address, so that finding the ones that may
+//! apply to a resource instance doesn't require scanning them all.
+//!
+//! The index is a trie of module call and resource names. Looking up
+//! `module.app.aws_s3_bucket.logs` follows `app` and then `logs`, collecting the blocks stored at
+//! both nodes.
 
 use gantrycd_identity::{Address, InstanceKey};
 use rustc_hash::FxHashMap;
 
-/// A module call or a resource in an address: its name and its key. `None` matches every key.
+/// The name and instance key of one module call or resource in an address. A step that is stored
+/// without a key matches every key.
 pub type IndexStep<'a> = (&'a str, Option<&'a InstanceKey>);
 
-/// Maps addresses to positions in a list. It ignores resource types, so the caller must still
-/// compare each result.
+/// Maps addresses to positions in the caller's list of blocks. Resource types are ignored, so the
+/// results are only candidates that the caller must still compare.
 #[derive(Default, Debug)]
 pub struct AddressIndex {
     positions: Vec<usize>,
@@ -25,7 +30,7 @@ impl AddressIndex {
         node.positions.push(position);
     }
 
-    /// The sorted positions for an address and for the modules that contain it.
+    /// Returns the sorted positions stored for `address` or for any module that contains it.
     pub fn find(&self, address: &Address) -> Vec<usize> {
         if self.children.is_empty() {
             return Vec::new();
@@ -40,7 +45,7 @@ impl AddressIndex {
         self.search(&steps, false)
     }
 
-    /// Like [`Self::find`], for all addresses that match the steps.
+    /// Like [`Self::find`], but takes a list of steps, in which a missing key is a wildcard.
     pub fn find_matching(&self, steps: &[IndexStep<'_>]) -> Vec<usize> {
         self.search(steps, true)
     }

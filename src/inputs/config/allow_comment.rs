@@ -1,4 +1,9 @@
-//! The comment that hides findings: `gantrycd-ls: allow CODE[, CODE] [-- reason]`.
+//! Parses the comment that suppresses findings, `# gantrycd-ls: allow CODE[, CODE] [-- reason]`,
+//! and works out which part of the file it covers.
+//!
+//! At the end of a line of code, the comment covers that line. On a line of its own, it also covers
+//! the block, argument or line directly below. This is different from the ignore comment, which
+//! opts a resource out of having an identity.
 
 use std::sync::LazyLock;
 
@@ -9,7 +14,7 @@ use regex::Regex;
 use super::ConfigFile;
 use super::mentions::Topic;
 
-/// The words before the codes.
+/// The keyword that precedes the finding codes in an allow comment.
 pub const ALLOW: &str = "gantrycd-ls: allow";
 
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
@@ -23,23 +28,25 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
 static CODE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[^\s,]+").expect("the pattern is valid"));
 
-/// A comment that hides findings.
+/// A `gantrycd-ls: allow` comment, which suppresses findings with the listed codes.
 #[derive(Debug)]
 pub struct AllowComment {
-    /// The words [`ALLOW`].
+    /// The span of the [`ALLOW`] keyword.
     pub keyword: Span,
-    /// The text between the keyword and the reason.
+    /// The span of everything between the keyword and the optional reason.
     pub code_list: Span,
-    /// The words of the list. They need not be codes of checks.
+    /// The span of each word in `code_list`. The words aren't validated, so they may not be real
+    /// finding codes.
     pub codes: Vec<Span>,
-    /// The comment applies to the findings that start in this text.
+    /// The comment applies to findings that start within this span.
     scope: Span,
-    /// The largest end offset among the scopes of this comment and all earlier ones.
+    /// The largest `scope.end` among this comment and all earlier ones. Scopes can nest, so this is
+    /// what makes a binary search possible.
     furthest_end: u32,
 }
 
 impl ConfigFile {
-    /// Whether a comment hides a finding with this code at byte `offset`.
+    /// Whether an allow comment suppresses a finding with `code` that starts at byte `offset`.
     pub fn allows(&self, code: &str, offset: u32) -> bool {
         let comments = self.allow_comments();
         let first = comments.partition_point(|comment| comment.furthest_end < offset);
@@ -51,14 +58,16 @@ impl ConfigFile {
             .any(|span| self.source().slice(*span) == code)
     }
 
-    /// The blocks and the argument that contain byte `offset`, the outermost first.
+    /// Returns the spans of the blocks and the argument that contain byte `offset`, outermost
+    /// first.
     pub fn items_at(&self, offset: u32) -> Vec<Span> {
         let mut items = self.items_near(offset);
         items.retain(|item| item.touches(offset));
         items
     }
 
-    /// The top-level block at `offset` and all of its items. Outside of blocks, the file's arguments.
+    /// Returns the spans of the top-level block at `offset` and of everything nested in it. If
+    /// `offset` is outside any block, returns the spans of the file's top-level arguments.
     fn items_near(&self, offset: u32) -> Vec<Span> {
         match self.block_at(offset) {
             Some(block) => [
@@ -106,7 +115,8 @@ fn span_in(searched: Span, found: regex::Match) -> Span {
     Span::new(found.start(), found.end()).shifted(searched.start)
 }
 
-/// The line of the comment. If it has no code, also the block, argument or line directly below it.
+/// Returns the span that an allow comment covers: its own line and, unless it follows code on that
+/// line, the block, argument or line directly below.
 fn scope(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Span {
     let source = file.source();
     let start = source.line_start(comment.span.start);
@@ -128,7 +138,8 @@ fn scope(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Span {
     Span { start, end }
 }
 
-/// The start of the code below a comment. Other comments may come between, but no blank line.
+/// Returns the offset of the code that follows `comment`, skipping further comments. Returns `None`
+/// if a blank line comes first.
 fn next_code(text: &str, comment: &Comment, following: &[Comment]) -> Option<u32> {
     let mut end = comment.span.range().end;
     let mut following = following.iter().map(|comment| comment.span.range());
@@ -144,7 +155,8 @@ fn next_code(text: &str, comment: &Comment, following: &[Comment]) -> Option<u32
     }
 }
 
-/// The arguments and blocks of a body, at any depth. A block comes before its items.
+/// Returns the spans of all arguments and blocks in `body`, at any depth. Each block precedes its
+/// contents.
 fn item_spans(body: &Body) -> Vec<Span> {
     let arguments = body.attributes.iter().map(|argument| Span {
         start: argument.name.span.start,

@@ -1,4 +1,8 @@
-//! The backend of a root module: where Terraform stores its state.
+//! Reads a root module's `backend` or `cloud` block, which says where Terraform stores its state.
+//! We need this to find a stack's state and to notice when two stacks share one.
+//!
+//! The block may be only a partial configuration. `BackendConfig` can therefore be completed with
+//! backend files and single arguments, as `terraform init -backend-config` does.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,27 +16,29 @@ use super::{BlockRef, ConfigFile, StaticScope};
 /// A `backend` or `cloud` block.
 #[derive(Clone, Debug)]
 pub struct Backend {
-    /// Its file.
+    /// The file that contains the block.
     pub file: Arc<ConfigFile>,
-    /// Its syntax tree.
+    /// The block's syntax tree.
     pub block: Arc<NestedBlock>,
-    /// Its type and arguments, without those of backend files and variables.
+    /// The backend's type and arguments, before any backend files or variable values are applied.
     pub config: Arc<BackendConfig>,
 }
 
-/// The type and the arguments of a backend. Arguments can be credentials: never show them.
+/// A backend's type and arguments. The arguments can include credentials, so never display them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct BackendConfig {
-    /// The label of the block, or `cloud`.
+    /// The backend type, such as `s3`, or `cloud` for a `cloud` block.
     pub kind: Box<str>,
-    /// A value is `None` if it is unknown. Nested blocks are objects.
+    /// The arguments by name, with `None` for an unknown value. Nested blocks are stored as
+    /// objects.
     pub arguments: BTreeMap<Box<str>, Option<Json>>,
-    /// Whether all text could be read. Only then is a missing argument certainly unset.
+    /// Whether the whole configuration could be read. If not, an argument that is missing from
+    /// `arguments` may still be set.
     pub is_complete: bool,
 }
 
 impl Backend {
-    /// Reads the backend of a `terraform` block.
+    /// Reads the `backend` or `cloud` block in the `terraform` block `settings`, if there is one.
     pub(crate) fn from_settings(settings: &BlockRef) -> Option<Self> {
         let body = settings.parse_body_uncached();
         body.blocks.iter().find_map(|block| {
@@ -53,7 +59,8 @@ impl Backend {
         })
     }
 
-    /// Evaluates the references in its arguments. Only OpenTofu accepts them.
+    /// Returns the configuration with references to variables and local values evaluated in
+    /// `scope`. OpenTofu allows these in a backend block, but Terraform doesn't.
     pub(crate) fn evaluate(&self, scope: &StaticScope) -> BackendConfig {
         BackendConfig {
             arguments: read_arguments(&self.file, &self.block.body, scope),
@@ -63,8 +70,10 @@ impl Backend {
 }
 
 impl BackendConfig {
-    /// Adds the arguments of a backend file, as `init -backend-config=FILE` does. `None` is a file
-    /// that cannot be read, which may replace any argument.
+    /// Merges in the arguments from a backend file, as `init -backend-config=FILE` does.
+    ///
+    /// A file that is unreadable (`None`) or malformed could override any argument, so it makes all
+    /// of them unknown.
     pub(crate) fn add_file(&mut self, file: Option<&ConfigFile>) {
         let Some(file) = file.filter(|it| it.is_complete()) else {
             self.arguments.values_mut().for_each(|value| *value = None);
@@ -79,15 +88,17 @@ impl BackendConfig {
         }
     }
 
-    /// Adds an argument, as `init -backend-config=NAME=VALUE` does. `None` is an unknown value.
+    /// Sets one argument, as `init -backend-config=NAME=VALUE` does. Pass `None` if the value is
+    /// unknown.
     pub(crate) fn add_argument(&mut self, name: &str, value: Option<&str>) {
         self.arguments.insert(name.into(), value.map(Json::from));
     }
 
-    /// The provider of the cloud that has its bucket. `None` for other kinds of backends.
+    /// Returns the provider for the cloud that hosts the state bucket, such as `aws` for `s3`.
+    /// Returns `None` if the backend doesn't use AWS, Google Cloud or Azure storage.
     pub fn storing_cloud(&self) -> Option<&'static str> {
         match &*self.kind {
-            // Other servers speak the protocol of S3, and have buckets of their own.
+            // A custom endpoint may be an S3-compatible server, whose buckets are unrelated to AWS.
             "s3" if self.has_any(&["endpoint", "endpoints"]) => None,
             "s3" => Some("aws"),
             "gcs" => Some("google"),
@@ -96,7 +107,8 @@ impl BackendConfig {
         }
     }
 
-    /// Whether it may use another account than the providers of its stack.
+    /// Whether the backend selects its own credentials or subscription, and so may use a different
+    /// account than the stack's providers.
     pub fn has_own_login(&self) -> bool {
         self.has_any(&[
             "profile",
@@ -115,38 +127,43 @@ impl BackendConfig {
         self.arguments.values().any(Option::is_none)
     }
 
-    /// Whether Terraform refuses to select another workspace.
+    /// Whether the backend is limited to one workspace, so that Terraform refuses to select
+    /// another.
     pub fn has_one_workspace(&self) -> bool {
         let workspaces = self.arguments.get("workspaces").and_then(Option::as_ref);
         *self.kind == *"http" || workspaces.is_some_and(|it| !it["name"].is_null())
     }
 
-    /// Whether backend files can complete it. Terraform refuses them for a `cloud` block.
+    /// Whether backend files can complete this configuration. That excludes the `local` backend,
+    /// and `cloud` blocks, for which Terraform rejects them.
     pub fn takes_files(&self) -> bool {
         !self.is_local() && *self.kind != *"cloud"
     }
 
-    /// Whether the state is a file on this disk.
+    /// Whether this is the `local` backend, which keeps the state in a file on disk.
     pub fn is_local(&self) -> bool {
         *self.kind == *"local"
     }
 
-    /// Whether the state is in a service such as HCP Terraform, which has no default workspace.
+    /// Whether the state is kept in a service such as HCP Terraform, which has no default
+    /// workspace.
     pub fn is_cloud(&self) -> bool {
         matches!(&*self.kind, "cloud" | "remote")
     }
 
-    /// Whether it names a location outside of the stack's directory.
+    /// Whether this is a remote backend with at least one argument, and so names a location that
+    /// doesn't depend on the stack's directory.
     pub(crate) fn has_remote_location(&self) -> bool {
         !self.is_local() && !self.arguments.is_empty()
     }
 
-    /// Whether it is a `local` backend with a `path`, so that `terraform.tfstate` is not the state.
+    /// Whether this is a `local` backend that sets `path` instead of using the default
+    /// `terraform.tfstate`.
     pub fn has_local_path(&self) -> bool {
         self.is_local() && self.arguments.contains_key("path")
     }
 
-    /// The value of an argument, if it is constant text.
+    /// Returns the value of argument `name` if it is a known string.
     pub fn text(&self, name: &str) -> Option<&str> {
         self.arguments.get(name)?.as_ref()?.as_str()
     }

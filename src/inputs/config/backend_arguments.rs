@@ -1,12 +1,15 @@
-//! The arguments of each backend, in Terraform or in OpenTofu.
+//! Lists the arguments that each state backend accepts in Terraform or OpenTofu, and recognizes the
+//! ones that contain secrets.
 //!
-//! `init` refuses a backend file with any other argument, which tells it from a variable file.
+//! `terraform init` rejects a backend file (`-backend-config=FILE`) that sets an unknown argument.
+//! Project setup relies on this to tell backend files from variable files, which have the same
+//! syntax. The list is also used to validate the backend arguments in our own settings.
 
 use std::collections::BTreeSet;
 
 use gantrycd_base::text::secrets::is_secret_name;
 
-/// The type of a backend, and its arguments.
+/// Each backend type, with the space-separated names of its arguments.
 const ARGUMENTS: &[(&str, &str)] = &[
     (
         "azurerm",
@@ -84,7 +87,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ),
 ];
 
-/// The types of the backends that accept all these arguments.
+/// Returns the backend types that accept every argument in `names`.
 pub fn accepting_backends<'a>(
     names: impl Iterator<Item = &'a str> + Clone,
 ) -> impl Iterator<Item = &'static str> {
@@ -99,13 +102,14 @@ pub fn accepting_backends<'a>(
     backends.map(|(kind, _)| *kind)
 }
 
-/// The arguments of all backends.
+/// Returns every argument name that at least one backend accepts.
 pub(crate) fn backend_argument_names() -> BTreeSet<&'static str> {
     let names = ARGUMENTS.iter().flat_map(|(_, names)| names.split(' '));
     names.collect()
 }
 
-/// Whether an argument is a credential or a key, or has one in its text.
+/// Whether a backend argument may be secret, either because `name` denotes a credential or
+/// encryption key, or because `value` embeds one.
 pub fn is_backend_secret(name: &str, value: &str) -> bool {
     const PUBLIC: &[&str] = &[
         "auth",
@@ -124,14 +128,14 @@ pub fn is_backend_secret(name: &str, value: &str) -> bool {
         || has_login(value)
 }
 
-/// Whether a URL or a connection string may have a password or a token.
+/// Whether a URL or connection string may contain a password or token.
 fn has_login(text: &str) -> bool {
     let is_web = text.starts_with("http");
     let user = text
         .split_once("://")
         .and_then(|(_, rest)| rest.rsplit_once('@'));
     let mut parts = text.split(['?', '&', ' ']);
-    // A web server can take a token as the name of a user, or in a parameter with any name.
+    // An HTTP server may accept a token as the user name, or in a query parameter with any name.
     user.is_some_and(|(user, _)| is_web || user.contains(':'))
         || is_web && text.contains('?')
         || text.contains('=') && parts.any(|part| !part.contains('/') && is_secret_name(part))

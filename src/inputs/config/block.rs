@@ -1,4 +1,9 @@
-//! Top-level blocks.
+//! Handles to the top-level blocks of a configuration file, such as
+//! `resource "aws_s3_bucket" "logs" { … }`.
+//!
+//! Block bodies are parsed on demand, so neither type here contains one. `BlockHeader` is a
+//! borrowed view of a block's keyword and labels. `BlockRef` keeps the file alive, so it can be
+//! stored and used to get the header or body later.
 
 use std::sync::Arc;
 
@@ -10,34 +15,32 @@ use smallvec::SmallVec;
 
 use super::ConfigFile;
 
-/// A top-level block without its body.
+/// The keyword, labels and position of a top-level block, without its body.
 #[derive(Clone, Debug)]
 pub struct BlockHeader<'a> {
-    /// Which block of the file it is.
+    /// Identifies the block within its file.
     pub id: BlockId,
-    /// `resource`, `provider`, …
+    /// The block type, such as `resource` or `provider`.
     pub keyword: &'a str,
-    /// The labels.
     pub labels: SmallVec<[HeaderLabel<'a>; 2]>,
-    /// From the keyword to the last label.
+    /// The span from the keyword through the last label.
     pub header: Span,
-    /// The whole block.
+    /// The span of the whole block, including its body.
     pub span: Span,
-    /// Whether a valid ignore comment opts the block out.
+    /// Whether a valid ignore comment opts the block out of having an identity.
     pub is_opted_out: bool,
 }
 
-/// A label of a block, without quotes.
+/// A block label, without its quotes.
 #[derive(Clone, Copy, Debug)]
 pub struct HeaderLabel<'a> {
-    /// The text.
     pub text: &'a str,
-    /// Its span in the file.
+    /// The label's position in the file.
     pub span: Span,
 }
 
 impl<'a> BlockHeader<'a> {
-    /// The mode, the type and the name of a `resource` or `data` block.
+    /// Returns the mode, resource type and name if this is a `resource` or `data` block.
     pub fn resource(&self) -> Option<(Mode, &'a str, &'a str)> {
         match self.labels[..] {
             [resource_type, name] => as_resource([self.keyword, resource_type.text, name.text]),
@@ -45,7 +48,7 @@ impl<'a> BlockHeader<'a> {
         }
     }
 
-    /// The first label.
+    /// Returns the first label, if any.
     pub fn label(&self) -> Option<&'a str> {
         self.labels.first().map(|label| label.text)
     }
@@ -60,16 +63,15 @@ fn as_resource([keyword, resource_type, name]: [&str; 3]) -> Option<(Mode, &str,
     Some((mode, resource_type, name))
 }
 
-/// A block and its file.
+/// A cheaply cloned handle to a top-level block, which keeps the block's file alive.
 #[derive(Clone, Debug)]
 pub struct BlockRef {
-    /// The file.
+    /// The file that contains the block.
     pub file: Arc<ConfigFile>,
     id: BlockId,
 }
 
 impl BlockRef {
-    /// A block of a file.
     pub fn new(file: &Arc<ConfigFile>, id: BlockId) -> Self {
         Self {
             file: file.clone(),
@@ -77,12 +79,12 @@ impl BlockRef {
         }
     }
 
-    /// The location of the header.
+    /// Returns the location of the block's keyword and labels.
     pub fn header_location(&self) -> Location {
         Location::new(&self.file.path, self.block().header)
     }
 
-    /// The header.
+    /// Returns the block's header.
     pub fn block(&self) -> BlockHeader<'_> {
         self.file.block_header(self.id)
     }
@@ -95,7 +97,8 @@ impl BlockRef {
         }
     }
 
-    /// Like [`Self::resource`], but an `ephemeral` or `action` block counts as a data source.
+    /// Like [`Self::resource`], but also accepts `ephemeral` and `action` blocks, which it treats
+    /// as data sources.
     pub fn resource_or_ephemeral(&self) -> Option<(Mode, &str, &str)> {
         self.resource().or_else(|| {
             let block = self.block();
@@ -108,12 +111,12 @@ impl BlockRef {
         })
     }
 
-    /// Whether a valid ignore comment opts the block out.
+    /// Whether a valid ignore comment opts the block out of having an identity.
     pub fn is_opted_out(&self) -> bool {
         self.file.is_opted_out(self.id)
     }
 
-    /// The comments that opt it out.
+    /// Returns the locations of the ignore comments that opt this block out.
     pub fn ignore_comments(&self) -> impl Iterator<Item = Location> {
         self.file
             .comments
@@ -122,31 +125,32 @@ impl BlockRef {
             .map(|comment| Location::new(&self.file.path, comment.span))
     }
 
-    /// The id of the block within its file.
+    /// Returns the block's ID within its file.
     pub fn id(&self) -> BlockId {
         self.id
     }
 
-    /// The body.
+    /// Returns the block's body, parsing and caching it on first use.
     pub fn body(&self) -> Arc<Body> {
         self.file.body(self.id)
     }
 
-    /// The body, unless it certainly has no argument or nested block with this name.
+    /// Returns the body, or `None` if the block's outline rules out an argument or nested block
+    /// called `name`.
     #[inline]
     pub(super) fn body_with(&self, name: &str) -> Option<Arc<Body>> {
         let outline = self.file.outline(self.id);
         outline.may_have(name).then(|| self.body())
     }
 
-    /// The whole text of the block.
+    /// Returns the source text of the whole block.
     pub(super) fn text(&self) -> &str {
         let syntax = self.file.syntax();
         let span = syntax.map_or_else(|| self.block().span, |it| it.block_span(self.id));
         self.file.source().slice(span)
     }
 
-    /// The body, without adding it to the cache.
+    /// Returns the body without adding it to the file's cache.
     pub(crate) fn parse_body_uncached(&self) -> Arc<Body> {
         self.file.parse_body_uncached(self.id)
     }

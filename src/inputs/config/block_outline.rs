@@ -1,7 +1,9 @@
-//! Tells which names a block lacks, without its body.
+//! Summarizes which arguments and nested blocks a top-level block contains, so that looking up an
+//! absent one doesn't need the parsed body.
 //!
-//! Most lookups ask for `count`, `provider` or `lifecycle`, and find nothing. An outline has eight
-//! bytes and outlives the body, so these lookups neither lock nor parse.
+//! Most lookups ask for `count`, `provider` or `lifecycle` and find nothing. Parsed bodies are
+//! large and get dropped from their cache, whereas an outline is an eight-byte Bloom filter that
+//! stays in memory. It answers those lookups without locking or reparsing.
 
 use std::hash::BuildHasher as _;
 use std::sync::OnceLock;
@@ -10,19 +12,22 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use gantrycd_language::syntax::Body;
 use rustc_hash::FxBuildHasher;
 
-/// It is set in every outline, so that 0 stands for a missing one.
+/// Set in every outline, so that 0 can mean "not computed yet".
 const IS_KNOWN: u64 = 1;
 const HAS_ERRORS: u64 = 2;
-/// The names that each lookup of an instance asks for. They share their bits with no other name.
+/// `count` and the next three names are looked up for every resource instance, so each has a
+/// dedicated bit and no false positives.
 const COUNT: u64 = 4;
 const FOR_EACH: u64 = 8;
 const LIFECYCLE: u64 = 16;
 const PROVIDER: u64 = 32;
 const HAS_BROKEN_LIFECYCLE: u64 = 64;
-/// The number of low bits that are flags. The other bits stand for all other names.
+/// The number of low bits reserved for the flags above. All other names are hashed into the
+/// remaining bits.
 const FLAG_BITS: u64 = 7;
 
-/// A Bloom filter of the arguments and nested blocks of one body.
+/// A Bloom filter over the names of a body's arguments and nested blocks, plus flags for syntax
+/// errors.
 #[derive(Clone, Copy)]
 pub(super) struct BlockOutline(u64);
 
@@ -44,13 +49,15 @@ impl BlockOutline {
         Self(names.fold(IS_KNOWN | errors, |all, bit| all | bit))
     }
 
-    /// Whether the body may have an argument or a nested block with this name.
+    /// Whether the body may contain an argument or nested block called `name`. False positives are
+    /// possible.
     #[inline]
     pub(super) fn may_have(self, name: &str) -> bool {
         self.0 & name_bit(name) != 0
     }
 
-    /// Whether the body has nothing that can repeat or disable its block.
+    /// Whether the block is certain to have exactly one instance, because its body has no syntax
+    /// errors, `count`, `for_each` or `lifecycle` block (which could disable it).
     pub(super) fn is_single(self) -> bool {
         self.0 & (HAS_ERRORS | COUNT | FOR_EACH | LIFECYCLE) == 0
     }
@@ -75,7 +82,7 @@ fn name_bit(name: &str) -> u64 {
     }
 }
 
-/// The outlines of one file, by the index of their block.
+/// The lazily computed outlines of one file's blocks, by block index.
 #[derive(Default, Debug)]
 pub(super) struct BlockOutlines(OnceLock<Box<[AtomicU64]>>);
 
@@ -86,8 +93,8 @@ impl BlockOutlines {
         (bits != 0).then_some(BlockOutline(bits))
     }
 
-    /// Computes and stores the outline of the block at `index`. `count` is the number of items in
-    /// the file.
+    /// Computes and stores the outline of the block at `index`. `count` is the number of top-level
+    /// items in the file, and sizes the table on first use.
     pub(super) fn insert(&self, index: usize, count: usize, body: &Body) -> BlockOutline {
         let empty = || (0..count).map(|_| AtomicU64::new(0)).collect();
         let outline = BlockOutline::new(body);

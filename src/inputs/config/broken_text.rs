@@ -1,14 +1,16 @@
-//! Tells what a text with a syntax error may hide from the parser.
+//! Decides whether a syntax error could be hiding a block or an argument from the parser.
 //!
-//! While the user types `description =`, the block has no `count`, and the file has no further
-//! resource. These words would be in the text.
+//! Files are often invalid while the user types, and treating everything in them as unknown would
+//! discard useful results. For example, an unfinished `description =` can't hide a `count` or
+//! another resource unless those words appear in the text. These heuristics therefore search the
+//! raw text around the error.
 
 use gantrycd_base::text::Span;
 use gantrycd_language::syntax::{Body, ChunkKind, HclFile};
 
 use super::BlockRef;
 
-/// The blocks that may have a syntax error in their body without changing which blocks exist.
+/// The block types that can have a syntax error in their body without affecting which blocks exist.
 const DECLARATIONS: [&str; 6] = ["resource", "data", "module", "locals", "output", "variable"];
 
 const OTHER_BLOCKS: [&str; 7] = [
@@ -21,10 +23,13 @@ const OTHER_BLOCKS: [&str; 7] = [
     "terraform",
 ];
 
-/// A shorter word is more likely the start of `policy` or `layers` than of `provider` or `lifecycle`.
+/// The minimum length at which a half-typed word is taken for the name we're looking for. A shorter
+/// word is more likely to become `policy` or `layers` than `provider` or `lifecycle`.
 const MIN_TYPED_LENGTH: usize = 4;
 
-/// Whether each error is in the body of a declaration, and has swallowed no further block.
+/// Whether all of the file's blocks are known despite any syntax errors. That is the case if each
+/// error is inside the body of one of the [`DECLARATIONS`], and that body hasn't swallowed another
+/// top-level block.
 pub(super) fn has_all_blocks(file: &HclFile) -> bool {
     let source = file.source();
     file.is_well_formed()
@@ -39,19 +44,20 @@ pub(super) fn has_all_blocks(file: &HclFile) -> bool {
         })
 }
 
-/// Whether a block with a syntax error may have an argument or a nested block that the parser has
-/// not found.
+/// Whether `block`, which has a syntax error, may contain an argument or nested block called `name`
+/// that the parser missed.
 pub(super) fn may_hide(block: &BlockRef, name: &str) -> bool {
     let Some(file) = block.file.syntax() else {
         return true;
     };
     let source = file.source();
     let span = file.block_span(block.id());
-    // The error may have ended the block too early.
+    // The error may have closed the block too early, so also search up to the next top-level block.
     let rest = source.slice(Span::new(span.range().end, source.text().len()));
     let rest = rest.lines().take_while(|it| !starts_top_level_block(it));
     let lines = source.slice(span).lines().chain(rest);
     let found = lines.filter(|line| may_set(line, name)).count();
+    // A `for_each` that belongs to a successfully parsed `dynamic` block is accounted for.
     let explained = match name {
         "for_each" => count_dynamic_loops(&block.body()),
         _ => 0,
@@ -59,10 +65,11 @@ pub(super) fn may_hide(block: &BlockRef, name: &str) -> bool {
     found > explained
 }
 
-/// Whether a line sets `name`, or the user may be typing it there.
+/// Whether `line` sets `name`, or looks as if the user is in the middle of typing it.
 fn may_set(line: &str, name: &str) -> bool {
     let (word, rest) = split_word(line);
-    // Without its `count`, a block would lose all its instances.
+    // Be cautious from the first letter, because overlooking `count` or `for_each` would make all
+    // of the block's instances appear to be gone.
     let min_length = match name {
         "count" | "for_each" => 1,
         _ => MIN_TYPED_LENGTH,
@@ -89,7 +96,7 @@ fn starts_top_level_block(line: &str) -> bool {
         && rest.starts_with(|next| matches!(next, '"' | '{') || is_in_word(next))
 }
 
-/// The first word of a text and the rest, without white space around them.
+/// Splits `text` into its first word and the remainder, trimming whitespace from both.
 fn split_word(text: &str) -> (&str, &str) {
     let text = text.trim();
     let (word, rest) = text.split_at(text.find(|it| !is_in_word(it)).unwrap_or(text.len()));

@@ -1,19 +1,26 @@
-//! The known parts of a module source that is not a literal.
+//! Works out what can be known about a module call's `source` when it is an expression rather than
+//! a literal.
+//!
+//! For example, `source = "./modules/${var.kind}/main"` depends on the stack's inputs. Without
+//! them, we can still evaluate it with the variable's default, and we know that any result starts
+//! with `./modules/` and ends with `/main`. That narrows down which directories the call can refer
+//! to.
 
 use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 
 use super::{ConfigFile, MergedBlock, Module, StaticScope};
 
-/// The source of a module call, as far as it is known without the inputs of a stack.
+/// What is known about a module call's `source` without any stack's inputs.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ComputedSource {
-    /// Its value if all variables have their defaults.
+    /// The source when every variable takes its default value, if that can be evaluated.
     pub(crate) by_default: Option<Box<str>>,
-    /// `None` if it depends on no variable.
+    /// The source's known prefix and suffix, or `None` if it doesn't depend on any variable.
     pub(crate) ends: Option<SourceEnds>,
 }
 
-/// The text before the first unknown part of a source, and after the last one.
+/// The known prefix and suffix of a module source: the text before its first unknown part and after
+/// its last one.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct SourceEnds {
     pub start: String,
@@ -38,7 +45,8 @@ enum TextSide {
 }
 
 impl StaticScope<'_> {
-    /// The known ends of the source of a call in this module.
+    /// Returns the known prefix and suffix of the `source` of `call`, a module call in this scope's
+    /// module.
     pub(crate) fn source_ends(&self, call: &MergedBlock) -> Option<SourceEnds> {
         let source = call.attribute("source")?;
         let start = self.known_text(source.file, &source.value, TextSide::Start);
@@ -46,7 +54,8 @@ impl StaticScope<'_> {
         Some(SourceEnds { start, end })
     }
 
-    /// The text on one side of an unknown expression.
+    /// Returns the known prefix or suffix of a partly unknown expression, looking through string
+    /// templates and local values.
     fn known_text(&self, file: &ConfigFile, expression: &Expression, side: TextSide) -> String {
         let text = self.budget.descend(|| match &expression.kind {
             ExpressionKind::Template(template) => {

@@ -1,5 +1,8 @@
-//! Values that the analysis needs of every module. They are read once, so that bodies need not be
-//! parsed again.
+//! Extracts the values that the analysis needs from every module: its backend, provider
+//! requirements and aliases, and the sources of its module calls.
+//!
+//! Parsed block bodies are dropped to save memory, so these facts are read once, when the `Module`
+//! is built, instead of being reparsed on each use.
 
 use std::collections::BTreeMap;
 
@@ -11,29 +14,31 @@ use super::{
     Alias, Backend, BlockRef, ComputedSource, MergedBlock, Module, NamedBlocks, StaticScope,
 };
 
-/// The facts of one module.
+/// The frequently needed values from a module's `terraform`, `provider` and `module` blocks.
 #[derive(Default, Debug)]
 pub(super) struct ModuleFacts {
-    /// The alias of each provider block, in the order of the module.
+    /// The alias of each `provider` block, in the same order as `Module::providers`.
     pub(super) aliases: Vec<Alias>,
     pub(super) backend: Option<Backend>,
-    /// The sources in `required_providers`, by local name. `None` if a source is not a literal.
+    /// The provider sources in `required_providers`, by local name, with `None` for a source that
+    /// isn't a literal.
     pub(super) provider_sources: BTreeMap<Box<str>, Option<Box<str>>>,
-    /// Whether `required_providers` has no syntax error, so that `provider_sources` is complete.
+    /// Whether `provider_sources` is complete, meaning that no `terraform` or `required_providers`
+    /// block has a syntax error.
     pub(super) has_all_sources: bool,
-    /// The literal constraints in `required_providers`, by local name.
+    /// The literal version constraints in `required_providers`, by local name.
     pub(super) provider_versions: BTreeMap<Box<str>, Box<str>>,
-    /// The literal constraints in `required_version`.
+    /// The literal `required_version` constraints.
     pub(super) required_versions: Vec<Box<str>>,
-    /// The calls whose source or version is no literal, by name.
+    /// The module calls whose `source` or `version` isn't a literal, by call name.
     pub(super) computed_sources: BTreeMap<Box<str>, ComputedSource>,
-    /// For each module call, in the order of their names.
+    /// The literal arguments of each module call, sorted by call name.
     pub(super) call_literals: Box<[CallLiterals]>,
-    /// Whether a provider block has content.
+    /// Whether any `provider` block is non-empty.
     pub(super) configures_provider: bool,
 }
 
-/// The arguments of a module call that are literals.
+/// A module call's `source` and `version`. Each is `None` if it is unset or not a literal.
 #[derive(Debug)]
 pub(super) struct CallLiterals {
     pub(super) source: Option<ArcStr>,
@@ -41,7 +46,8 @@ pub(super) struct CallLiterals {
 }
 
 impl ModuleFacts {
-    /// Reads the facts of `terraform` and `provider` blocks. Later `settings` win.
+    /// Reads the facts from the module's `terraform` blocks (`settings`) and `provider` blocks. If
+    /// several `terraform` blocks configure the backend or the same provider, the last one wins.
     pub(super) fn read(&mut self, settings: &[BlockRef], providers: &[MergedBlock]) {
         self.backend = settings.iter().rev().find_map(Backend::from_settings);
         self.has_all_sources = true;
@@ -68,9 +74,10 @@ impl ModuleFacts {
         self.configures_provider = providers.iter().any(MergedBlock::has_content);
     }
 
-    /// Reads the literal sources and versions. Returns the calls in which one is not a literal.
+    /// Records the literal `source` and `version` of each module call, and returns the calls in
+    /// which either is computed.
     fn read_calls<'a>(&mut self, calls: &'a NamedBlocks) -> Vec<(&'a str, &'a MergedBlock)> {
-        // Many calls usually share a source.
+        // Many calls usually share a source, so `texts` interns the strings.
         let mut computed = Vec::new();
         let mut texts = FxHashSet::<ArcStr>::default();
         let literals = calls.iter().map(|(name, call)| {
@@ -93,7 +100,8 @@ impl ModuleFacts {
 }
 
 impl Module {
-    /// Reads the facts that can depend on locals. All other parts of the module must be complete.
+    /// Reads the facts that can depend on local values: module sources and backend arguments. The
+    /// rest of the module must already be built.
     pub(super) fn read_computed_facts(&mut self) {
         let sources = self
             .facts
@@ -111,10 +119,11 @@ impl Module {
     }
 }
 
-/// The source of an entry of `required_providers`. Without one, it is the local name.
+/// Returns the source of a `required_providers` entry, which defaults to its local name. Returns
+/// `None` if the source isn't a literal.
 fn required_source(name: &str, value: &Expression) -> Option<Box<str>> {
     let ExpressionKind::Object(entries) = &value.kind else {
-        // `aws = "~> 5.0"`, the syntax of Terraform 0.12
+        // The Terraform 0.12 syntax, `aws = "~> 5.0"`, only specifies a version.
         return value.literal().map(|_| name.into());
     };
     let is_source = |entry: &&EntryExpression| {

@@ -1,5 +1,10 @@
-//! One configuration file. Its blocks are found by their headers. Bodies are parsed only on demand,
-//! because the analysis needs few of them.
+//! Provides uniform access to one configuration file, whether it is HCL (`.tf`, `.tfvars`), JSON
+//! (`.tf.json`) or YAML.
+//!
+//! Loading an HCL file only finds its top-level blocks and their headers, such as
+//! `resource "aws_s3_bucket" "logs"`. The analysis needs few of the block bodies, so they are
+//! parsed on demand and cached until `drop_bodies` is called. A YAML file has no blocks, just a
+//! single value.
 
 use std::cell::LazyCell;
 use std::path::Path;
@@ -22,18 +27,18 @@ use super::body_cache::BodyCache;
 use super::broken_text::has_all_blocks;
 use super::mentions::{Mentions, Topic};
 
-/// One configuration file.
+/// An HCL, JSON or YAML file, with lazily parsed block bodies.
 #[derive(Debug)]
 pub struct ConfigFile {
     /// The absolute path.
     pub path: Arc<Path>,
-    /// Ignore comments, in order. JSON has none.
+    /// The ignore comments, in source order. Always empty for JSON and YAML.
     pub comments: Box<[IgnoreComment]>,
-    /// The blocks that these comments opt out, sorted.
+    /// The blocks that `comments` opt out of having an identity, sorted.
     opted_out_blocks: Box<[BlockId]>,
     allow_comments: OnceLock<Box<[AllowComment]>>,
     content: Content,
-    /// The bodies of the blocks, followed by the top level.
+    /// The cached block bodies. The slot after the last item holds the file's top-level arguments.
     bodies: BodyCache,
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
@@ -45,25 +50,27 @@ pub struct ConfigFile {
 #[derive(Debug)]
 enum Content {
     Native(syntax::HclFile),
-    /// The text, and the blocks without their bodies.
+    /// The source, and the blocks with their bodies removed.
     Json(Source, Box<[JsonBlock]>),
-    /// The text, and its value, which is parsed on first use.
+    /// The source, and its value and syntax error, which are parsed on first use.
     Yaml(Source, OnceLock<(Expression, Option<SyntaxError>)>),
 }
 
-/// A comment that opts a block out, or was meant to.
+/// A `gantrycd:resource-identity: ignore=true` comment, which opts a block out of having an
+/// identity. Also represents `ignore=false` and mistyped attempts.
 #[derive(Clone, Debug)]
 pub struct IgnoreComment {
-    /// The directive in the comment.
+    /// The parsed directive, or the mistake in it.
     pub directive: IgnoreDirective,
-    /// The span of the directive in the file.
+    /// The directive's position in the file.
     pub span: Span,
-    /// Where the comment is, relative to the blocks around it.
+    /// The comment's position relative to the surrounding blocks.
     pub placement: CommentPosition,
 }
 
 impl ConfigFile {
-    /// Parses a file. Parts with syntax errors are left out.
+    /// Parses `source` in the format that the extension of `path` indicates. This never fails:
+    /// parts with syntax errors are left out.
     pub fn parse(path: Arc<Path>, source: Source) -> Self {
         let extension = path.extension().and_then(|extension| extension.to_str());
         let mentions = Mentions::find(source.text());
@@ -102,7 +109,8 @@ impl ConfigFile {
         }
     }
 
-    /// All syntax errors, in order. The first call parses all bodies that are not in memory.
+    /// Returns all syntax errors in source order. The first call has to parse every body that isn't
+    /// cached.
     pub fn syntax_errors(&self) -> &[SyntaxError] {
         self.syntax_errors.get_or_init(|| match &self.content {
             Content::Native(syntax) => syntax
@@ -116,20 +124,22 @@ impl ConfigFile {
         })
     }
 
-    /// Stands for the path and the text.
+    /// Returns a digest of the file's path and contents.
     pub fn digest(&self) -> Digest {
         let digest = || Digest::new((self.path.as_os_str(), self.source()));
         *self.digest.get_or_init(digest)
     }
 
-    /// Saves the search for syntax errors if an earlier run found none in this text.
+    /// Marks the file as free of syntax errors if `cache` says so from an earlier run, which avoids
+    /// parsing every body.
     pub fn restore_syntax_errors(&self, cache: &Cache) {
         if cache.get_bytes(self.digest()).is_some() {
             _ = self.syntax_errors.set(Box::default());
         }
     }
 
-    /// The counterpart of [`Self::restore_syntax_errors`].
+    /// Records in `cache` that the file is known to have no syntax errors, for
+    /// [`Self::restore_syntax_errors`] to find.
     pub fn store_syntax_errors(&self, cache: &Cache) {
         let is_valid = self.syntax_errors.get().is_some_and(|it| it.is_empty());
         if is_valid && cache.get_bytes(self.digest()).is_none() {
@@ -137,13 +147,13 @@ impl ConfigFile {
         }
     }
 
-    /// The syntax errors to report: one for each block, because one typo can cause many. Each has
-    /// the span to underline, on one line.
+    /// Returns the syntax errors worth reporting, each with a single-line span to underline. One
+    /// typo can cause many errors, so each block reports at most one.
     pub fn main_syntax_errors(&self) -> impl Iterator<Item = (SyntaxError, Span)> {
         let block_id = |error: &SyntaxError| self.block_at(error.span().start).map(|it| it.id);
         let mut errors = self.syntax_errors();
         if !errors.is_empty() && self.source().text().contains('\0') {
-            // An encrypted or compressed file has one error.
+            // Report just one error for a binary file, such as an encrypted or compressed one.
             errors = errors.get(..1).unwrap_or_default();
         }
         let by_block =
@@ -154,13 +164,13 @@ impl ConfigFile {
         })
     }
 
-    /// The comments that hide findings, in order. JSON and YAML have none.
+    /// Returns the comments that suppress findings, in source order. JSON and YAML files have none.
     pub fn allow_comments(&self) -> &[AllowComment] {
         self.allow_comments
             .get_or_init(|| find_allow_comments(self))
     }
 
-    /// The value of a YAML file. `None` for other files.
+    /// Returns the parsed value of a YAML file, or `None` for other formats.
     pub fn yaml(&self) -> Option<&Expression> {
         match &self.content {
             Content::Yaml(source, parsed) => Some(&parsed.get_or_init(|| parse_yaml(source)).0),
@@ -168,7 +178,7 @@ impl ConfigFile {
         }
     }
 
-    /// The text.
+    /// Returns the file's contents.
     pub fn source(&self) -> &Source {
         match &self.content {
             Content::Native(syntax) => syntax.source(),
@@ -176,7 +186,7 @@ impl ConfigFile {
         }
     }
 
-    /// The text with spaces in place of its comments.
+    /// Returns the file's contents with the comments replaced by spaces.
     pub fn code(&self) -> String {
         let text = self.source().text();
         let Some(syntax) = self.syntax() else {
@@ -189,7 +199,7 @@ impl ConfigFile {
         code
     }
 
-    /// The text split into blocks. `None` for JSON and YAML.
+    /// Returns the HCL syntax, split into top-level items, or `None` for JSON and YAML.
     pub fn syntax(&self) -> Option<&syntax::HclFile> {
         match &self.content {
             Content::Native(syntax) => Some(syntax),
@@ -197,7 +207,8 @@ impl ConfigFile {
         }
     }
 
-    /// Whether the headers of all blocks could be parsed.
+    /// Whether the file's top-level structure is free of syntax errors. In HCL, block bodies may
+    /// still contain some.
     pub fn is_complete(&self) -> bool {
         match &self.content {
             Content::Native(syntax) => syntax.is_well_formed(),
@@ -205,14 +216,15 @@ impl ConfigFile {
         }
     }
 
-    /// Like [`Self::is_complete`], but a body may have an open quote or bracket that hides no block.
+    /// Whether all of the file's blocks are known. Unlike [`Self::is_complete`], this tolerates an
+    /// unclosed quote or bracket in a body, provided that it doesn't hide another block.
     pub(super) fn has_all_blocks(&self) -> bool {
         let find = || self.syntax().is_some_and(has_all_blocks);
         self.is_complete() || *self.has_all_blocks.get_or_init(find)
     }
 
-    /// Whether a part that could not be parsed contains `word`, so that it may be a block with it.
-    /// Comments do not count.
+    /// Whether text that couldn't be parsed as a block contains `word` outside comments, and so may
+    /// be a block that mentions it. For JSON and YAML, any syntax error is enough.
     pub(crate) fn may_have_unparsed_block(&self, word: &str) -> bool {
         let Content::Native(syntax) = &self.content else {
             return !self.is_complete();
@@ -222,7 +234,7 @@ impl ConfigFile {
             && syntax.chunks().iter().any(|chunk| {
                 let is_unparsed = match &chunk.kind {
                     syntax::ChunkKind::Unreadable(_) => true,
-                    // the user may still be typing the labels
+                    // The user may still be typing the labels.
                     syntax::ChunkKind::Block(block) => block.body.is_none(),
                     syntax::ChunkKind::Space | syntax::ChunkKind::Attribute { .. } => false,
                 };
@@ -230,12 +242,12 @@ impl ConfigFile {
             })
     }
 
-    /// All blocks, in order.
+    /// Iterates over the headers of all top-level blocks, in source order.
     pub fn blocks(&self) -> impl Iterator<Item = BlockHeader<'_>> {
         self.block_ids().map(|id| self.block_header(id))
     }
 
-    /// The ids of all blocks, in order.
+    /// Iterates over the IDs of all top-level blocks, in source order.
     pub fn block_ids(&self) -> Box<dyn Iterator<Item = BlockId> + '_> {
         match &self.content {
             Content::Native(syntax) => Box::new(syntax.block_ids()),
@@ -282,7 +294,8 @@ impl ConfigFile {
         self.opted_out_blocks.binary_search(&id).is_ok()
     }
 
-    /// The body of a block. It stays in memory until [`ConfigFile::drop_bodies`].
+    /// Returns a block's body, parsing it if necessary. The body stays cached until
+    /// [`ConfigFile::drop_bodies`] is called.
     pub fn body(&self, block: BlockId) -> Arc<Body> {
         let index = block.index();
         self.bodies
@@ -290,7 +303,7 @@ impl ConfigFile {
             .unwrap_or_else(|| match &self.content {
                 Content::Native(syntax) => self.bodies.insert(index, syntax.parse_body(block)),
                 Content::Json(source, _) => {
-                    // JSON can only be parsed as a whole
+                    // JSON can only be parsed as a whole, so cache all of the bodies at once.
                     let blocks = parse_json_blocks(source).unwrap_or_default();
                     let bodies = blocks.into_iter().map(|json_block| json_block.block.body);
                     let bodies = bodies
@@ -306,7 +319,8 @@ impl ConfigFile {
             })
     }
 
-    /// The value of an argument of a block. Faster than through [`Self::body`].
+    /// Returns the value of argument `name` in `block`. This is faster than going through
+    /// [`Self::body`].
     #[inline]
     pub(super) fn attribute(&self, block: BlockId, name: &str) -> Option<Arc<Expression>> {
         if !self.outline(block).may_have(name) {
@@ -318,7 +332,8 @@ impl ConfigFile {
             .unwrap_or_else(|| find(&self.body(block)))
     }
 
-    /// Returns the outline of a block. The first call for a block parses its body.
+    /// Returns a block's outline, a compact summary of the names in its body. The first call for a
+    /// block parses the body.
     #[inline]
     pub(super) fn outline(&self, block: BlockId) -> BlockOutline {
         let known = self.outlines.get(block.index());
@@ -334,7 +349,7 @@ impl ConfigFile {
             .insert(block.index(), count, &self.body(block))
     }
 
-    /// The body of a block, without adding it to the cache.
+    /// Returns a block's body without adding it to the cache. JSON bodies are cached regardless.
     pub fn parse_body_uncached(&self, block: BlockId) -> Arc<Body> {
         let cached = self.bodies.get(block.index());
         cached.unwrap_or_else(|| match &self.content {
@@ -343,7 +358,7 @@ impl ConfigFile {
         })
     }
 
-    /// The argument at byte `offset`: in a block, or at the top level.
+    /// Returns the argument at byte `offset`, whether it is in a block or at the top level.
     pub fn attribute_at(&self, offset: u32) -> Option<Attribute> {
         let body = match self.block_at(offset) {
             Some(block) => self.parse_body_uncached(block.id),
@@ -352,7 +367,7 @@ impl ConfigFile {
         Some(body.path_at(offset)?.attribute.clone())
     }
 
-    /// The arguments outside of blocks, such as those of a `.tfvars` file.
+    /// Returns the arguments that are outside any block, such as those in a `.tfvars` file.
     pub fn top_level(&self) -> Arc<Body> {
         let (index, parse): (_, &dyn Fn() -> Body) = match &self.content {
             Content::Native(syntax) => (syntax.item_count(), &|| syntax.top_level()),
@@ -366,7 +381,8 @@ impl ConfigFile {
         cached.unwrap_or_else(|| self.bodies.insert(index, parse()))
     }
 
-    /// The whole file as one body, without adding its blocks to the cache.
+    /// Returns the whole file as a single body, with the top-level blocks as nested blocks. HCL
+    /// bodies aren't added to the cache.
     pub fn whole_body(&self) -> Body {
         let mut body = match self.syntax() {
             Some(syntax) => syntax.top_level(),
@@ -392,12 +408,12 @@ impl ConfigFile {
         body
     }
 
-    /// Frees the memory of all bodies. They are parsed again when needed.
+    /// Frees all cached bodies. They are reparsed when next needed.
     pub fn drop_bodies(&self) {
         self.bodies.clear();
     }
 
-    /// The entry of an object whose key or value has exactly this span.
+    /// Finds the object entry whose key or value has exactly this span.
     pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
         match self.block_at(span.start) {
             Some(block) => self.body(block.id).entry_at(span),
@@ -405,7 +421,7 @@ impl ConfigFile {
         }
     }
 
-    /// The block at byte `offset`.
+    /// Returns the top-level block that contains byte `offset`.
     pub fn block_at(&self, offset: u32) -> Option<BlockHeader<'_>> {
         match &self.content {
             Content::Native(syntax) => Some(self.block_header(syntax.block_at(offset)?)),
@@ -418,7 +434,8 @@ impl ConfigFile {
         }
     }
 
-    /// The block with this id, if the file still has it.
+    /// Returns the block with this ID, or `None` if the file has no such block, for example after
+    /// an edit.
     pub fn find_block(&self, id: BlockId) -> Option<BlockHeader<'_>> {
         let exists = match &self.content {
             Content::Native(syntax) => syntax.has_block(id),
@@ -428,19 +445,20 @@ impl ConfigFile {
         exists.then(|| self.block_header(id))
     }
 
-    /// Whether the file may have a gantrycd tag, perhaps misspelt.
+    /// Whether the file may contain a gantrycd tag, even a misspelled one.
     pub fn mentions_gantrycd(&self) -> bool {
         self.mentions.contains(Topic::Tag)
     }
 
-    /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.
+    /// Whether the file may contain a `backend` block. Always true for non-HCL files, because
+    /// escapes in JSON can hide the word from a text search.
     pub(crate) fn may_have_backend(&self) -> bool {
         self.mentions.contains(Topic::Backend) || self.syntax().is_none()
     }
 }
 
 impl IgnoreComment {
-    /// The block that the comment applies to.
+    /// Returns the top-level block that the comment is attached to, if any.
     pub fn target_block(&self) -> Option<BlockId> {
         match self.placement {
             CommentPosition::Above(id)
@@ -450,14 +468,15 @@ impl IgnoreComment {
         }
     }
 
-    /// The block that the comment opts out.
+    /// Returns the block that the comment opts out, which requires a valid `ignore=true`.
     pub fn opted_out_block(&self) -> Option<BlockId> {
         let opts_out = matches!(self.directive, IgnoreDirective::Ignore { ignore: true, .. });
         if opts_out { self.target_block() } else { None }
     }
 }
 
-/// The error to fix first: an unclosed quote, bracket or heredoc causes the others.
+/// Picks the error to fix first. An unclosed quote, bracket or heredoc takes precedence, because it
+/// tends to cause the others.
 fn root_error(errors: &[SyntaxError]) -> SyntaxError {
     let is_unclosed = |error: &&SyntaxError| {
         matches!(
@@ -471,11 +490,12 @@ fn root_error(errors: &[SyntaxError]) -> SyntaxError {
 }
 
 fn is_json_tfvars(path: &Path) -> bool {
-    // `-var-file` accepts any name
+    // `-var-file` accepts any name, so any other JSON file is treated as a variable file.
     !super::is_configuration(file_name(path)) && !super::is_test_file(file_name(path))
 }
 
-/// The blocks of a JSON file without their bodies.
+/// Parses a JSON file and returns its blocks with the bodies removed. A variable file has no
+/// blocks, but is still checked for syntax errors.
 fn parse_json_headers(path: &Path, source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
     if is_json_tfvars(path) {
         return parse_json_attributes(source).map(|_| Vec::new());

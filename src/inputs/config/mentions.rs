@@ -1,4 +1,9 @@
-//! Finds the words that make a closer look at a text worthwhile. Fast, with false positives.
+//! A fast keyword search that tells whether a file is worth parsing for a rarely used feature, such
+//! as a gantrycd tag, an ignore comment or `yamldecode`.
+//!
+//! One pass over the raw text finds the keywords for every `Topic`. False positives are expected,
+//! so a match only means that the caller should look closer. "Mention" here just means that a
+//! keyword occurs, and is unrelated to the analysis's mentions of object IDs.
 
 use std::sync::LazyLock;
 
@@ -7,21 +12,23 @@ use gantrycd_identity::IDENTITY_TAG;
 
 use super::{ConfigFile, Module};
 
-/// A topic that a text may have.
+/// A feature that a file may use, judging by the keywords in it.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Topic {
-    /// A gantrycd tag, perhaps misspelt.
+    /// A gantrycd tag, even a misspelled one.
     Tag,
     IgnoreComment,
     AllowComment,
-    /// Values from a YAML or JSON file.
+    /// A call to `yamldecode` or `jsondecode`.
     DecodedData,
     Backend,
 }
 
-/// At one position, only the first word that matches counts.
+/// The keywords and the topics they indicate. Some omit their first letter so that they match
+/// regardless of its case. If several match at the same position, the first one listed wins.
 const WORDS: [(&str, &[Topic]); 11] = [
-    // An `allow` comment must not change how tags are planned.
+    // Listed first so that an allow comment isn't mistaken for a tag, which would change how tags
+    // are planned.
     ("antrycd-ls:", &[Topic::AllowComment, Topic::IgnoreComment]),
     (IDENTITY_TAG, &[Topic::Tag, Topic::IgnoreComment]),
     ("antrycd", &[Topic::Tag, Topic::IgnoreComment]),
@@ -43,7 +50,7 @@ static SEARCHER: LazyLock<AhoCorasick> = LazyLock::new(|| {
 });
 
 impl Topic {
-    /// The offsets of the words of this topic in a text.
+    /// Returns the offsets of this topic's keywords in `text`.
     fn find_offsets(self, text: &str) -> impl Iterator<Item = u32> {
         let words = SEARCHER.find_iter(text);
         let own = words.filter(move |word| WORDS[word.pattern().as_usize()].1.contains(&self));
@@ -51,7 +58,7 @@ impl Topic {
     }
 }
 
-/// The topics of one text.
+/// A bit set of the topics whose keywords occur in a file.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Mentions(u8);
 
@@ -69,17 +76,18 @@ impl Mentions {
 }
 
 impl Module {
-    /// Whether a block may get a gantrycd tag from the code, perhaps misspelt.
+    /// Whether the module's code may set a gantrycd tag, even a misspelled one.
     pub fn may_use_gantrycd_tag(&self) -> bool {
         self.may_use(Topic::Tag)
     }
 
-    /// Whether a block may take values from a YAML or JSON file.
+    /// Whether the module may decode YAML or JSON data.
     pub fn may_decode_data(&self) -> bool {
         self.may_use(Topic::DecodedData)
     }
 
-    /// Whether the module may use a topic. Comments and unused locals do not count.
+    /// Whether one of the topic's keywords occurs in the module, ignoring comments and unused local
+    /// values.
     fn may_use(&self, topic: Topic) -> bool {
         let mut locals = Vec::new();
         for file in self.files.iter().filter(|it| it.mentions.contains(topic)) {
@@ -97,7 +105,7 @@ impl Module {
                 locals.extend(local.map(|local| local.name.text.clone()));
             }
         }
-        // Text that was not parsed may use any local.
+        // A local value may also be used from a file that is missing, broken or not HCL.
         let is_parsed =
             |file: &ConfigFile| file.syntax().is_some() && file.syntax_errors().is_empty();
         locals.iter().any(|name| {
@@ -116,7 +124,7 @@ fn is_in_comment(file: &ConfigFile, offset: u32) -> bool {
         .any(|comment| (comment.span.start..comment.span.end).contains(&offset))
 }
 
-/// Whether a text may have a gantrycd tag, perhaps misspelt.
+/// Whether `text` may contain a gantrycd tag, even a misspelled one.
 pub fn mentions_gantrycd_tag(text: &str) -> bool {
     Mentions::find(text).contains(Topic::Tag)
 }

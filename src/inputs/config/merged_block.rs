@@ -1,8 +1,11 @@
-//! A block merged with the blocks of override files that change it.
+//! Looks up a block's arguments and nested blocks as Terraform sees them, after applying override
+//! files such as `override.tf`. This file also interprets `lifecycle { ignore_changes }`.
 //!
-//! The rules are in <https://developer.hashicorp.com/terraform/language/files/override>: an argument
-//! replaces the argument with its name, nested blocks replace all with their keyword, and `lifecycle`
-//! is merged by argument.
+//! The merge rules are described in
+//! <https://developer.hashicorp.com/terraform/language/files/override>: an overriding argument
+//! replaces the one with the same name, nested blocks replace all those of the same type, and
+//! `lifecycle` is merged argument by argument. No merged copy is built. Instead, a lookup searches
+//! the block's *parts* (the original and its overrides) from last to first.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -16,7 +19,8 @@ use gantrycd_language::syntax::{Body, Expression, ExpressionKind, NestedBlock, p
 use super::broken_text::may_hide;
 use super::{BlockRef, ConfigFile};
 
-/// Terraform reads these arguments and nested blocks itself, so the provider never gets them.
+/// The arguments and nested blocks that Terraform handles itself instead of passing them to the
+/// provider.
 pub const META_ARGUMENTS: [&str; 7] = [
     "connection",
     "count",
@@ -27,25 +31,24 @@ pub const META_ARGUMENTS: [&str; 7] = [
     "provisioner",
 ];
 
-/// A block, and the blocks of override files that change it.
+/// A top-level block together with the blocks in override files that modify it.
 #[derive(Clone, Debug)]
 pub struct MergedBlock {
     block: BlockRef,
-    /// In the order in which Terraform applies them.
+    /// The overriding blocks, in the order that Terraform applies them.
     overrides: Box<[BlockRef]>,
 }
 
-/// The value of an argument.
+/// An argument's expression, and the file it comes from.
 #[derive(Clone, Debug)]
 pub struct Argument<'a> {
-    /// The file that sets it.
+    /// The file that sets the argument, which may be an override file.
     pub file: &'a Arc<ConfigFile>,
-    /// The value.
     pub value: Arc<Expression>,
 }
 
 impl MergedBlock {
-    /// A block without overrides.
+    /// Wraps a block that has no overrides yet.
     pub fn new(block: BlockRef) -> Self {
         Self {
             block,
@@ -53,7 +56,7 @@ impl MergedBlock {
         }
     }
 
-    /// Adds a block of an override file.
+    /// Adds a block from an override file, which takes precedence over all earlier parts.
     pub(crate) fn add_override(&mut self, part: BlockRef) {
         self.overrides = std::mem::take(&mut self.overrides)
             .into_iter()
@@ -61,22 +64,22 @@ impl MergedBlock {
             .collect();
     }
 
-    /// The block itself.
+    /// Returns the original block, without overrides.
     pub fn base(&self) -> &BlockRef {
         &self.block
     }
 
-    /// Whether an override file changes it.
+    /// Whether any override file modifies the block.
     pub fn has_overrides(&self) -> bool {
         !self.overrides.is_empty()
     }
 
-    /// The block, then its overrides.
+    /// Iterates over the original block and then its overrides.
     pub fn parts(&self) -> impl DoubleEndedIterator<Item = &BlockRef> {
         [&self.block].into_iter().chain(&self.overrides)
     }
 
-    /// The last value that a part sets for an argument.
+    /// Returns argument `name` from the last part that sets it.
     #[inline]
     pub fn attribute<'a>(&'a self, name: &str) -> Option<Argument<'a>> {
         let find = |part: &'a BlockRef| {
@@ -89,7 +92,7 @@ impl MergedBlock {
         overridden.or_else(|| find(&self.block))
     }
 
-    /// The value of an argument, without adding bodies to the cache.
+    /// Like [`Self::attribute`], but doesn't add HCL bodies to the cache.
     pub(super) fn attribute_uncached(&self, name: &str) -> Option<Arc<Expression>> {
         self.parts()
             .rev()
@@ -99,12 +102,13 @@ impl MergedBlock {
             })
     }
 
-    /// Whether the text contains a word. Without the name of an argument, no body has to be parsed.
+    /// Whether the source text of any part contains `word` as a substring. This can rule out an
+    /// argument without parsing a body.
     pub fn contains_word(&self, word: &str) -> bool {
         self.parts().any(|part| part.text().contains(word))
     }
 
-    /// The names of all arguments.
+    /// Returns the names of the arguments that any part sets.
     pub fn attribute_names(&self) -> BTreeSet<Box<str>> {
         let mut names = BTreeSet::new();
         for part in self.parts() {
@@ -118,7 +122,7 @@ impl MergedBlock {
         names
     }
 
-    /// For a resource: the names of the arguments and nested blocks that its provider gets.
+    /// Returns the names of a resource's arguments and nested blocks, excluding [`META_ARGUMENTS`].
     pub fn provider_arguments(&self) -> BTreeSet<Box<str>> {
         let mut names = self.attribute_names();
         for body in self.parts().map(BlockRef::body) {
@@ -128,7 +132,7 @@ impl MergedBlock {
         names
     }
 
-    /// Whether it has any argument or nested block.
+    /// Whether any part contains an argument or nested block.
     pub(crate) fn has_content(&self) -> bool {
         self.parts().any(|part| {
             let body = part.parse_body_uncached();
@@ -136,17 +140,19 @@ impl MergedBlock {
         })
     }
 
-    /// The nested blocks with this keyword.
+    /// Returns the static (non-`dynamic`) nested blocks with this keyword, after applying
+    /// overrides.
     pub fn blocks(&self, keyword: &str) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         self.effective_blocks(keyword, false)
     }
 
-    /// The `dynamic` blocks that create nested blocks with this keyword.
+    /// Returns the `dynamic` blocks that generate nested blocks with this keyword, after applying
+    /// overrides.
     pub fn dynamic_blocks(&self, keyword: &str) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         self.effective_blocks(keyword, true)
     }
 
-    /// Whether it has nested blocks with one of these keywords, dynamic or not.
+    /// Whether there is a static or `dynamic` nested block with one of these keywords.
     pub fn has_blocks(&self, keywords: &[&str]) -> bool {
         keywords.iter().any(|keyword| {
             let mut bodies = self.parts().filter_map(|part| part.body_with(keyword));
@@ -158,8 +164,9 @@ impl MergedBlock {
         })
     }
 
-    /// Lists the dynamic or the plain nested blocks with a keyword, after overrides. The last part
-    /// that has blocks with a keyword, dynamic or not, replaces those of the others:
+    /// Returns either the dynamic or the static nested blocks with `keyword`, after applying
+    /// overrides. The last part that has such blocks, of either kind, replaces those in all earlier
+    /// parts:
     /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/configs/module_merge_body.go#L76>
     fn effective_blocks(
         &self,
@@ -183,8 +190,9 @@ impl MergedBlock {
         Vec::new()
     }
 
-    /// The first line of the argument at a path such as `disk.size`, or of an argument of `lifecycle`.
-    /// If no single argument has that path, the result is the header of the nearest nested block.
+    /// Locates the first line of the argument at a dotted path such as `disk.size`, falling back to
+    /// the `lifecycle` block. If the path enters a nested block but doesn't lead to exactly one
+    /// argument, returns that block's header instead.
     pub fn locate_argument(&self, path: &str) -> Option<Location> {
         let locate = |file: &ConfigFile, path: &str, body: &Body| {
             let span = file.source().first_line(find_argument_span(body, path)?);
@@ -197,13 +205,13 @@ impl MergedBlock {
         })
     }
 
-    /// For a resource: the spelling of its tags.
+    /// Returns the conventions for tags (or labels) that apply to this resource's type.
     pub fn tag_scheme(&self) -> &'static TagScheme {
         let resource = self.base().resource();
         TagScheme::for_type(resource.map_or("", |(_, resource_type, _)| resource_type))
     }
 
-    /// An argument of the `lifecycle` block.
+    /// Returns argument `name` of the `lifecycle` block, after applying overrides.
     pub fn lifecycle(&self, name: &str) -> Option<Argument<'_>> {
         self.parts().rev().find_map(|part| {
             part.body_with("lifecycle")?
@@ -217,17 +225,19 @@ impl MergedBlock {
         })
     }
 
-    /// Whether Terraform may ignore an edit, because `ignore_changes` is `all`, is unknown, or has
-    /// an entry for which `matches` returns true. `matches` gets the argument that the entry names,
-    /// and the part of that argument.
+    /// Whether `ignore_changes` may make Terraform ignore an edit, because it is `all`, can't be
+    /// interpreted, or has an entry that satisfies `matches`.
+    ///
+    /// `matches` receives the name of the argument that an entry refers to, and which part of that
+    /// argument is ignored.
     pub fn may_ignore_changes(&self, matches: &dyn Fn(&str, IgnoredPart) -> bool) -> bool {
         self.may_ignore(|entry| {
             ignored_argument(entry).is_none_or(|(name, part)| matches(name, part))
         })
     }
 
-    /// Whether Terraform may ignore an edit at a path such as `metadata.name`, in any element of
-    /// the lists on the way.
+    /// Whether `ignore_changes` may make Terraform ignore an edit at a dotted path such as
+    /// `metadata.name`. List indices are disregarded, so an entry for any one element matches.
     pub fn may_ignore_path(&self, path: &str) -> bool {
         self.may_ignore(|entry| {
             ignored_names(entry)
@@ -235,7 +245,8 @@ impl MergedBlock {
         })
     }
 
-    /// The top-level arguments that `ignore_changes` names. For `all`, these are the written ones.
+    /// Returns the top-level arguments that `ignore_changes` refers to. For `all`, these are all
+    /// the provider arguments that the block sets.
     pub fn ignored_arguments(&self) -> BTreeSet<Box<str>> {
         let Some(ignored) = self.lifecycle("ignore_changes") else {
             return BTreeSet::new();
@@ -257,8 +268,8 @@ impl MergedBlock {
         entries.iter().any(|entry| matches(&unquote(entry)))
     }
 
-    /// The entry of `ignore_changes` that makes Terraform ignore edits of one key of a map: `all`, the
-    /// argument, or `argument["key"]`.
+    /// Finds the `ignore_changes` entry that makes Terraform ignore edits to `key` in the map
+    /// `argument`. The entry is `all`, the argument's name, or `argument["key"]`.
     pub fn ignore_changes_entry(&self, argument: &str, key: &str) -> Option<Argument<'_>> {
         let ignored = self.lifecycle("ignore_changes")?;
         let covers_key = |expression: &&Expression| match ignored_argument(&unquote(expression)) {
@@ -277,32 +288,34 @@ impl MergedBlock {
         })
     }
 
-    /// Whether it has exactly one instance, as far as that shows without its body.
+    /// Whether the block is certain to have exactly one instance. This is a quick check of its
+    /// outline, so `false` only means that the body needs a closer look.
     pub fn is_certainly_single(&self) -> bool {
         !self.has_overrides() && self.block.file.outline(self.block.id()).is_single()
     }
 
-    /// Whether no part has a syntax error. Otherwise an argument that is missing may be in the broken
-    /// text.
+    /// Whether every part's body is free of syntax errors. If not, an argument that seems to be
+    /// unset may be in the unparsed text.
     pub fn is_complete(&self) -> bool {
         !self
             .parts()
             .any(|part| part.file.outline(part.id()).has_errors())
     }
 
-    /// Whether a missing meta-argument may be in text with a syntax error. A missing argument of
-    /// the provider always may.
+    /// Whether a syntax error may be hiding the meta-argument `name`. Don't use this for provider
+    /// arguments, which any syntax error may hide.
     pub(crate) fn may_hide(&self, name: &str) -> bool {
         self.parts()
             .any(|part| part.file.outline(part.id()).has_errors() && may_hide(part, name))
     }
 
-    /// Whether `count` or `for_each` may be in text with a syntax error.
+    /// Whether a syntax error may be hiding `count` or `for_each`.
     pub fn may_hide_repetition(&self) -> bool {
         self.may_hide("count") || self.may_hide("for_each")
     }
 
-    /// Whether an argument of the `lifecycle` block may be in text with a syntax error.
+    /// Whether a syntax error may be hiding argument `name` of the `lifecycle` block, or that block
+    /// as a whole.
     pub fn may_hide_in_lifecycle(&self, name: &str) -> bool {
         self.parts().any(|part| {
             let outline = part.file.outline(part.id());
@@ -316,7 +329,7 @@ impl MergedBlock {
     }
 }
 
-/// Whether an expression is this name, in quotes or not.
+/// Whether `expression` is `name`, written either as an identifier or as a string.
 fn is_named(expression: &Expression, name: &str) -> bool {
     match &expression.kind {
         ExpressionKind::Variable(variable) => **variable == *name,
@@ -324,22 +337,23 @@ fn is_named(expression: &Expression, name: &str) -> bool {
     }
 }
 
-/// The part of an argument that an entry of `ignore_changes` names.
+/// The part of an argument that an `ignore_changes` entry refers to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IgnoredPart<'a> {
-    /// `tags`: the whole argument.
+    /// The whole argument, as in `tags`.
     All,
-    /// `tags["key"]`: one entry of a map.
+    /// One map entry, as in `tags["key"]`.
     Entry(&'a str),
-    /// `tags.key`: one attribute of an object. It has no effect on a map:
-    /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/terraform/node_resource_abstract_instance.go>,
-    /// `processIgnoreChangesIndividual`.
+    /// One object attribute, as in `tags.key`. This form has no effect on a map; see
+    /// `processIgnoreChangesIndividual` in
+    /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/terraform/node_resource_abstract_instance.go>.
     Attribute,
-    /// Any other expression.
+    /// Any other part, such as a list element or a deeper path.
     Unknown,
 }
 
-/// The steps of an entry of `ignore_changes`, without the positions in lists.
+/// Returns the path of names in an `ignore_changes` entry, omitting list indices: `metadata` and
+/// `name` for `metadata[0].name`.
 fn ignored_names(entry: &Expression) -> Option<Vec<&str>> {
     let (mut names, name) = match &entry.kind {
         ExpressionKind::Variable(name) => (Vec::new(), Some(&**name)),
@@ -353,7 +367,8 @@ fn ignored_names(entry: &Expression) -> Option<Vec<&str>> {
     Some(names)
 }
 
-/// The argument that an entry of `ignore_changes` names, and the part of it.
+/// Splits an `ignore_changes` entry into the top-level argument's name and the part of it that is
+/// ignored.
 fn ignored_argument(entry: &Expression) -> Option<(&str, IgnoredPart<'_>)> {
     match &entry.kind {
         ExpressionKind::Variable(name) => Some((name, IgnoredPart::All)),
@@ -373,7 +388,8 @@ fn ignored_argument(entry: &Expression) -> Option<(&str, IgnoredPart<'_>)> {
     }
 }
 
-/// An entry of `ignore_changes` without its quotes. JSON always has them.
+/// Parses a quoted `ignore_changes` entry as an expression, and returns other entries unchanged. In
+/// JSON, entries are always quoted.
 fn unquote(entry: &Expression) -> Cow<'_, Expression> {
     match entry.literal() {
         Some((text, _)) => Cow::Owned(parse_expression(

@@ -1,4 +1,9 @@
-//! The configuration files of one directory.
+//! Combines the configuration files in one directory into a Terraform module, and indexes its
+//! resources, providers, module calls, variables, outputs and local values.
+//!
+//! Override files are applied as Terraform applies them, and `x.tofu` replaces `x.tf` as it does in
+//! OpenTofu. Files may be unreadable or half-typed, so the module also tracks how complete it is.
+//! Check `is_complete` or `has_all_blocks` before concluding that something doesn't exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
@@ -21,60 +26,65 @@ use super::{
     MovedBlock, NamedBlocks, ProviderRef, normalize_provider_source,
 };
 
-/// The configuration files of one directory.
+/// A Terraform module: the blocks from all configuration files in one directory, with overrides
+/// applied.
 #[derive(Debug)]
 pub struct Module {
     /// The absolute path of the directory.
     pub directory: Arc<Path>,
-    /// The files in the order in which Terraform reads them: override files last.
+    /// The files in the order that Terraform reads them: by name, with override files last.
     pub files: Vec<Arc<ConfigFile>>,
-    /// Why the module may have blocks that are not here.
+    /// Why the module may have more blocks than we could read, if it may.
     pub missing_files: Option<MissingFiles>,
-    /// Whether a block is half-typed: its header is invalid, or a `moved` block lacks an address.
+    /// Whether a block looks half-typed, because it has an unknown keyword or the wrong number of
+    /// labels, or is a `moved` block without two valid addresses.
     pub has_invalid_blocks: bool,
-    /// `resource` and `data` blocks, sorted by mode, type and name.
+    /// The `resource` and `data` blocks, sorted by mode, type and name.
     resources: Box<[MergedBlock]>,
     /// The index of the first `data` block in `resources`.
     first_data_source: usize,
-    /// Whether a block in `resources` can be the cluster or server of a provider.
+    /// Whether a block in `resources` has a type that another provider can connect to, such as a
+    /// Kubernetes cluster or a database server.
     pub has_endpoint_object: bool,
-    /// Hashes of mode, type and name with the index of the resource, sorted.
+    /// A lookup table of `(hash of mode, type and name, index into resources)`, sorted by hash.
     resource_hashes: Box<[(u32, u32)]>,
-    /// `ephemeral` and `action` blocks, in order. No state has a row for them.
+    /// The `ephemeral` and `action` blocks, in source order. These never appear in the state.
     pub ephemeral_blocks: Vec<MergedBlock>,
-    /// `provider` blocks, in order.
+    /// The `provider` blocks, in source order.
     providers: Vec<MergedBlock>,
-    /// Whether text with a syntax error may be a further one. Each resource asks for its provider.
+    /// Whether unparsed text may hide another `provider` block. Cached because every resource looks
+    /// up its provider.
     has_unparsed_provider: OnceLock<bool>,
-    /// `module` blocks by name.
+    /// The `module` blocks, by name.
     pub calls: NamedBlocks,
-    /// `variable` blocks by name.
+    /// The `variable` blocks, by name.
     pub variables: NamedBlocks,
-    /// `output` blocks by name.
+    /// The `output` blocks, by name.
     pub outputs: NamedBlocks,
-    /// `locals` blocks, in order.
+    /// The `locals` blocks, in source order.
     locals: Vec<BlockRef>,
-    /// For each local value, the index of its block and the index of its attribute.
+    /// Maps each local value's name to its block's index in `locals` and its attribute's index in
+    /// that block.
     local_positions: OnceLock<FxHashMap<CompactString, (u32, u32)>>,
-    /// `terraform` blocks, in order.
+    /// The `terraform` blocks, in source order.
     settings: Vec<BlockRef>,
     pub(super) facts: ModuleFacts,
-    /// `moved`, `removed` and `import` blocks, in order.
+    /// The `moved`, `removed` and `import` blocks, in source order.
     pub refactorings: Vec<BlockRef>,
     pub(super) refactoring_targets: OnceLock<Box<RefactoringTargets>>,
     pub(super) reference_table: ReferenceTable,
     pub(super) used_locals: OnceLock<FxHashSet<CompactString>>,
-    /// `check` blocks, in order.
+    /// The `check` blocks, in source order.
     checks: Vec<BlockRef>,
-    /// The module as Terraform reads it, if it has `.tofu` files.
+    /// If the directory contains `.tofu` files, the module as Terraform sees it, without them.
     pub without_tofu_files: Option<Arc<Module>>,
     digest: OnceLock<Digest>,
 }
 
-/// The mode, the type and the name of a resource block.
+/// The mode, type and name of a `resource` or `data` block.
 type ResourceName<'a> = (Mode, &'a str, &'a str);
 
-/// The blocks that a module sorts after it has read all files.
+/// Blocks collected while reading a module's files, to be sorted once all of them have been read.
 #[derive(Default)]
 struct UnsortedBlocks<'a> {
     resources: Vec<(ResourceName<'a>, BlockRef)>,
@@ -83,22 +93,22 @@ struct UnsortedBlocks<'a> {
     outputs: Vec<(CompactString, MergedBlock)>,
 }
 
-/// Why a module may have more blocks than were read.
+/// The reason a module may have more blocks than we could read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum MissingFiles {
-    /// A file is encrypted, unreadable, or too broken to list its blocks.
+    /// A file is encrypted, unreadable, or too malformed for its blocks to be listed.
     Unreadable,
-    /// Terragrunt may add files before it runs Terraform.
+    /// Terragrunt may generate more files before it runs Terraform.
     Terragrunt,
 }
 
-/// Whether Terraform reads a file with this name as configuration.
+/// Whether Terraform or OpenTofu reads a file with this name as configuration.
 pub fn is_configuration(name: &str) -> bool {
     let mut extensions = [".tf", ".tofu", ".tf.json", ".tofu.json"].iter();
     extensions.any(|extension| name.ends_with(extension)) && !is_ignored(name)
 }
 
-/// Whether a file with this name contains values of variables.
+/// Whether `name` has the extension of a variable definitions file.
 pub fn is_variables_file(name: &str) -> bool {
     name.ends_with(".tfvars") || name.ends_with(".tfvars.json")
 }
@@ -110,14 +120,15 @@ pub fn is_test_file(name: &str) -> bool {
     matches!(kind, Some((_, "tftest" | "tofutest" | "tfmock"))) && !is_ignored(name)
 }
 
-/// Whether Terraform ignores a file with this name, such as a backup of an editor
-/// (`configs.IsIgnoredFile`).
+/// Whether Terraform ignores a file with this name, such as a hidden file or an editor backup.
+/// Mirrors Terraform's `configs.IsIgnoredFile`.
 pub(crate) fn is_ignored(name: &str) -> bool {
     name.starts_with('.') || name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'))
 }
 
 impl Module {
-    /// Merges all configuration files of a directory. `missing_files` tells why there may be more.
+    /// Builds a module from the configuration files in `directory`. If `files` may be incomplete,
+    /// `missing_files` says why.
     pub fn new(
         directory: Arc<Path>,
         files: Vec<Arc<ConfigFile>>,
@@ -125,7 +136,7 @@ impl Module {
     ) -> Self {
         let has_unknown_blocks = files.iter().any(|file| match file.syntax() {
             None => !file.is_complete(),
-            // a broken block in an override file could change any other block
+            // An unparsable block in an override file could change any other block.
             Some(_) => is_override(file_name(&file.path)) && file.may_have_unparsed_block(""),
         });
         let without_tofu_files = files.iter().any(|it| is_tofu_file(it)).then(|| {
@@ -209,7 +220,7 @@ impl Module {
             ("module", [_]) => &mut unsorted.calls,
             ("variable", [_]) => &mut unsorted.variables,
             ("output", [_]) => &mut unsorted.outputs,
-            // `//` is a comment in JSON.
+            // These aren't errors. In JSON, a `//` key is a comment.
             ("action" | "ephemeral" | "language" | "//", _) => return,
             _ => {
                 self.has_invalid_blocks = true;
@@ -220,7 +231,8 @@ impl Module {
         named.push((name, MergedBlock::new(block_ref)));
     }
 
-    /// Sorts by mode, type and name. Equal ones keep their order.
+    /// Stores the resources sorted by mode, type and name, and builds their lookup table.
+    /// Duplicates stay in source order.
     fn set_resources(&mut self, mut resources: Vec<(ResourceName, BlockRef)>) {
         resources.sort_by_key(|(name, _)| *name);
         self.first_data_source = resources.partition_point(|(name, _)| name.0 == Mode::Managed);
@@ -235,7 +247,8 @@ impl Module {
             .collect();
     }
 
-    /// Applies a block of an override file. Terraform refuses one that overrides nothing.
+    /// Applies a block from an override file. A block that should override something but matches
+    /// nothing is dropped, since Terraform rejects it.
     fn apply_override(&mut self, block_ref: BlockRef) {
         let file = block_ref.file.clone();
         let block = file.block_header(block_ref.id());
@@ -272,19 +285,20 @@ impl Module {
             self.providers[base].add_override(block_ref);
             self.facts.aliases[base] = provider_alias(&self.providers[base]);
         } else if alias == Alias::None {
-            // the default configuration exists without a block, too
+            // The default configuration exists even without a block, so it can still be overridden.
             self.providers.push(provider);
             self.facts.aliases.push(alias);
         }
     }
 
-    /// The resource with this mode, type and name. Terraform refuses a second one.
+    /// Looks up a `resource` or `data` block. If it is declared more than once, which Terraform
+    /// rejects, the first declaration wins.
     pub fn resource(&self, mode: Mode, resource_type: &str, name: &str) -> Option<&MergedBlock> {
         let index = self.resource_index(mode, resource_type, name)?;
         Some(&self.resources[index])
     }
 
-    /// The index of that resource in [`Module::resources`].
+    /// Looks up a `resource` or `data` block, and returns its index in [`Module::resources`].
     pub fn resource_index(&self, mode: Mode, resource_type: &str, name: &str) -> Option<usize> {
         let wanted = (mode, resource_type, name);
         let hash = hash_resource(wanted);
@@ -296,7 +310,7 @@ impl Module {
             .find(|index| self.resources[*index].base().resource() == Some(wanted))
     }
 
-    /// Stands for the directory and its files.
+    /// Returns a digest of the module's directory, its files and `missing_files`.
     pub fn digest(&self) -> Digest {
         *self.digest.get_or_init(|| {
             let files: Vec<_> = self.files.iter().map(|file| file.digest()).collect();
@@ -304,22 +318,24 @@ impl Module {
         })
     }
 
-    /// Whether all its text is known, so that a missing argument or reference does not exist.
+    /// Whether no file is missing and every file's top-level structure parses, so that an argument
+    /// or reference we can't find is taken not to exist. Block bodies aren't checked.
     pub fn is_complete(&self) -> bool {
         self.missing_files.is_none() && self.files.iter().all(|file| file.is_complete())
     }
 
-    /// Whether a missing block does not exist. The body of a block may be half-typed.
+    /// Whether all of the module's blocks are known, so that a block we can't find really doesn't
+    /// exist. A block's body may still be half-typed.
     pub fn has_all_blocks(&self) -> bool {
         self.missing_files.is_none() && self.files.iter().all(|file| file.has_all_blocks())
     }
 
-    /// All resources, sorted by mode, type and name.
+    /// Returns all `resource` and `data` blocks, sorted by mode, type and name.
     pub fn resources(&self) -> &[MergedBlock] {
         &self.resources
     }
 
-    /// The `data` blocks, with their indexes in [`Module::resources`].
+    /// Iterates over the `data` blocks, each with its index in [`Module::resources`].
     pub fn data_sources(&self) -> impl Iterator<Item = (usize, &MergedBlock)> {
         self.resources
             .iter()
@@ -327,7 +343,8 @@ impl Module {
             .skip(self.first_data_source)
     }
 
-    /// Whether a `data` block has this type and name, also inside a `check` block.
+    /// Whether the module declares this data source, either at the top level or inside a `check`
+    /// block.
     pub fn has_data_source(&self, resource_type: &str, name: &str) -> bool {
         let mut checks = self.checks.iter().map(BlockRef::parse_body_uncached);
         let is_named = |data: &Arc<NestedBlock>| {
@@ -340,7 +357,8 @@ impl Module {
             || checks.any(|check| check.blocks("data").any(is_named))
     }
 
-    /// The resource that a block declares. `None` if the block overrides or repeats another.
+    /// Returns the resource that `block` declares, or `None` if the block is just an override or a
+    /// duplicate.
     pub fn declared_resource(
         &self,
         file: &ConfigFile,
@@ -350,7 +368,7 @@ impl Module {
         Some(&self.resources[index])
     }
 
-    /// The index of that resource in [`Module::resources`].
+    /// Like [`Self::declared_resource`], but returns the index in [`Module::resources`].
     pub fn declared_resource_index(&self, file: &ConfigFile, block: &BlockHeader) -> Option<usize> {
         let (mode, resource_type, name) = block.resource()?;
         let index = self.resource_index(mode, resource_type, name)?;
@@ -359,7 +377,7 @@ impl Module {
             .then_some(index)
     }
 
-    /// The resource, call or output that a block declares or overrides.
+    /// Returns the resource, data source, module call or output that `block` declares or overrides.
     pub fn merged_block(&self, block: &NestedBlock) -> Option<&MergedBlock> {
         match (&*block.keyword.text, &block.labels[..]) {
             ("resource", [kind, name]) => self.resource(Mode::Managed, &kind.text, &name.text),
@@ -370,13 +388,16 @@ impl Module {
         }
     }
 
-    /// Provider blocks, in order.
+    /// Returns the `provider` blocks in source order.
     pub fn providers(&self) -> &[MergedBlock] {
         &self.providers
     }
 
-    /// The positions of the blocks of the provider at `source` with this alias, whatever their local
-    /// names. `None` if there may be others.
+    /// Finds the `provider` blocks for provider `source` with this `alias`, under any local name,
+    /// and returns their indices in [`Self::providers`].
+    ///
+    /// Returns `None` if the list could be incomplete, because of a missing file, a syntax error,
+    /// or an unknown source or alias.
     pub fn providers_for_source(&self, source: &str, alias: Option<&str>) -> Option<Vec<usize>> {
         let mut files = self.files.iter();
         let search = || files.any(|file| file.may_have_unparsed_block("provider"));
@@ -394,12 +415,12 @@ impl Module {
         Some(found)
     }
 
-    /// The `locals` blocks, in order.
+    /// Returns the `locals` blocks in source order.
     pub fn locals_blocks(&self) -> &[BlockRef] {
         &self.locals
     }
 
-    /// The value of a local.
+    /// Returns the expression that defines `local.<name>`. The last definition wins.
     pub fn local(&self, name: &str) -> Option<Argument<'_>> {
         let positions = self.local_positions.get_or_init(|| {
             let mut positions = FxHashMap::default();
@@ -419,7 +440,9 @@ impl Module {
         })
     }
 
-    /// The full source of the provider with this local name. `None` if it is unknown.
+    /// Returns the fully qualified source of the provider with this local name, which defaults to
+    /// the `hashicorp` namespace. Returns `None` if the source isn't a literal, or may be declared
+    /// in text that we couldn't read.
     pub fn provider_source(&self, local_name: &str) -> Option<String> {
         if let Some(source) = self.facts.provider_sources.get(local_name) {
             return source.as_deref().map(normalize_provider_source);
@@ -431,8 +454,8 @@ impl Module {
         is_certain.then(|| normalize_provider_source(local_name))
     }
 
-    /// Like [`Self::provider_source`], but as if there were no other files than those that were
-    /// read. `None` if one of them has a broken block.
+    /// Like [`Self::provider_source`], but assumes that no files are missing. The source is still
+    /// unknown if a syntax error may hide its declaration.
     pub fn provider_source_in_read_files(&self, local_name: &str) -> Option<String> {
         self.provider_source(local_name).or_else(|| {
             let has_default_source = self.facts.has_all_sources
@@ -442,31 +465,31 @@ impl Module {
         })
     }
 
-    /// The version constraint of the provider with this local name, if it is a literal.
+    /// Returns the version constraint for the provider with this local name, if it is a literal.
     pub(crate) fn provider_version(&self, local_name: &str) -> Option<&str> {
         self.facts.provider_versions.get(local_name).map(|it| &**it)
     }
 
-    /// The source of a module call, if it is a literal.
+    /// Returns the `source` of module call `name`, if it is a literal.
     pub fn call_source(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]
             .source
             .as_ref()
     }
 
-    /// The literal sources of all calls.
+    /// Iterates over the module calls' sources, skipping those that aren't literals.
     pub(crate) fn call_sources(&self) -> impl Iterator<Item = &ArcStr> {
         self.facts.call_literals.iter().flat_map(|it| &it.source)
     }
 
-    /// The version constraint of a module call, if it is a literal.
+    /// Returns the version constraint of module call `name`, if it is a literal.
     pub fn call_version(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]
             .version
             .as_ref()
     }
 
-    /// The module with another version of one file.
+    /// Returns a copy of the module in which `file` replaces the file with the same path.
     pub fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
         let files = self
             .files
@@ -476,18 +499,21 @@ impl Module {
         Self::new(self.directory.clone(), files, self.missing_files)
     }
 
-    /// The sources of the calls whose source or version is no literal, by name.
+    /// Returns what is known about each module call whose `source` or `version` isn't a literal, by
+    /// call name.
     pub fn computed_sources(&self) -> &BTreeMap<Box<str>, ComputedSource> {
         &self.facts.computed_sources
     }
 
-    /// Whether a provider block has content. An empty one only declares that the caller passes a
-    /// configuration.
+    /// Whether any `provider` block is non-empty. An empty block only declares that the caller
+    /// passes in a configuration.
     pub(crate) fn configures_provider(&self) -> bool {
         self.facts.configures_provider
     }
 
-    /// The provider configuration of a resource. `None` if its `provider` argument is unknown.
+    /// Returns the provider configuration that `resource` uses: its `provider` argument, or else
+    /// the default one implied by its type. Returns `None` if the argument is invalid or a syntax
+    /// error may hide it.
     pub fn provider_of(&self, resource: &MergedBlock) -> Option<ProviderRef> {
         if let Some(argument) = resource.attribute("provider") {
             return ProviderRef::from_expression(&argument.value);
@@ -499,7 +525,7 @@ impl Module {
         (!resource.may_hide("provider")).then(|| ProviderRef::from_name(name))
     }
 
-    /// The constraints in `required_version`.
+    /// Iterates over the literal `required_version` constraints.
     pub fn required_versions(&self) -> impl Iterator<Item = &str> {
         self.facts.required_versions.iter().map(|it| &**it)
     }
@@ -511,13 +537,13 @@ impl Module {
             || broken.any(|file| file.source().text().contains("terraform"))
     }
 
-    /// The `backend` or `cloud` block.
+    /// Returns the module's `backend` or `cloud` block.
     pub fn backend(&self) -> Option<&Backend> {
         self.facts.backend.as_ref()
     }
 }
 
-/// Whether a file with this name is an override file.
+/// Whether `name` is the name of an override file, such as `override.tf` or `dev_override.tf`.
 pub fn is_override(name: &str) -> bool {
     let stem = [".tf.json", ".tofu.json", ".tf", ".tofu"]
         .iter()
@@ -525,7 +551,7 @@ pub fn is_override(name: &str) -> bool {
     stem.is_some_and(|stem| stem == "override" || stem.ends_with("_override"))
 }
 
-/// The label of a provider block.
+/// Returns the local name of a `provider` block, which is its label.
 pub fn provider_name(provider: &MergedBlock) -> &str {
     provider.base().block().label().unwrap_or_default()
 }
@@ -550,7 +576,8 @@ fn is_tofu_file(file: &ConfigFile) -> bool {
     name.ends_with(".tofu") || name.ends_with(".tofu.json")
 }
 
-/// Sorts files as OpenTofu does: `x.tofu` replaces `x.tf`, and override files are last.
+/// Selects and orders files as OpenTofu does: `x.tofu` replaces `x.tf`, and the rest are sorted by
+/// name with override files last.
 fn sort_files(mut files: Vec<Arc<ConfigFile>>) -> Vec<Arc<ConfigFile>> {
     let replaced: BTreeSet<String> = files
         .iter()

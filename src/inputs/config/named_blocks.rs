@@ -1,16 +1,18 @@
-//! The blocks of one kind in a module, by their label.
+//! A compact map from name to block, which a `Module` uses for its `module`, `variable` and
+//! `output` blocks. For example, `variable "region" {}` is stored under `region`.
 
 use compact_str::CompactString;
 
 use super::MergedBlock;
 
-/// Sorted by name. It needs a third of the memory of a tree.
+/// Blocks of one type, keyed by their label. They are kept in a sorted slice, which takes a third
+/// of the memory of a tree map.
 #[derive(Default, Debug)]
 pub struct NamedBlocks(Box<[(CompactString, MergedBlock)]>);
 
 impl NamedBlocks {
-    /// Sorts the blocks by name. Of several blocks with one name, the first counts. Terraform
-    /// refuses the others.
+    /// Sorts `blocks` by name. If a name is declared more than once, which Terraform rejects, the
+    /// first block wins.
     pub(super) fn new(mut blocks: Vec<(CompactString, MergedBlock)>) -> Self {
         blocks.sort_by(|a, b| a.0.cmp(&b.0));
         blocks.dedup_by(|a, b| a.0 == b.0);

@@ -1,4 +1,8 @@
-//! References to provider configurations.
+//! Parses references to provider configurations, such as `provider = aws.west` in a resource or
+//! `providers = { aws = aws.west }` in a module call, and normalizes provider source addresses.
+//!
+//! Following these references leads to the `provider` block that a resource uses, which in turn
+//! determines the account and region it is deployed to.
 
 use compact_str::CompactString;
 use gantrycd_base::text::Span;
@@ -6,42 +10,44 @@ use gantrycd_language::syntax::{Expression, ExpressionKind, KeyExpression};
 
 use super::MergedBlock;
 
-/// A reference to a provider configuration: `aws` or `aws.west`.
+/// A reference to a provider configuration, such as `aws` or `aws.west`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct ProviderRef {
-    /// The local name of the provider.
+    /// The provider's local name.
     pub name: CompactString,
-    /// The alias. `None` for the default configuration.
+    /// The alias, or `None` for the default configuration.
     pub alias: Option<CompactString>,
-    /// The instance of the configuration.
+    /// The selected instance, if the configuration uses `for_each`.
     pub instance: ProviderInstance,
 }
 
-/// An instance of a provider configuration. OpenTofu supports `for_each` in provider blocks.
+/// Selects an instance of a provider configuration. OpenTofu supports `for_each` in `provider`
+/// blocks.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub enum ProviderInstance {
-    /// The configuration has no `for_each`.
+    /// The reference has no instance key.
     #[default]
     Single,
-    /// `aws.by_region["…"]`
+    /// The key is a literal, as in `aws.by_region["eu"]`.
     Named(Box<str>),
-    /// The key is not a literal. Has the span of the whole reference.
+    /// The key has to be evaluated. The span covers the whole reference.
     Computed(Span),
 }
 
-/// The alias of a provider block.
+/// The `alias` argument of a `provider` block.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Alias {
-    /// The default configuration.
+    /// There is no alias, so this is the default configuration.
     None,
-    /// `alias = "…"`
+    /// The alias is a literal.
     Named(Box<str>),
-    /// Not a literal.
+    /// The alias isn't a literal, or a syntax error may hide it.
     Unknown,
 }
 
 impl Alias {
-    /// Whether this is the wanted alias. `None` if it is unknown.
+    /// Whether the alias equals `wanted`, where `None` means the default configuration. Returns
+    /// `None` if the alias is unknown.
     pub(super) fn matches(&self, wanted: Option<&str>) -> Option<bool> {
         match self {
             Alias::None => Some(wanted.is_none()),
@@ -54,17 +60,20 @@ impl Alias {
 /// The `providers` argument of a module call.
 #[derive(Debug)]
 pub(crate) enum PassedProviders {
-    /// Missing: the module inherits the default configurations.
+    /// The argument is omitted, so the child module inherits the default configurations.
     Inherited,
-    /// Configurations of the module, each with the caller's configuration that it gets.
+    /// Pairs of a configuration in the child module and the caller's configuration that is passed
+    /// for it.
     Map(Vec<(ProviderRef, ProviderRef)>),
-    /// Not a literal, or with a syntax error.
+    /// The argument isn't a literal map of references, or the call is malformed.
     Unknown,
 }
 
-/// The full form of a provider source: `Hashicorp/aws` is `registry.terraform.io/hashicorp/aws`. Case
-/// does not matter: <https://github.com/hashicorp/terraform-registry-address/blob/v0.2.4/provider.go>,
-/// `ParseProviderPart`.
+/// Expands a provider source to its fully qualified, lowercase form, so that `Hashicorp/aws`
+/// becomes `registry.terraform.io/hashicorp/aws`.
+///
+/// Sources are case-insensitive; see `ParseProviderPart` in
+/// <https://github.com/hashicorp/terraform-registry-address/blob/v0.2.4/provider.go>.
 pub fn normalize_provider_source(source: &str) -> String {
     let prefix = match source.bytes().filter(|byte| *byte == b'/').count() {
         0 => "registry.terraform.io/hashicorp/",
@@ -77,7 +86,8 @@ pub fn normalize_provider_source(source: &str) -> String {
 }
 
 impl ProviderRef {
-    /// Parses `NAME` or `NAME.ALIAS`. The key of a block in a called module starts with `module.NAME:`.
+    /// Parses a provider configuration key from a saved plan: `NAME` or `NAME.ALIAS`. Returns
+    /// `None` for a configuration in a child module, whose key starts with `module.NAME:`.
     pub fn from_root_key(key: &str) -> Option<Self> {
         let mut parts = Some(key).filter(|key| !key.contains(':'))?.split('.');
         Some(Self {
@@ -87,7 +97,7 @@ impl ProviderRef {
         })
     }
 
-    /// The default configuration of a provider.
+    /// Refers to the default configuration of the provider with this local name.
     pub fn from_name(name: &str) -> Self {
         Self {
             name: name.into(),
@@ -96,7 +106,7 @@ impl ProviderRef {
         }
     }
 
-    /// Reads `aws`, `aws.west`, `"aws.west"` (Terraform 0.11) and `aws.by_region[key]` (OpenTofu).
+    /// Parses `aws`, `aws.west`, `"aws.west"` (Terraform 0.11) or `aws.by_region[key]` (OpenTofu).
     pub(crate) fn from_expression(expression: &Expression) -> Option<Self> {
         let (name, alias) = match &expression.kind {
             ExpressionKind::Variable(name) => (&**name, None),
@@ -129,7 +139,7 @@ impl ProviderRef {
 /// Reads the `providers` argument of a module call.
 pub(crate) fn passed_providers(call: &MergedBlock) -> PassedProviders {
     let Some(providers) = call.attribute("providers") else {
-        // a block with this name is a mistake
+        // A `providers` block is a mistake for the argument, so we can't assume inheritance.
         return if call.is_complete() && call.blocks("providers").is_empty() {
             PassedProviders::Inherited
         } else {

@@ -1,4 +1,11 @@
-//! `moved`, `removed` and `import` blocks, which change addresses in the next apply.
+//! Interprets the addresses in `moved`, `removed` and `import` blocks, following Terraform's rules.
+//! These blocks decide whether the next apply renames, forgets or adopts an object instead of
+//! destroying or creating it.
+//!
+//! An address in such a block (a `MoveEndpoint`) is relative to the module that contains the block.
+//! Many functions therefore take `block_module`, the module instance in which the block is being
+//! applied. For example, `from = aws_vpc.old` in `module.net["a"]` means
+//! `module.net["a"].aws_vpc.old`.
 
 use gantrycd_identity::address::{AddressParts, ResourceStep};
 use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
@@ -7,8 +14,8 @@ use gantrycd_language::syntax::Expression;
 use super::address_index::{AddressIndex, IndexStep};
 use super::{BlockRef, Module};
 
-/// The address in a refactoring block: a module, a resource, or an instance of either, relative to the
-/// module of the block.
+/// An address in a `moved`, `removed` or `import` block. It names a module call, a resource or one
+/// instance of either, relative to the module that contains the block.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct MoveEndpoint {
     module: Vec<ModuleStep>,
@@ -22,10 +29,10 @@ pub struct MovedBlock {
     pub to: MoveEndpoint,
 }
 
-/// The addresses in the `import` and `removed` blocks of a module.
+/// An index of the addresses in a module's `import` and `removed` blocks.
 #[derive(Default, Debug)]
 pub(super) struct RefactoringTargets {
-    /// Each address with the position of its block in [`Module::refactorings`].
+    /// Each address, with its block's position in [`Module::refactorings`].
     endpoints: Vec<(MoveEndpoint, usize)>,
     index: AddressIndex,
 }
@@ -45,8 +52,8 @@ impl RefactoringTargets {
 }
 
 impl Module {
-    /// The `import` or the `removed` blocks that may name an address, in order. The address is
-    /// relative to this module.
+    /// Returns the blocks of type `keyword` (`import` or `removed`) that may apply to `address`, in
+    /// source order. `address` is relative to this module.
     pub(crate) fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
         let targets = self
             .refactoring_targets
@@ -73,7 +80,7 @@ impl std::fmt::Display for MoveEndpoint {
 }
 
 impl MoveEndpoint {
-    /// Reads the address of an `import` or a `removed` block.
+    /// Reads the `to` address of an `import` block or the `from` address of a `removed` block.
     pub fn from_target(block: &BlockRef) -> Option<Self> {
         match block.block().keyword {
             "import" => Self::from_expression_any_key(block.body().attribute("to")?),
@@ -86,14 +93,15 @@ impl MoveEndpoint {
         Some(&self.module.first()?.0)
     }
 
-    /// The address as the module of its first call writes it. `None` if it has only one step.
+    /// Strips the leading module call, so that `module.a.aws_vpc.b` becomes `aws_vpc.b`. Returns
+    /// `None` if the address has only one step.
     pub(crate) fn inside_first_call(&self) -> Option<Self> {
         let module = self.module.get(1..)?.to_vec();
         let resource = self.resource.clone();
         (!module.is_empty() || resource.is_some()).then_some(Self { module, resource })
     }
 
-    /// Whether a module has the block of its first step.
+    /// Whether `module` declares the module call or resource that the address starts with.
     pub(crate) fn starts_in(&self, module: &Module) -> bool {
         if let Some(call) = self.first_call() {
             return module.calls.contains(call);
@@ -103,7 +111,8 @@ impl MoveEndpoint {
         })
     }
 
-    /// The address for an [`AddressIndex`], below the calls `parents`.
+    /// Converts the address to steps for an [`AddressIndex`], prefixed with the module calls in
+    /// `parents`.
     fn index_steps<'a>(&'a self, parents: &'a [Box<str>]) -> Vec<IndexStep<'a>> {
         let parents = parents.iter().map(|name| (&**name, None));
         let modules = self
@@ -117,21 +126,21 @@ impl MoveEndpoint {
         parents.chain(modules).chain(resource).collect()
     }
 
-    /// Reads `module.a["k"].aws_s3_bucket.b[0]`. `None` if it is not an address, or if a key is not a
-    /// literal.
+    /// Parses an address such as `module.a["k"].aws_s3_bucket.b[0]`. Returns `None` if the
+    /// expression isn't an address, or if an instance key isn't a literal.
     pub fn from_expression(expression: &Expression) -> Option<Self> {
         Self::from_expression_with(expression, &mut |key| {
             InstanceKey::from_literal(key).map(Some)
         })
     }
 
-    /// Reads an address. A key that is not a literal stands for all instances.
+    /// Like [`Self::from_expression`], but a key that isn't a literal matches all instances.
     pub fn from_expression_any_key(expression: &Expression) -> Option<Self> {
         Self::from_expression_with(expression, &mut |key| Some(InstanceKey::from_literal(key)))
     }
 
-    /// Reads an address. `read_key` evaluates its keys: the outer `None` refuses the address, the inner
-    /// one stands for all instances.
+    /// Parses an address, using `read_key` to evaluate its instance keys. `read_key` returns `None`
+    /// to reject the address, or `Some(None)` to match all instances.
     pub fn from_expression_with(
         expression: &Expression,
         read_key: &mut dyn FnMut(&Expression) -> Option<Option<InstanceKey>>,
@@ -141,8 +150,8 @@ impl MoveEndpoint {
         Some(Self { module, resource })
     }
 
-    /// Whether a `removed` block with this address, in the module instance `block_module`, covers
-    /// `address`. Without a key, a resource or a module stands for all its instances.
+    /// Whether this endpoint, in a `removed` or `import` block in module instance `block_module`,
+    /// covers `address`. A resource or module call without a key covers all of its instances.
     pub fn covers(&self, block_module: &ModulePath, address: &Address) -> bool {
         let covers_key =
             |own: &Option<InstanceKey>, other: &Option<InstanceKey>| own.is_none() || own == other;
@@ -157,9 +166,9 @@ impl MoveEndpoint {
             }
     }
 
-    /// Whether a `moved` block with this address, in the module instance `block_module`, names the
-    /// resource of `address` or an instance of it. A module without a key is the instance without a
-    /// key.
+    /// Whether this endpoint, in a `moved` block in module instance `block_module`, names the same
+    /// resource as `address`, ignoring the resource's instance key. Module keys must match exactly,
+    /// so a call without a key only matches the instance without one.
     pub fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
         let split = self.split(block_module, address);
         split.is_some_and(|(module, rest)| {
@@ -167,7 +176,8 @@ impl MoveEndpoint {
         })
     }
 
-    /// Splits the module of `address` below `block_module` after as many steps as the endpoint has.
+    /// Strips `block_module` from the module path of `address`, and splits what remains into the
+    /// steps that line up with this endpoint's module calls and any deeper ones.
     fn split<'a>(
         &self,
         block_module: &ModulePath,
@@ -187,12 +197,12 @@ impl MoveEndpoint {
         })
     }
 
-    /// Whether one of its module calls has a key.
+    /// Whether any module call in the address has an instance key.
     pub(crate) fn has_call_key(&self) -> bool {
         self.module.iter().any(|(_, key)| key.is_some())
     }
 
-    /// Whether it has a key, and thus names one instance.
+    /// Whether the last step has an instance key, so that the address names a single instance.
     fn has_key(&self) -> bool {
         match &self.resource {
             Some((.., key)) => key.is_some(),
@@ -200,8 +210,8 @@ impl MoveEndpoint {
         }
     }
 
-    /// The address of the instance that it names, in the module instance `block_module`. `None` for a
-    /// module.
+    /// Returns the absolute address of the resource instance that this endpoint names, for a block
+    /// in module instance `block_module`. Returns `None` if the endpoint names a module.
     pub fn instance_address(&self, block_module: &ModulePath) -> Option<Address> {
         let (mode, resource_type, name, key) = self.resource.clone()?;
         let steps = block_module.steps().iter().cloned();
@@ -216,7 +226,7 @@ impl MoveEndpoint {
 }
 
 impl MovedBlock {
-    /// Reads a `moved` block.
+    /// Reads a `moved` block. Returns `None` if `from` or `to` is missing or invalid.
     pub fn from_block(block: &BlockRef) -> Option<Self> {
         let body = block.body();
         Some(Self {
@@ -225,33 +235,37 @@ impl MovedBlock {
         })
     }
 
-    /// Both addresses for an [`AddressIndex`]. `module` has the names of the calls that lead to the
-    /// module of the block.
+    /// Converts `from` and `to` to steps for an [`AddressIndex`]. `module` lists the module calls
+    /// from the root to the module that contains the block.
     pub fn index_steps<'a>(&'a self, module: &'a [Box<str>]) -> [Vec<IndexStep<'a>>; 2] {
         [self.from.index_steps(module), self.to.index_steps(module)]
     }
 
-    /// Whether it moves a module with all its resources.
+    /// Whether the block moves a module, along with all of its resources.
     pub fn moves_module(&self) -> bool {
         self.from.resource.is_none()
     }
 
-    /// Whether it moves one instance. Otherwise each instance keeps its key.
+    /// Whether the block moves a single instance. Otherwise it moves all instances, and each keeps
+    /// its key.
     pub fn moves_instance(&self) -> bool {
-        // if one side has a key, the other is the instance without a key
+        // If only one side has a key, the other side means the instance without a key.
         self.from.has_key() || self.to.has_key()
     }
 
-    /// Whether the block moves the resource of `address`, or an instance of it, to or from that
-    /// address.
+    /// Whether `from` or `to` names the same resource as `address`, ignoring the resource's
+    /// instance key.
     pub fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
         self.from.matches_resource(block_module, address)
             || self.to.matches_resource(block_module, address)
     }
 
-    /// The new address of `address` if the block is in the module instance `block_module`. `None` if
-    /// the block does not move it. A module without a key is the instance without a key, except for
-    /// the last module of a block that moves all instances.
+    /// Returns where this block, in module instance `block_module`, moves `address` to, or `None`
+    /// if it doesn't move it.
+    ///
+    /// A module call without a key matches only the instance without one. The exception is the last
+    /// call in a block that moves a whole module, which matches every instance and preserves its
+    /// key.
     ///
     /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/addrs/move_endpoint_module.go#L495>
     pub fn apply(&self, block_module: &ModulePath, address: &Address) -> Option<Address> {
@@ -292,8 +306,8 @@ impl MovedBlock {
         Some(to)
     }
 
-    /// The addresses that it affects in the whole configuration. `module` has the names of the calls
-    /// that lead to the module of the block.
+    /// Returns patterns for the absolute addresses that the block affects, across all instances of
+    /// its module. `module` lists the module calls from the root to that module.
     pub fn scope(&self, module: &[Box<str>]) -> MoveScope {
         let moves_all = !self.moves_instance();
         let pattern = |endpoint: &MoveEndpoint| {
@@ -326,14 +340,15 @@ impl MovedBlock {
     }
 }
 
-/// The addresses that a `moved` block affects in the whole configuration.
+/// The absolute addresses that a `moved` block moves from and to, used to work out the order in
+/// which such blocks are applied.
 pub struct MoveScope {
     from: AddressPattern,
     to: AddressPattern,
 }
 
 impl MoveScope {
-    /// Whether Terraform applies this block after the other.
+    /// Whether Terraform applies this block after `other`, because the moves are chained or nested.
     ///
     /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go#L218>
     pub fn runs_after(&self, other: &Self) -> bool {
@@ -345,7 +360,7 @@ impl MoveScope {
     }
 }
 
-/// The addresses of one side of a `moved` block.
+/// The absolute addresses matched by one side of a `moved` block.
 struct AddressPattern {
     steps: Vec<(Box<str>, KeyPattern)>,
     resource: Option<(Mode, Box<str>, Box<str>, KeyPattern)>,
@@ -357,7 +372,7 @@ enum KeyPattern {
 }
 
 impl PartialEq for KeyPattern {
-    /// Whether a key can match both patterns.
+    /// Whether some key matches both patterns. `Any` equals everything, so this isn't transitive.
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
             (KeyPattern::Exactly(a), KeyPattern::Exactly(b)) => a == b,
@@ -371,7 +386,7 @@ impl AddressPattern {
         self.steps == other.steps && self.resource == other.resource
     }
 
-    /// Whether it is below `module`.
+    /// Whether this pattern is strictly inside the module that `module` matches.
     fn is_inside(&self, module: &Self) -> bool {
         let is_deeper = self.steps.len() > module.steps.len() || self.resource.is_some();
         module.resource.is_none() && is_deeper && self.steps.starts_with(&module.steps)

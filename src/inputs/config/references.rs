@@ -1,4 +1,10 @@
-//! The table of the references in a module.
+//! Finds where a module refers to a variable, local value, resource or module call, without
+//! evaluating anything. Callers use this to tell whether a variable is used at all, or whether a
+//! quick fix can remove a block without breaking references to it.
+//!
+//! References are grouped by their *root*, the first name in the address: `var` in `var.region`, or
+//! `aws_vpc` in `aws_vpc.main.id`. Each root is indexed on first use, and blocks whose text doesn't
+//! contain it are skipped.
 
 use std::ptr;
 use std::sync::Arc;
@@ -13,50 +19,55 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{BlockRef, ConfigFile, Module};
 
-/// A reference such as `var.region` or `aws_vpc.main.id`.
+/// One occurrence of a reference such as `var.region` or `aws_vpc.main.id`.
 #[derive(Clone, Debug)]
 pub struct ModuleReference {
-    /// The address of the target.
+    /// Where the target's address is written: just the `aws_vpc.main` in `aws_vpc.main.id`.
     pub location: Location,
     pub part: ReferencedPart,
-    /// The local whose value has the reference.
+    /// The local value whose definition contains the reference, if it is in a `locals` block.
     local: Option<CompactString>,
 }
 
-/// The part of a resource that a reference uses.
+/// How much of its target a reference uses.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ReferencedPart {
-    /// None: the reference is in `depends_on`, or only counts the instances.
+    /// No attribute is used, because the reference is in `depends_on` or is passed to `length`.
     Nothing,
-    /// One attribute.
+    /// Only this attribute is used.
     Attribute(Box<str>),
-    /// Any attribute, or the planned changes of the resource.
+    /// Any attribute may be used, or the reference is in `replace_triggered_by`, which reacts to
+    /// the target's planned changes.
     Everything,
 }
 
-/// The references of a module, by their first name. A name is added when a query first needs it, so
-/// that most blocks are never parsed.
+/// A module's references, grouped by root (first name). Each root is indexed when a query first
+/// needs it, so most blocks are never parsed.
 #[derive(Default, Debug)]
 pub(super) struct ReferenceTable(Mutex<FxHashMap<CompactString, Arc<RootReferences>>>);
 
-/// The references with one first name, such as `var`.
+/// All references that start with one root, such as `var`.
 #[derive(Default, Debug)]
 struct RootReferences {
-    /// By the rest of the address.
+    /// The references keyed by the rest of the target's address, such as `region` for `var.region`
+    /// or `aws_vpc.main` for `data.aws_vpc.main`.
     by_name: FxHashMap<CompactString, Vec<ModuleReference>>,
-    /// Whether a file is missing or has a syntax error. In JSON, `depends_on` has strings.
+    /// Whether some references may have been missed, because a file is missing, has a syntax error,
+    /// or is JSON, where `depends_on` entries are plain strings.
     may_have_more: bool,
 }
 
 impl Module {
-    /// Whether a block refers to `root.name`, directly or through locals.
+    /// Whether a block other than `locals` refers to `root.name`, either directly or through local
+    /// values.
     pub fn uses(&self, root: &str, name: &str) -> bool {
         self.references(root).get(name).iter().any(|reference| {
             (reference.local.as_ref()).is_none_or(|local| self.used_locals().contains(local))
         })
     }
 
-    /// The references outside of `locals` that need `root.name`, directly or through locals.
+    /// Returns the locations of the references outside `locals` blocks that depend on `root.name`,
+    /// either directly or through local values.
     pub fn find_final_uses(&self, root: &str, name: &str) -> Vec<Location> {
         let mut uses = Vec::new();
         let mut seen = FxHashSet::default();
@@ -73,7 +84,8 @@ impl Module {
         uses
     }
 
-    /// Like [`Self::uses`] for one local. Usually, the first block that names it decides.
+    /// Like [`Self::uses`] for `local.<name>`, but usually faster, because the first block whose
+    /// text mentions the local value tends to settle it.
     pub(super) fn uses_local(&self, name: &str) -> bool {
         let reference = format!("local.{name}");
         let mut first = RootReferences::default();
@@ -110,14 +122,14 @@ impl Module {
         })
     }
 
-    /// Whether a `data` or `module` block has a module call in its `depends_on`.
+    /// Whether a `data` or `module` block may list `module.<call>` in its `depends_on`.
     pub(crate) fn data_may_wait_for_call(&self, call: &str) -> bool {
         let blocks = self
             .data_sources()
             .map(|(_, block)| block)
             .chain(self.calls.blocks());
         let mut lists = blocks.filter_map(|it| it.attribute("depends_on"));
-        // In JSON, the entries are strings.
+        // In JSON the entries are plain strings, so assume a match.
         lists.any(|list| {
             list.file.syntax().is_none()
                 || has_reference(&list.value, &mut |root, name| {
@@ -126,14 +138,15 @@ impl Module {
         })
     }
 
-    /// Whether an expression of this module refers directly to a managed resource.
+    /// Whether `expression` refers directly to one of this module's managed resources.
     pub fn refers_to_resource(&self, expression: &Expression) -> bool {
         has_reference(expression, &mut |root, name| {
             self.resource(Mode::Managed, root, name).is_some()
         })
     }
 
-    /// Whether an expression of this module refers directly to a managed resource or a module call.
+    /// Whether `expression` refers directly to one of this module's managed resources or module
+    /// calls.
     pub fn refers_to_resource_or_call(&self, expression: &Expression) -> bool {
         self.refers_to_resource(expression)
             || has_reference(expression, &mut |root, name| {
@@ -141,8 +154,8 @@ impl Module {
             })
     }
 
-    /// The references to a resource, a data source or a module call from other blocks. `None` if
-    /// there may be more.
+    /// Returns the references from other blocks to `block`, which is a resource, data source or
+    /// module call. Returns `None` if the list may be incomplete.
     pub fn references_to(&self, block: &BlockRef) -> Option<Vec<ModuleReference>> {
         let (root, name) = match block.resource() {
             Some((Mode::Managed, resource_type, name)) => (resource_type, name.into()),
@@ -212,7 +225,8 @@ impl RootReferences {
             let argument = &path.attribute.name.text;
             let location = Location::new(&file.path, path.expression.span);
             let part = match (keyword, &**argument) {
-                // These are addresses. Only their keys are evaluated.
+                // These arguments are addresses rather than values, and only their instance keys
+                // are evaluated.
                 ("moved" | "removed" | "import", "from" | "to")
                     if !matches!(root, "var" | "local") =>
                 {
@@ -232,7 +246,7 @@ impl RootReferences {
     }
 }
 
-/// Whether `matches` accepts the first two names of any reference in an expression.
+/// Whether `matches` accepts the first two names of any reference in `expression`.
 fn has_reference(expression: &Expression, matches: &mut dyn FnMut(&str, &str) -> bool) -> bool {
     if let ExpressionKind::Attribute(source, name) = &expression.kind
         && let ExpressionKind::Variable(root) = &source.kind
@@ -245,7 +259,8 @@ fn has_reference(expression: &Expression, matches: &mut dyn FnMut(&str, &str) ->
         .any(|it| has_reference(it, matches))
 }
 
-/// Walks outwards from a reference. Any part of a value that escapes may be used.
+/// Walks outward from a reference to find which attribute it reads. If the whole value is passed
+/// on, any part of it may be used.
 fn find_used_part(mut path: SyntaxPath) -> ReferencedPart {
     while let Some(inner) = path.leave() {
         match &path.expression.kind {
@@ -265,7 +280,8 @@ fn find_used_part(mut path: SyntaxPath) -> ReferencedPart {
     ReferencedPart::Everything
 }
 
-/// The part of each element that a splat uses.
+/// Returns the part of each element that a splat expression reads, such as `id` in
+/// `aws_subnet.a[*].id`.
 fn part_of_element(each: &Expression) -> ReferencedPart {
     match &each.kind {
         ExpressionKind::Attribute(source, name)

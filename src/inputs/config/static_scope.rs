@@ -1,6 +1,8 @@
-//! Evaluates the expressions that `init` needs before any plan: module sources and backends.
+//! Evaluates the expressions that `init` needs before anything is planned: module sources and
+//! backend arguments. We need their values to discover a stack's modules and locate its state.
 //!
-//! They can use variables, locals, `path` and functions, but no resources or outputs:
+//! An expression such as `source = "./modules/${var.kind}"` can use variables, local values, `path`
+//! and functions, but not resources or module outputs:
 //! <https://opentofu.org/docs/language/modules/sources/#support-for-variable-and-local-evaluation>.
 
 use std::cell::RefCell;
@@ -13,17 +15,18 @@ use gantrycd_language::syntax::Expression;
 
 use super::{Argument, ConfigFile, MergedBlock, Module};
 
-/// Gives a root variable its input. `None` if its default counts.
+/// Looks up the input value for a root module variable by name. `None` means that the default
+/// applies.
 pub(crate) type RootInput<'a> = &'a dyn Fn(&str) -> Option<Value>;
 
-/// The names that `init` knows in one module of a module tree.
+/// Resolves the references that are available during `init`, for one module in a module tree.
 pub(crate) struct StaticScope<'a> {
     pub(super) module: &'a Module,
     inputs: StaticInputs<'a>,
-    /// The directory of the root module.
+    /// The root module's directory.
     working_directory: &'a Path,
-    /// By reference, such as `local.name`. A value is unknown during its evaluation, so that a cycle
-    /// ends.
+    /// Memoized values, keyed by reference, such as `local.name`. An entry is unknown while it is
+    /// being evaluated, which breaks cycles.
     values: RefCell<HashMap<String, Value>>,
     pub(super) budget: Rc<Budget>,
 }
@@ -34,7 +37,7 @@ enum StaticInputs<'a> {
 }
 
 impl<'a> StaticScope<'a> {
-    /// The scope of a root module.
+    /// Creates the scope for a root module whose variable values come from `input`.
     pub(crate) fn new(module: &'a Module, input: RootInput<'a>) -> Self {
         Self {
             module,
@@ -45,12 +48,13 @@ impl<'a> StaticScope<'a> {
         }
     }
 
-    /// The scope of a root module in which every variable is unknown.
+    /// Creates the scope for a root module in which every variable is unknown.
     pub(crate) fn without_variables(module: &'a Module) -> Self {
         Self::new(module, &|_| Some(Value::unknown()))
     }
 
-    /// The scope of a module that this module calls.
+    /// Creates the scope for the child `module`, whose variables are set by the module call `call`
+    /// in this scope.
     pub(crate) fn enter(self, call: &'a MergedBlock, module: &'a Module) -> Self {
         Self {
             module,
@@ -69,7 +73,8 @@ impl<'a> StaticScope<'a> {
         self.evaluate(argument.file, &argument.value)
     }
 
-    /// The text of an argument of a block in this module. `None` if it is unset or unknown.
+    /// Evaluates argument `name` of `block`, a block in this module, to a string. Returns `None` if
+    /// it is unset, unknown or sensitive.
     pub(crate) fn text(&self, block: &MergedBlock, name: &str) -> Option<Box<str>> {
         let value = self.evaluate_argument(block.attribute(name)?);
         value.to_visible_text().as_deref().map(Into::into)

@@ -1,4 +1,6 @@
-//! The value that a `variable` block makes of its input.
+//! Computes the value of an input variable as Terraform does, by applying the `default`,
+//! `nullable`, `type` and `sensitive` arguments of its `variable` block to the value that was
+//! passed in. The helpers for `type` and `sensitive` also work on `output` blocks.
 
 use gantrycd_language::eval::{Budget, Marks, TypeConstraint, Value, parse_type_constraint};
 use gantrycd_language::syntax::ExpressionKind;
@@ -6,14 +8,16 @@ use gantrycd_language::syntax::ExpressionKind;
 use super::{Argument, MergedBlock};
 
 impl MergedBlock {
-    /// For a variable: its input or else its default, converted to its type.
+    /// Returns a `variable` block's value: its input, or else its default, converted to the
+    /// declared type. The value is unknown if there is neither, or if the block is ephemeral or has
+    /// a syntax error.
     pub fn variable_value(
         &self,
         input: impl FnOnce() -> Option<Value>,
         evaluate_default: impl FnOnce(Argument<'_>) -> Value,
         budget: &Budget,
     ) -> Value {
-        // Terraform keeps ephemeral values out of the state.
+        // Ephemeral values are treated as unknown, because Terraform keeps them out of the state.
         if !self.is_complete() || self.literal_bool("ephemeral") == Some(true) {
             return Value::unknown();
         }
@@ -28,13 +32,14 @@ impl MergedBlock {
         value.with_marks(self.sensitive_mark())
     }
 
-    /// The `type` of a variable or an output.
+    /// Parses the `type` argument of a `variable` or `output` block.
     pub fn type_constraint(&self) -> Option<TypeConstraint> {
         let argument = self.attribute("type")?;
         Some(parse_type_constraint(&argument.value, &argument.file.path))
     }
 
-    /// The mark for the value of a variable or an output.
+    /// Returns the sensitive mark if a `variable` or `output` block sets `sensitive = true`, and no
+    /// marks otherwise.
     pub fn sensitive_mark(&self) -> Marks {
         if self.literal_bool("sensitive") == Some(true) {
             Marks::SENSITIVE
@@ -43,7 +48,8 @@ impl MergedBlock {
         }
     }
 
-    /// Like [`Self::sensitive_mark`]. It also marks an ephemeral value, and a block with a syntax error.
+    /// Like [`Self::sensitive_mark`], but also treats the value as sensitive if the block is
+    /// ephemeral or has a syntax error.
     pub fn secret_mark(&self) -> Marks {
         if self.literal_bool("ephemeral") == Some(true) || !self.is_complete() {
             Marks::SENSITIVE
@@ -52,7 +58,7 @@ impl MergedBlock {
         }
     }
 
-    /// The value of an argument that is `true` or `false`, with or without quotes.
+    /// Returns the value of argument `name` if it is a literal `true` or `false`, quoted or not.
     fn literal_bool(&self, name: &str) -> Option<bool> {
         let value = self.attribute(name)?.value;
         match value.kind {

@@ -1,4 +1,9 @@
-//! Hashes the arguments of a block as they are written, to recognise the block in another stack.
+//! Hashes the source text of a block's arguments, so that a block that was cut from one stack and
+//! pasted into another can be recognized even if it was renamed.
+//!
+//! The hash leaves out whatever users normally adjust after pasting: the block's name, most
+//! meta-arguments, and references to other blocks. For example, `vpc_id = aws_vpc.main.id` hashes
+//! the same as `vpc_id = data.aws_vpc.shared.id`.
 
 use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
 
@@ -8,7 +13,8 @@ use rustc_hash::{FxBuildHasher, FxHasher};
 
 use super::MergedBlock;
 
-/// The user adapts these to the new stack, although the object stays the same.
+/// Arguments that are left out of the hash, because users adapt them to the new stack even though
+/// the object stays the same.
 const ADAPTED_ARGUMENTS: [&str; 8] = [
     "count",
     "depends_on",
@@ -20,24 +26,25 @@ const ADAPTED_ARGUMENTS: [&str; 8] = [
     "version",
 ];
 
-/// The starts of the references that a pasted block can keep. Each other reference names an instance
-/// key, or a block that gets a new label or stays behind.
+/// The roots of references that can survive pasting unchanged, and are therefore hashed. Any other
+/// reference is to an instance key, or to a block that may be renamed or left behind.
 const KEPT_REFERENCES: [&str; 5] = ["local", "path", "terraform", "tofu", "var"];
 
-/// Two blocks have one hash if they differ only in labels, repetition, order, white space and
-/// references to other blocks.
+/// A fingerprint of a block's source text. Two blocks have the same hash if they differ only in
+/// labels, [`ADAPTED_ARGUMENTS`], argument order, whitespace and references to other blocks.
 #[derive(Clone, Copy)]
 pub struct WrittenArguments {
     pub hash: u64,
     pub detail: WrittenDetail,
 }
 
-/// The most telling kind of value in a block. The last tells most.
+/// The most distinctive kind of value in a block, which shows how much a matching hash proves.
+/// Ordered from weakest to strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WrittenDetail {
-    /// The block is empty, or only refers to other blocks.
+    /// The block is empty, or contains only references to other blocks.
     None,
-    /// Numbers, switches, variables and locals.
+    /// The block contains numbers, booleans, variables or local values, but no strings.
     Settings,
     Text,
 }
@@ -56,7 +63,8 @@ impl MergedBlock {
         }
     }
 
-    /// Whether both blocks say in literal words what their object is for, and these differ.
+    /// Whether both blocks set a literal `description`, or both set a literal `Name` tag, and the
+    /// values differ. This suggests that they describe different objects.
     pub fn has_other_description(&self, other: &Self) -> bool {
         let own = Self::list_descriptions(self);
         let other = Self::list_descriptions(other);
@@ -65,7 +73,7 @@ impl MergedBlock {
             .any(|pair| matches!(pair, (Some(own), Some(other)) if own != other))
     }
 
-    /// The argument `description`, and the tag `Name`.
+    /// Returns the block's `description` argument and its `Name` tag, each only if it is a literal.
     pub fn list_descriptions(&self) -> [Option<String>; 2] {
         let read = |value: &Expression| Some(value.literal()?.0.to_owned());
         let description = self.attribute("description");
@@ -86,7 +94,7 @@ fn find_name_tag(tags: &Expression) -> Option<&Expression> {
 
 struct ArgumentHasher<'a> {
     source: &'a Source,
-    /// Of the arguments so far.
+    /// The most distinctive kind of value hashed so far.
     detail: WrittenDetail,
 }
 
@@ -133,6 +141,8 @@ impl ArgumentHasher<'_> {
     }
 }
 
+/// Collects the spans of the references that are left out of the hash: those whose root isn't in
+/// [`KEPT_REFERENCES`].
 fn add_block_references(expression: &Expression, found: &mut Vec<Span>) {
     let mut start = expression;
     loop {

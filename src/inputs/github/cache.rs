@@ -1,4 +1,8 @@
-//! The variables that the `github` commands last read from GitHub: `.gantrycd/github.json`.
+//! The format of `.gantrycd/github.json`, which caches the Actions variables that the `github`
+//! commands last read from GitHub. It lets the analysis use their values without network access.
+//!
+//! Variables are cached per *scope*, which here means either the repository itself or one of its
+//! deployment environments.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -11,31 +15,32 @@ use super::scope::SettingScope;
 
 const FORMAT_VERSION: u32 = 1;
 
-/// Variables on GitHub. A scope that is missing is unknown, not empty.
+/// The cached Actions variables of one repository. If a scope is absent, its variables are unknown
+/// rather than empty.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct GithubCache {
     version: u32,
-    /// `OWNER/NAME`.
+    /// The repository, as `OWNER/NAME`.
     pub repository: String,
-    /// Whether the repository is on a GitHub Enterprise Server, which has other limits.
+    /// Whether the repository is on GitHub Enterprise Server, which has different limits.
     #[serde(default)]
     pub is_enterprise_server: bool,
     scopes: Vec<CachedScope>,
 }
 
-/// All variables that a scope had at one time.
+/// A snapshot of all the variables in one scope.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CachedScope {
-    /// `None` for the repository.
+    /// The environment's name, or `None` for the repository's own variables.
     environment: Option<String>,
-    /// In seconds since 1970.
+    /// When the variables were read, in seconds since the Unix epoch.
     read_at: u64,
-    /// By name, in upper case.
+    /// The values, keyed by uppercase name.
     variables: BTreeMap<String, String>,
 }
 
 impl GithubCache {
-    /// An empty cache for `OWNER/NAME`.
+    /// Creates an empty cache for `repository`, given as `OWNER/NAME`.
     pub fn new(repository: &str) -> Self {
         Self {
             version: FORMAT_VERSION,
@@ -44,13 +49,13 @@ impl GithubCache {
         }
     }
 
-    /// The path of the cache of a workspace.
+    /// Returns the path of a workspace's cache file.
     pub fn path(workspace_root: &Path) -> PathBuf {
         workspace_root.join(".gantrycd/github.json")
     }
 
-    /// Reads a cache. `None` if the file is damaged or has another version: then every scope is
-    /// unknown, until the next command writes the file again.
+    /// Reads the cache file. Returns `None` if it is missing, corrupt or in another format version,
+    /// which leaves every scope unknown until a `github` command rewrites it.
     pub fn read(path: &Path) -> Option<Self> {
         Self::from_json(&gantrycd_base::files::read(path).ok()?)
     }
@@ -60,14 +65,14 @@ impl GithubCache {
         (cache.version == FORMAT_VERSION).then_some(cache)
     }
 
-    /// The variables of a scope. `None` if they are unknown.
+    /// Returns the cached variables for `scope`, or `None` if they are unknown.
     pub fn scope(&self, scope: &SettingScope) -> Option<&CachedScope> {
         self.scopes
             .iter()
             .find(|cached| cached.scope().is_same(scope))
     }
 
-    /// Replaces the variables of a scope.
+    /// Replaces all variables in `scope`, recording `now` as the time they were read.
     pub fn insert<'a>(
         &mut self,
         scope: &SettingScope,
@@ -88,12 +93,12 @@ impl GithubCache {
             .sort_by(|a, b| a.environment.cmp(&b.environment));
     }
 
-    /// All scopes whose variables are known.
+    /// Iterates over the scopes whose variables are cached.
     pub fn scopes(&self) -> impl Iterator<Item = SettingScope> {
         self.scopes.iter().map(CachedScope::scope)
     }
 
-    /// Changes or removes one variable, if its scope is known.
+    /// Sets one variable, or removes it if `value` is `None`. Does nothing if `scope` isn't cached.
     pub fn set_variable(&mut self, scope: &SettingScope, name: &str, value: Option<&str>) {
         if let Some(cached) = self
             .scopes
@@ -108,14 +113,15 @@ impl GithubCache {
         }
     }
 
-    /// Forgets all environments except these.
+    /// Drops the cached environments that aren't in `names`. The repository's own variables are
+    /// kept.
     pub fn retain_environments(&mut self, names: &[String]) {
         let keys: Vec<_> = names.iter().map(|name| environment_key(name)).collect();
         self.scopes
             .retain(|cached| cached.scope().key().is_none_or(|key| keys.contains(&key)));
     }
 
-    /// Forgets the variables of a scope.
+    /// Drops `scope` from the cache, making its variables unknown.
     pub fn remove(&mut self, scope: &SettingScope) {
         self.scopes.retain(|cached| !cached.scope().is_same(scope));
     }
@@ -129,7 +135,8 @@ impl CachedScope {
         }
     }
 
-    /// The value of a variable. `None` if the scope has no variable with this name.
+    /// Returns the value of variable `name`, ignoring case, or `None` if the scope doesn't define
+    /// it.
     pub fn value(&self, name: &str) -> Option<&str> {
         self.variables
             .get(&stored_variable_name(name))
@@ -140,7 +147,7 @@ impl CachedScope {
         self.variables.keys().map(String::as_str)
     }
 
-    /// When the variables were read.
+    /// Returns when the variables were read from GitHub.
     pub fn read_at(&self) -> SystemTime {
         let since_epoch = Duration::from_secs(self.read_at);
         UNIX_EPOCH.checked_add(since_epoch).unwrap_or(UNIX_EPOCH)

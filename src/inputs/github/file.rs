@@ -1,5 +1,9 @@
-//! Reads `.github/settings.hcl` or `.github/settings.yml`. The commands change nothing on GitHub that
-//! the file does not declare.
+//! Models `.github/settings.hcl` (or `.github/settings.yml`), which declares a repository's GitHub
+//! environments and Actions variables. `github plan` and `github apply` compare these declarations
+//! with GitHub, and leave alone anything that the file doesn't manage.
+//!
+//! `SettingsFile` holds the declarations and any errors, and maps each setting back to its source
+//! location. The submodules read, validate, format and edit the file.
 
 mod edit;
 mod environment;
@@ -33,25 +37,26 @@ pub use path::SettingPath;
 
 use path::Provenance;
 
-/// The error for a YAML file beside an HCL file.
+/// The error reported for a YAML settings file when the repository also has an HCL one.
 pub const TWO_SETTINGS_FILES: &str = "The repository has two settings files, so `github apply` \
     rejects both. Move these settings to `settings.hcl`, then delete this file.";
 
-/// A settings file of a repository.
+/// A repository's parsed and validated GitHub settings file.
 #[derive(Debug)]
 pub struct SettingsFile {
-    /// The text and its path.
+    /// The file's path and contents.
     pub file: Arc<ConfigFile>,
-    /// The declarations. Those with an error are left out, so a name that is missing
-    /// here may be declared if the file [has errors](Self::has_errors).
+    /// The valid declarations. Invalid ones are left out, so if the file [has
+    /// errors](Self::has_errors), a name that is missing here may still be declared.
     pub settings: RepositorySettings,
-    /// The errors, in order.
+    /// The errors, in source order.
     pub problems: Vec<SettingsProblem>,
     tree: Expression,
     provenance: Provenance,
 }
 
-/// A mistake in a settings file, its consequence and the help, as sentences.
+/// Formats an error in a settings file as a message that says what is wrong, that `github apply`
+/// rejects the file, and how to fix it.
 pub fn rejection_message(problem: &SettingsProblem) -> String {
     let title = &problem.title;
     let help = end_sentence(capitalize(&problem.details()));
@@ -64,40 +69,44 @@ impl SettingsFile {
         !self.problems.is_empty()
     }
 
-    /// Where a setting is written: a text without its quotes, an object with its braces. `path`
-    /// counts the items of [`Self::settings`], as in `environments.3.variables.0.name`. If the file
-    /// does not have the setting, it is the object that would contain it.
+    /// Returns where a setting's value is written, excluding a string's quotes but including an
+    /// object's braces. If the file doesn't contain the setting, returns the object that would
+    /// contain it.
+    ///
+    /// The indices in `path` refer to the items in [`Self::settings`], as in
+    /// `environments.3.variables.0.name`.
     pub fn location(&self, path: &SettingPath) -> Location {
         let value = self.provenance.resolve(path).find_in(&self.tree);
         Location::new(&self.file.path, value.text_span())
     }
 }
 
-/// The declared settings of a repository.
+/// The environments and variables that a settings file declares.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct RepositorySettings {
-    /// `None` if the file has no section `environments`.
+    /// The deployment environments, or `None` if the file has no `environments` section.
     pub environments: Option<SettingsSection<Environment>>,
-    /// The variables of the repository. `None` if the file has no section `variables`.
+    /// The repository-level variables, or `None` if the file has no `variables` section.
     pub variables: Option<SettingsSection<Variable>>,
 }
 
-/// A list at the top level.
+/// A list of declarations, such as a top-level section, and whether it is exhaustive.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct SettingsSection<T> {
-    /// Whether `github apply` deletes what exists on GitHub, but not in `items`.
+    /// Whether `github apply` deletes items that exist on GitHub but aren't in `items`.
     pub prune: bool,
-    /// In the order of the file.
+    /// The declared items, in source order.
     pub items: Vec<T>,
 }
 
-/// A scope whose variables the file declares.
+/// The repository or an environment, together with the variables that the file declares for it.
 #[derive(Debug)]
 pub struct ManagedScope {
     pub scope: SettingScope,
-    /// The logical path of the list.
+    /// The logical path of the variable list, such as `environments.0.variables`.
     pub path: SettingPath,
-    /// For an environment, `prune` is that of the section `environments`.
+    /// The declared variables. For an environment, `prune` is inherited from the `environments`
+    /// section.
     pub variables: SettingsSection<Variable>,
 }
 
@@ -108,14 +117,15 @@ impl RepositorySettings {
             .map_or(&[], |section| &section.items)
     }
 
-    /// Whether the section `environments` has `prune = true`.
+    /// Whether the `environments` section sets `prune = true`.
     pub fn prunes_environments(&self) -> bool {
         self.environments
             .as_ref()
             .is_some_and(|section| section.prune)
     }
 
-    /// The repository and the environments that have a list of variables, in this order.
+    /// Returns each scope for which the file declares a list of variables: first the repository,
+    /// then the environments.
     pub fn managed_scopes(&self) -> Vec<ManagedScope> {
         let repository = self.variables.clone().map(|variables| ManagedScope {
             scope: SettingScope::Repository,
@@ -139,11 +149,10 @@ impl RepositorySettings {
     }
 }
 
-/// An Actions variable.
+/// A GitHub Actions variable.
 #[derive(Clone, PartialEq, Eq, Debug, serde::Deserialize)]
 pub struct Variable {
-    /// As written. GitHub compares names in upper case.
+    /// The name as written. GitHub compares names case-insensitively, in uppercase.
     pub name: String,
-    /// The exact value.
     pub value: String,
 }

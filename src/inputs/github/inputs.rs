@@ -1,6 +1,10 @@
-//! The values that workflows pass to the input variables of a stack.
+//! Works out the values that GitHub Actions workflows pass to a stack's input variables, so that
+//! the stack can be evaluated the way CI applies it.
 //!
-//! A value is known only if every step that applies the stack certainly passes it.
+//! For example, a step that applies the stack with `TF_VAR_region: ${{ vars.REGION }}` sets
+//! `var.region` to the value of `REGION` declared in the GitHub settings file. A value is known
+//! only if every step that may apply the stack is certain to pass the same one. Variables set
+//! through `-var` or `-var-file` are recorded as unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,34 +21,37 @@ use super::workflows::{
     InputValue, JobEnvironment, SelectedWorkspace, StackApply, TextPart, UnknownSource,
 };
 
-/// A stack, as far as a workflow can name it.
+/// A stack, described in the terms that a workflow step can use to select it.
 pub struct AppliedStack<'a> {
-    /// The absolute directory.
+    /// The absolute path of the stack's directory.
     pub(crate) directory: &'a Path,
-    /// The Terraform workspace.
+    /// The stack's Terraform workspace.
     pub(crate) workspace: &'a str,
     pub(crate) siblings: SiblingStacks,
 }
 
-/// The other stacks of a directory. If there are any, the directory of a step does not identify its
-/// stack.
+/// Whether other stacks share a stack's directory. If so, a step's working directory isn't enough
+/// to tell which stack it applies.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum SiblingStacks {
     None,
-    /// Each has another Terraform workspace.
+    /// The other stacks all use different Terraform workspaces.
     OtherWorkspaces,
-    /// One has the same Terraform workspace, and another state.
+    /// Another stack uses the same Terraform workspace, but a different state.
     SameWorkspace,
 }
 
-/// The inputs that workflows give to one stack.
+/// The input variables that workflows set for one stack.
 #[derive(Default)]
 pub(crate) struct WorkflowInputs {
-    /// The text of each `TF_VAR_NAME`, or `None` if it is unknown. `.tfvars` files override these.
+    /// The value and origin of each `TF_VAR_NAME`, by variable name, or `None` if the value is
+    /// unknown. `.tfvars` files take precedence over these.
     pub entries: BTreeMap<Box<str>, Option<(String, ValueOrigin)>>,
-    /// The inputs that `-var-file` sets. They are unknown, unless `var_files` gives their values.
+    /// The variables set through `-var-file`. Their values are unknown unless the stack's
+    /// `var_files` setting supplies them.
     pub set_by_files: BTreeSet<Box<str>>,
-    /// The inputs that `-var` sets. They override all `.tfvars` files, and are unknown.
+    /// The variables set through `-var`. These take precedence over all `.tfvars` files, and their
+    /// values are unknown.
     pub overridden: BTreeSet<Box<str>>,
     unknown_sources: BTreeSet<UnknownSource>,
     may_get_unknown_variable: bool,
@@ -52,18 +59,20 @@ pub(crate) struct WorkflowInputs {
 }
 
 impl WorkflowInputs {
-    /// Whether a call that is not followed may set any variable. It may also be for another stack.
+    /// Whether a Terraform command that we couldn't trace, such as one run by an action, may set
+    /// arbitrary variables. The command may also be meant for another stack.
     pub(crate) fn may_get_any_value(&self, has_var_files: bool) -> bool {
         self.may_get_unknown_variable || self.may_get_unknown_file && !has_var_files
     }
 
-    /// Whether a workflow may override any default with an environment variable.
+    /// Whether a workflow sets environment variables with unknown names, which could override any
+    /// variable's default.
     pub(crate) fn may_override_defaults(&self) -> bool {
         self.unknown_sources.contains(&UnknownSource::Environment)
     }
 
-    /// Whether a workflow may override any value, also those of `.tfvars` files. If the stack has
-    /// `var_files`, an unknown `-var-file` is assumed to be one of them.
+    /// Whether a workflow may override any variable, even one set in a `.tfvars` file. If the stack
+    /// configures `var_files`, an unknown `-var-file` is assumed to be one of those.
     pub(crate) fn may_override_files(&self, has_var_files: bool) -> bool {
         self.unknown_sources.contains(&UnknownSource::Options)
             || self.unknown_sources.contains(&UnknownSource::VariableFile) && !has_var_files
@@ -71,10 +80,11 @@ impl WorkflowInputs {
 }
 
 impl StackApply {
-    /// Whether this step applies a stack of its directory. `None` if that is not known.
+    /// Whether this step applies `stack`, given that the step may run in the stack's directory.
+    /// Returns `None` if that is uncertain.
     pub fn applies_to(&self, stack: &AppliedStack) -> Option<bool> {
         match (&self.workspace, stack.siblings) {
-            // the only stack of a directory may stand for a workspace whose state is not here
+            // A directory's only stack may also represent a workspace whose state we don't have.
             (SelectedWorkspace::Named(name), SiblingStacks::None) if name != stack.workspace => {
                 None
             }
@@ -89,7 +99,8 @@ impl StackApply {
 }
 
 impl GithubRepository {
-    /// The inputs of a stack. `find_file` returns the `.tfvars` file with an absolute path.
+    /// Combines the inputs from all steps that may apply `stack`. `find_file` looks up a `.tfvars`
+    /// file by its absolute path.
     pub(crate) fn inputs<'f>(
         &self,
         stack: &AppliedStack,
@@ -101,7 +112,8 @@ impl GithubRepository {
             .iter()
             .all(|(_, step)| step.may_be_skipped || step.applies_to(stack).is_none())
         {
-            // A script or an action may apply the stack, with any input that its job sets.
+            // No step is certain to apply the stack, so a script or action may do it, with any
+            // input that its job mentions.
             for mentioned in self.mentioned(stack.directory) {
                 let names = mentioned.environment.iter();
                 inputs
@@ -153,7 +165,8 @@ impl GithubRepository {
         inputs
     }
 
-    /// The Terraform workspaces in which workflows may apply a directory.
+    /// Returns the Terraform workspace selected by each step that applies `directory`. The list is
+    /// empty if no job that may run there selects one.
     pub fn selected_workspaces(&self, directory: &Path) -> Vec<SelectedWorkspace> {
         if !self.mentioned(directory).any(|it| it.selects_workspace) {
             return Vec::new();
@@ -163,26 +176,27 @@ impl GithubRepository {
             .filter(|(_, it)| it.is_directory_known);
         let selected: Vec<_> = steps.map(|(_, step)| step.workspace.clone()).collect();
         if selected.is_empty() {
-            // The selection may belong to a call that is not followed.
+            // The workspace may be selected for a command that we couldn't trace.
             return vec![SelectedWorkspace::Unknown];
         }
         selected
     }
 
-    /// Whether a workflow may set this argument of a directory with `-backend-config`.
+    /// Whether a workflow may set this backend argument for `directory` with `-backend-config`.
     pub(crate) fn may_pass_to_backend(&self, directory: &Path, argument: &str) -> bool {
         self.mentioned(directory)
             .any(|it| it.backend_arguments.contains(argument))
     }
 
-    /// Whether a step initialises a directory with this file. Both paths are absolute.
+    /// Whether a step initializes `directory` with `-backend-config=<file>`. Both paths must be
+    /// absolute.
     pub(crate) fn passes_backend_file(&self, directory: &Path, file: &Path) -> bool {
         let steps = self.steps_in(directory);
         let mut passed = steps.flat_map(|(_, step)| step.backend_options.known_files());
         passed.any(|path| normalize(&directory.join(path)) == file)
     }
 
-    /// The steps that may run in a directory, with the path of their workflow.
+    /// Returns the apply steps that may run in `directory`, each with its workflow's path.
     fn steps_in(&self, directory: &Path) -> impl Iterator<Item = &(Arc<Path>, StackApply)> {
         directory.ancestors().flat_map(move |above| {
             let steps = self.applies.get(above).into_iter().flatten();
@@ -190,14 +204,16 @@ impl GithubRepository {
         })
     }
 
-    /// The steps that may apply a stack, with the path of their workflow.
+    /// Returns the steps that may apply `stack`, each with its workflow's path.
     fn possible_steps(&self, stack: &AppliedStack) -> Vec<&(Arc<Path>, StackApply)> {
         self.steps_in(stack.directory)
             .filter(|(_, step)| step.applies_to(stack) != Some(false))
             .collect()
     }
 
-    /// The text of an `env` entry. If it is exactly one variable, its origin is the declaration.
+    /// Evaluates a `TF_VAR_*` entry in `env`, substituting `vars.NAME` references. If the entry is
+    /// exactly one such reference, the value's origin is that variable's declaration in the
+    /// settings file.
     fn evaluate(
         &self,
         workflow: &Arc<Path>,
@@ -238,7 +254,9 @@ impl GithubRepository {
         Some((text, origin))
     }
 
-    /// The declaration that `vars.NAME` certainly reads in a job.
+    /// Returns the declaration that `vars.NAME` resolves to in a job with this `environment`, or
+    /// `None` unless that is certain. An environment's variable takes precedence over the
+    /// repository's.
     fn resolve(
         &self,
         name: &str,
@@ -257,13 +275,15 @@ impl GithubRepository {
         let Some(own) = self.find_variable(&scope, name) else {
             return of_repository.filter(|_| self.certainly_lacks(&scope, name));
         };
-        // Outside of a step, GitHub's documentation and its runner disagree about which scope wins.
+        // Outside a step's own `env`, GitHub's documentation and its runner disagree about which
+        // scope wins.
         let is_ambiguous =
             !is_of_step && of_repository.is_some_and(|other| other.value != own.value);
         (!is_ambiguous).then_some(own)
     }
 
-    /// Whether an undeclared variable is certainly absent from a scope on GitHub.
+    /// Whether a variable that isn't declared in `scope` is known to be absent on GitHub too,
+    /// either because the scope is pruned or because the cache says so.
     fn certainly_lacks(&self, scope: &SettingScope, name: &str) -> bool {
         let mut pruned = self.scopes.iter().filter(|managed| managed.variables.prune);
         pruned.any(|managed| managed.scope.is_same(scope))
@@ -272,7 +292,9 @@ impl GithubRepository {
                 .is_some_and(|cached| cached.value(name).is_none())
     }
 
-    /// Whether a name is declared twice in a scope, or may have a declaration that is unreadable.
+    /// Whether an error in the settings file may affect variable `name`. This is assumed if the
+    /// name occurs in the text more often than there are scopes that validly declare it, which
+    /// suggests a duplicate or unreadable declaration.
     fn is_affected_by_error(&self, name: &str) -> bool {
         let Some(settings) = self.settings.as_ref().filter(|it| it.has_errors()) else {
             return false;

@@ -1,5 +1,10 @@
-//! Everything that the analysis knows about a repository on GitHub: its settings file, its
-//! workflows, and the cache.
+//! Gathers what the analysis knows about a GitHub repository from local files: the settings file
+//! that declares its environments and Actions variables, its workflows, and the variables that the
+//! last `github` command cached.
+//!
+//! The result answers questions such as where `vars.REGION` is declared, or which workflow steps
+//! apply the stack in a given directory. A *scope* here is either the repository itself or one of
+//! its deployment environments.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -16,32 +21,37 @@ use super::paths::{is_workflow, owning_directory};
 use super::scope::SettingScope;
 use super::workflows::{MentionedInputs, StackApply, Workflow};
 
-/// The repositories of a workspace that have a settings file or a workflow. Usually one or none.
+/// The repositories in a workspace that contain a settings file or a workflow. There is usually at
+/// most one.
 #[derive(Default)]
 pub struct GithubRepositories {
     by_root: BTreeMap<PathBuf, GithubRepository>,
     paths: BTreeSet<Arc<Path>>,
 }
 
+/// One repository's settings file, workflows and cached variables, with its apply steps indexed by
+/// directory.
 #[derive(Default)]
 pub struct GithubRepository {
     pub root: PathBuf,
-    /// The settings file. If there are two, the one in HCL. Another tool's settings file does not count.
+    /// The settings file, preferring HCL if there are two. A file that belongs to another tool is
+    /// ignored.
     pub settings: Option<SettingsFile>,
     pub workflows: BTreeMap<Arc<Path>, Arc<Workflow>>,
     pub cache: Option<Arc<GithubCache>>,
     pub(super) scopes: Vec<ManagedScope>,
-    /// The variables of all scopes, in the order of [`Self::scopes`].
+    /// The declared variables in all scopes, in the order of [`Self::scopes`].
     pub variables: Vec<DeclaredVariable>,
-    /// The steps that apply each absolute directory, with the path of their workflow.
+    /// The steps that apply a stack, each with its workflow's path, keyed by absolute directory.
     pub applies: HashMap<PathBuf, Vec<(Arc<Path>, StackApply)>>,
-    /// The inputs that jobs mention, by the absolute directories in which they may run Terraform.
+    /// The inputs that jobs mention, even in commands that we couldn't trace, keyed by the absolute
+    /// directories where those jobs may run Terraform.
     mentioned_in: HashMap<PathBuf, MentionedInputs>,
-    /// The same for jobs that may also run it anywhere below these directories.
+    /// Like `mentioned_in`, for jobs that may also run Terraform anywhere below the directory.
     mentioned_below: HashMap<PathBuf, MentionedInputs>,
 }
 
-/// A variable in the settings file.
+/// An Actions variable declared in the settings file.
 pub struct DeclaredVariable {
     pub scope: SettingScope,
     pub name: String,
@@ -55,8 +65,8 @@ impl GithubRepositories {
         self.by_root.values()
     }
 
-    /// Reads the settings files and workflows among `files`, which are sorted by path. Reuses the
-    /// unchanged workflows of `self`.
+    /// Builds an updated set of repositories from the settings files and workflows in `files`,
+    /// which must be sorted by path. Unchanged workflows are reused from `self`.
     pub fn updated<'a>(
         &self,
         files: impl Iterator<Item = &'a Arc<ConfigFile>>,
@@ -83,7 +93,8 @@ impl GithubRepositories {
             }
         }
         for (top, cache) in caches {
-            // The cache does not say to which of several directories it belongs.
+            // A cache doesn't record which directory it belongs to, so only use it if there is
+            // exactly one candidate.
             let below = by_root
                 .values_mut()
                 .filter(|it| it.root.starts_with(top) || top.starts_with(&it.root));
@@ -94,18 +105,18 @@ impl GithubRepositories {
         Self { by_root, paths }
     }
 
-    /// Whether a script that a workflow runs has changed on the disk.
+    /// Whether any script that a workflow runs has changed on disk since it was read.
     pub fn has_changed_scripts(&self) -> bool {
         let mut workflows = self.by_root.values().flat_map(|it| it.workflows.values());
         workflows.any(|workflow| workflow.has_changed_scripts())
     }
 
-    /// The repository of a settings file or a workflow.
+    /// Returns the repository that the settings file or workflow at `path` belongs to.
     pub fn of_file(&self, path: &Path) -> Option<&GithubRepository> {
         self.by_root.get(owning_directory(self.paths.get(path)?)?)
     }
 
-    /// The directories to which a workflow passes a file, with `-var-file`.
+    /// Returns the directories that a workflow applies with `-var-file=<path>`.
     pub fn directories_with_file(&self, path: &Path) -> impl Iterator<Item = &Path> {
         self.iter().flat_map(move |repository| {
             let is_passed = move |step: &StackApply| {
@@ -121,12 +132,13 @@ impl GithubRepositories {
         })
     }
 
-    /// The settings files and workflows.
+    /// Returns the paths of all settings files and workflows.
     pub fn paths(&self) -> &BTreeSet<Arc<Path>> {
         &self.paths
     }
 
-    /// The repository whose workflows apply a directory, or else the nearest one above it.
+    /// Returns the repository responsible for `directory`: the innermost enclosing one whose
+    /// workflows apply it, or else just the innermost enclosing one.
     pub fn applying(&self, directory: &Path) -> Option<&GithubRepository> {
         let above = self
             .by_root
@@ -157,7 +169,7 @@ impl GithubRepository {
         self.workflows.insert(path, workflow);
     }
 
-    /// The inputs that the jobs mention which may run Terraform in a directory.
+    /// Returns the inputs mentioned by the jobs that may run Terraform in `directory`.
     pub(super) fn mentioned(&self, directory: &Path) -> impl Iterator<Item = &MentionedInputs> {
         let above = directory
             .ancestors()
@@ -182,7 +194,7 @@ impl GithubRepository {
         self.settings = Some(file);
     }
 
-    /// The name of each declared environment, and its location.
+    /// Iterates over the declared environments' names, each with its location.
     pub fn environments(&self) -> impl Iterator<Item = (&str, Location)> {
         self.settings.iter().flat_map(|file| {
             let declared = file.settings.declared_environments().iter().enumerate();
@@ -193,7 +205,7 @@ impl GithubRepository {
         })
     }
 
-    /// The location at which an environment is declared.
+    /// Returns where environment `name` is declared.
     pub fn find_environment(&self, name: &str) -> Option<Location> {
         let found = self
             .environments()
@@ -201,7 +213,7 @@ impl GithubRepository {
         found.map(|(_, location)| location)
     }
 
-    /// The declarations of a name in all scopes.
+    /// Iterates over the declarations of variable `name` in every scope, ignoring case.
     pub fn variables_named(&self, name: &str) -> impl Iterator<Item = &DeclaredVariable> {
         self.variables
             .iter()
@@ -213,7 +225,7 @@ impl GithubRepository {
             .find(|variable| variable.scope.is_same(scope))
     }
 
-    /// The variables of a scope on GitHub. `None` if they are unknown.
+    /// Returns the variables last seen in `scope` on GitHub, or `None` if they aren't cached.
     pub fn cached(&self, scope: &SettingScope) -> Option<&CachedScope> {
         self.cache.as_ref()?.scope(scope)
     }

@@ -1,14 +1,18 @@
-//! Writes strings as HCL and YAML.
+//! Quotes and escapes strings for insertion into HCL or YAML source, for example by a completion or
+//! a quick fix. The resulting literal reads back as exactly the original string, even if it
+//! contains quotes, line breaks or `${`.
 
 use super::WordKind;
 
-/// Formats a text as an HCL string, with quotes and escapes.
+/// Formats `text` as a quoted HCL string, escaping `${` and `%{` so that they don't start a
+/// template.
 pub fn string_literal(text: &str) -> String {
-    // hcl-rs leaves a `$${` as it is, which would then mean `${`
+    // We can't use hcl-rs for this: it leaves `$${` unescaped, which would read back as `${`.
     quote(text).replace("${", "$${").replace("%{", "%%{")
 }
 
-/// Formats a text as a YAML string. Only simple words have no quotes.
+/// Formats `text` as a YAML string. Quotes are omitted for simple words that YAML can't mistake for
+/// another type.
 pub fn yaml_string(text: &str) -> String {
     const KEYWORDS: &[&str] = &["null", "true", "false", "yes", "no", "on", "off", "y", "n"];
     let is_simple = text.starts_with(|first: char| first.is_ascii_alphabetic())
@@ -23,8 +27,8 @@ pub fn yaml_string(text: &str) -> String {
     }
 }
 
-/// Adds double quotes, and the escapes that HCL and YAML share. Also escapes characters that break
-/// lines or change the direction of the text.
+/// Wraps `text` in double quotes, using only the escapes that HCL and YAML have in common. Control
+/// characters, Unicode line separators and bidirectional overrides are escaped too.
 fn quote(text: &str) -> String {
     let mut quoted = String::from('"');
     for letter in text.chars() {
@@ -44,7 +48,8 @@ fn quote(text: &str) -> String {
 }
 
 impl WordKind {
-    /// The text that completion inserts for a string: with the quotes that are still missing.
+    /// Returns the text that completion inserts to replace a word of this kind with the string
+    /// `text`. Quotes that the user has already typed are left out.
     pub fn complete_string(self, text: &str) -> String {
         let literal = string_literal(text);
         match self {

@@ -1,15 +1,16 @@
-//! Finds where the text of a quoted string or a heredoc stops. The splitter, the parser and
-//! completion all use these functions.
+//! Scans the literal text inside HCL quoted strings and heredocs. The parser, completion and the
+//! splitter (which divides a file into top-level blocks) share these functions, so they agree on
+//! where a string ends.
 //!
-//! Both may hold templates, `${ … }` and `%{ … }`. `$${` and `%%{` are escapes for the marks
-//! themselves.
+//! Literal text also stops at an interpolation (`${ … }`) or a directive (`%{ … }`), but not at the
+//! escaped forms `$${` and `%%{`.
 
 use gantrycd_base::text::Span;
 use memchr::{memchr, memchr3};
 
 use super::header::word_at;
 
-/// For each byte, whether it is one of `bytes`.
+/// Builds a lookup table, indexed by byte value, that is `true` for each of `bytes`.
 pub(super) const fn byte_set(bytes: &[u8]) -> [bool; 256] {
     let mut set = [false; 256];
     let mut index = 0;
@@ -22,8 +23,8 @@ pub(super) const fn byte_set(bytes: &[u8]) -> [bool; 256] {
 
 const SPECIAL_IN_STRING: [bool; 256] = byte_set(b"\"\\$%\r\n");
 
-/// Reads the text of a quoted string from byte `pos` on. Returns the place of its closing quote or
-/// of the next template. If neither comes before the end of the line, returns that.
+/// Scans a quoted string from byte `pos`, and returns the offset of whichever comes first: the
+/// closing quote, a `${` or `%{`, or the end of the line.
 pub(super) fn find_string_stop(text: &[u8], mut pos: usize) -> usize {
     let is_special = |byte: &u8| SPECIAL_IN_STRING[*byte as usize];
     while let Some(length) = text[pos..].iter().position(is_special) {
@@ -39,8 +40,8 @@ pub(super) fn find_string_stop(text: &[u8], mut pos: usize) -> usize {
     text.len()
 }
 
-/// Reads a line of a heredoc from byte `pos` on. Returns the place of its next template or, if that
-/// comes first, of its end.
+/// Scans a heredoc line from byte `pos`, and returns the offset of whichever comes first: a `${` or
+/// `%{`, or the end of the line.
 pub(super) fn find_heredoc_stop(text: &[u8], mut pos: usize) -> usize {
     while let Some(length) = memchr3(b'\n', b'$', b'%', &text[pos..]) {
         pos += length;
@@ -53,7 +54,8 @@ pub(super) fn find_heredoc_stop(text: &[u8], mut pos: usize) -> usize {
     text.len()
 }
 
-/// If a heredoc starts at byte `pos`: its marker, and the start of its first line.
+/// If a heredoc opens at byte `pos`, returns the span of its marker (`EOT` in `<<-EOT`) and the
+/// offset of its first content line.
 pub(super) fn heredoc_start(text: &[u8], pos: usize) -> Option<(Span, usize)> {
     let rest = text[pos..].strip_prefix(b"<<")?;
     let dash = usize::from(rest.first() == Some(&b'-'));
@@ -66,8 +68,8 @@ pub(super) fn heredoc_start(text: &[u8], pos: usize) -> Option<(Span, usize)> {
     }
 }
 
-/// If the line that starts at byte `line` holds only the end marker of a heredoc: the end of that
-/// marker.
+/// If the line starting at byte `line` contains only `marker` and whitespace, and so closes the
+/// heredoc, returns the offset just past the marker.
 pub(super) fn heredoc_end(text: &[u8], line: usize, marker: &[u8]) -> Option<usize> {
     let length = memchr(b'\n', &text[line..]).unwrap_or(text.len() - line);
     let content = text[line..line + length].trim_ascii_end();

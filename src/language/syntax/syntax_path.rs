@@ -1,5 +1,9 @@
-//! Finds expressions together with everything around them, and tells references from the variables
-//! of loops.
+//! Locates expressions in a block body together with their ancestors: the enclosing nested blocks,
+//! argument and parent expressions.
+//!
+//! The syntax tree has no parent pointers, but the meaning of a name depends on its context. For
+//! example, `local.name` normally refers to a local value, but in
+//! `[for local in var.list : local.name]` it reads a loop variable.
 
 use std::ptr;
 
@@ -9,28 +13,29 @@ use super::expression::{
     Attribute, Body, Expression, ExpressionKind, Name, NestedBlock, TemplatePart, add_children,
 };
 
-/// The way from a body to one expression in it.
+/// An expression together with all of its ancestors within a block body.
 #[derive(Clone, Debug)]
 pub struct SyntaxPath<'a> {
-    /// The outermost is first.
+    /// The nested blocks that enclose `attribute`, outermost first.
     pub blocks: Vec<&'a NestedBlock>,
     pub attribute: &'a Attribute,
-    /// The expressions around `expression`. The value of `attribute` is first.
+    /// The expressions that enclose `expression`, outermost first, starting with the value of
+    /// `attribute`.
     pub parents: Vec<&'a Expression>,
     pub expression: &'a Expression,
 }
 
-/// A `for` expression, or a `for` directive of a template.
+/// A `for` expression, or a `%{ for }` directive in a template.
 pub struct Loop<'a> {
     key: Option<&'a Name>,
     pub value: &'a Name,
     pub collection: &'a Expression,
-    /// The expressions that can use the variables.
+    /// The expressions in which the loop variables are in scope.
     scope: Vec<&'a Expression>,
 }
 
 impl Body {
-    /// The values of all arguments, also in nested blocks.
+    /// Returns a path to the value of every argument, including those in nested blocks.
     pub fn argument_paths(&self) -> Vec<SyntaxPath<'_>> {
         let own = self.attributes.iter().map(|attribute| SyntaxPath {
             blocks: Vec::new(),
@@ -47,7 +52,8 @@ impl Body {
         own.chain(nested).collect()
     }
 
-    /// The innermost expression at byte `offset`. On the name of an argument, it is the whole value.
+    /// Returns the path to the innermost expression at byte `offset`. If the offset is on an
+    /// argument's name, the path leads to that argument's whole value.
     pub fn path_at(&self, offset: u32) -> Option<SyntaxPath<'_>> {
         let mut path = self.argument_paths().into_iter().find(|path| {
             path.attribute.name.span.touches(offset) || path.expression.span.touches(offset)
@@ -60,7 +66,8 @@ impl Body {
         Some(path)
     }
 
-    /// All uses of a first name such as `var`, also where a loop declares that name.
+    /// Finds every reference that starts with `name`, such as `var`. This includes uses of a loop
+    /// variable that shadows the name.
     pub fn find_variables(&self, name: &str) -> Vec<SyntaxPath<'_>> {
         let is_wanted = |expression: &Expression| expression.variable() == Some(name);
         self.argument_paths()
@@ -76,24 +83,26 @@ impl<'a> SyntaxPath<'a> {
         self.expression = child;
     }
 
-    /// Moves to the parent, and returns the expression that it has left.
+    /// Moves up to the parent expression and returns the previous one, or `None` if there is no
+    /// parent.
     pub fn leave(&mut self) -> Option<&'a Expression> {
         let parent = self.parents.pop()?;
         Some(std::mem::replace(&mut self.expression, parent))
     }
 
-    /// The keywords of the blocks.
+    /// Returns the keywords of the enclosing nested blocks, outermost first.
     pub fn keywords(&self) -> Vec<&'a str> {
         self.blocks.iter().map(|it| &*it.keyword.text).collect()
     }
 
-    /// Each parent with its child on this path, the outermost first.
+    /// Iterates over the `(parent, child)` expression pairs along the path, outermost first.
     pub fn steps(&self) -> impl Iterator<Item = (&'a Expression, &'a Expression)> {
         let children = self.parents.iter().skip(1).chain([&self.expression]);
         self.parents.iter().copied().zip(children.copied())
     }
 
-    /// Searches this expression and all nested ones. Returns those that match `is_wanted`.
+    /// Returns paths to the expressions that match `is_wanted`, searching the current expression
+    /// and all of its descendants.
     pub fn find(mut self, is_wanted: &dyn Fn(&Expression) -> bool) -> Vec<Self> {
         let mut found = Vec::new();
         self.collect(is_wanted, &mut found);
@@ -111,7 +120,8 @@ impl<'a> SyntaxPath<'a> {
         }
     }
 
-    /// The collection of the innermost loop or `dynamic` block that declares a variable here.
+    /// If `variable` is a loop variable or `dynamic` block iterator at this position, returns the
+    /// collection it iterates over. The innermost declaration wins.
     pub fn loop_collection(&self, variable: &str) -> Option<&'a Expression> {
         let blocks = self.dynamic_blocks();
         let of_blocks = blocks
@@ -126,7 +136,8 @@ impl<'a> SyntaxPath<'a> {
         of_blocks.chain(loops.map(|it| it.collection)).last()
     }
 
-    /// The `dynamic` blocks whose iterator the expression can use, the outermost first.
+    /// Returns the enclosing `dynamic` blocks whose iterator is in scope, outermost first. A
+    /// block's iterator isn't in scope in its own `for_each`.
     pub fn dynamic_blocks(&self) -> impl Iterator<Item = &'a NestedBlock> {
         let is_collection = self.attribute.name.text == "for_each";
         let count = self.blocks.len().saturating_sub(is_collection.into());
@@ -134,8 +145,11 @@ impl<'a> SyntaxPath<'a> {
         blocks.filter(|block| block.is_dynamic())
     }
 
-    /// The names of the reference that the expression is part of, up to its first index. `None` if
-    /// it is no reference, or if it starts at the variable of a loop.
+    /// Returns the dotted names of the reference that contains the expression, up to the first
+    /// index: `var` and `subnets` for `var.subnets[0].id`.
+    ///
+    /// Returns `None` if the expression isn't part of those names, or if the reference starts with
+    /// a loop variable.
     pub fn reference_names(&self) -> Option<Vec<(&'a str, Span)>> {
         let is_attribute = |it: &&&Expression| matches!(it.kind, ExpressionKind::Attribute(..));
         let outermost = self.parents.iter().rev().take_while(is_attribute).last();
@@ -159,7 +173,8 @@ impl Loop<'_> {
 }
 
 impl NestedBlock {
-    /// For a `dynamic` block: the name of the variable that has the current element.
+    /// Returns the name of a `dynamic` block's iterator variable, which is its label unless
+    /// `iterator` is set.
     pub fn iterator_name(&self) -> &str {
         let custom = self.body.attribute("iterator").and_then(|it| it.variable());
         custom.unwrap_or_else(|| self.effective_keyword())
@@ -167,7 +182,7 @@ impl NestedBlock {
 }
 
 impl Expression {
-    /// The name, if it is the first name of a reference.
+    /// Returns the name if this expression is a bare identifier, such as the `var` in `var.region`.
     pub fn variable(&self) -> Option<&str> {
         match &self.kind {
             ExpressionKind::Variable(name) => Some(name),
@@ -175,7 +190,8 @@ impl Expression {
         }
     }
 
-    /// The loops whose parts are its direct children, the outermost first.
+    /// Returns the loops that this expression itself introduces, outermost first. A `for`
+    /// expression is one loop, whereas a template can contain several `%{ for }` directives.
     pub fn loops(&self) -> Vec<Loop<'_>> {
         match &self.kind {
             ExpressionKind::For(parts) => {

@@ -1,6 +1,10 @@
-//! Reads YAML into the same expressions as HCL.
+//! Parses YAML into the same `Expression` tree as HCL, with spans, so that the rest of the code can
+//! treat both formats alike. YAML turns up in `yamldecode` calls, Kubernetes manifests, and GitHub
+//! settings and workflows.
 //!
-//! Everything before the first syntax error is read. Only the first document of a file counts.
+//! A YAML library produces a stream of events, from which `YamlReader` builds the tree. After a
+//! syntax error, everything before the error is still returned. Only the first document of a file
+//! is read, and limits on depth and size keep aliases from exhausting memory.
 
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
@@ -15,22 +19,28 @@ use super::expression::{
 };
 use super::yaml_spaces::SpacedYaml;
 
-/// Deeper levels are unreadable.
+/// Collections nested deeper than this become `ExpressionKind::Unreadable`.
 const MAX_DEPTH: usize = Limit::Nesting.usual_maximum();
 
-/// Reads a YAML text. Strings are literal: they have no templates of HCL. Keys are names without
-/// quotes. An empty text is `null`. The merge key `<<` is replaced by the entries that it names.
+/// Parses the first YAML document in `source`, returning as much as could be read along with any
+/// error.
+///
+/// Strings are literals, so `${` has no special meaning. Scalar keys become unquoted names, an
+/// empty document is `null`, and the merge key `<<` is replaced by the entries it refers to.
 pub fn parse_yaml(source: &Source) -> (Expression, Option<SyntaxError>) {
     read_leniently(source.text(), Some(HashSet::new()))
 }
 
-/// Reads a YAML text in which `<<` stays a key. `yamldecode` has other rules for it than the
-/// standard.
+/// Like [`parse_yaml`], but keeps `<<` as an ordinary key, because `yamldecode` doesn't merge the
+/// way the standard does.
 pub(crate) fn parse_yaml_without_merging(source: &Source) -> (Expression, Option<SyntaxError>) {
     read_leniently(source.text(), None)
 }
 
-/// Reads a YAML text. Like Terraform, it accepts a text that only lacks spaces.
+/// Parses `text` strictly and, if that fails, retries with the spaces that `SpacedYaml` inserts.
+/// Terraform also accepts YAML whose only fault is missing whitespace.
+///
+/// `merge_keys` is an empty set to apply merge keys, or `None` to keep them as ordinary keys.
 fn read_leniently(
     text: &str,
     merge_keys: Option<HashSet<u32>>,
@@ -47,7 +57,8 @@ fn read_leniently(
         return strict;
     };
     let lenient = read(Some(&spaced));
-    // A quote that the user has not closed yet ends at the next quote, in any line.
+    // An unclosed quote pairs up with the next quote, even on a later line, which moves the error
+    // away from its cause. So if the retry fails on a line that we changed, keep the strict result.
     let is_changed = |error: SyntaxError| {
         spaced
             .changed_lines
@@ -61,7 +72,8 @@ fn read_leniently(
     }
 }
 
-/// Reads the first YAML document of `input`. `input` is `text`, perhaps with further spaces.
+/// Parses the first YAML document in `input`, which is either `text` or a copy with extra spaces.
+/// The resulting spans refer to `text`.
 fn read_document(
     mut reader: YamlReader,
     text: &str,
@@ -84,13 +96,14 @@ fn read_document(
                     );
                 }
             }
-            // the parser would repeat the error forever
+            // Stop here, or the parser would yield the same error forever.
             Err(error) => {
                 let start = reader.byte_offset(error.marker().index());
                 let length = text[start..].chars().next().map_or(0, char::len_utf8);
                 let span = Span::new(start, start + length);
                 let error = match error.info() {
-                    // the parser reads ahead, and has its own limit for brackets
+                    // The parser looks ahead, so it can hit its own bracket nesting limit before we
+                    // hit ours.
                     "recursion limit exceeded" => SyntaxError::TooDeep(span),
                     _ => SyntaxError::InvalidYaml(span),
                 };
@@ -102,7 +115,7 @@ fn read_document(
     (reader.finish(), error)
 }
 
-/// The text of an event without the anchor, the tag and the comments before its value.
+/// Strips the anchor, tag and comments that precede the value in `text`, the source of `event`.
 fn skip_anchor_and_tag<'a>(event: &Event, mut text: &'a str) -> &'a str {
     if let Event::Scalar(.., anchor, tag)
     | Event::SequenceStart(anchor, tag)
@@ -121,8 +134,8 @@ fn skip_anchor_and_tag<'a>(event: &Event, mut text: &'a str) -> &'a str {
     text
 }
 
-/// The length of an event in the text of its span. The parser's spans can include white space,
-/// comments, or the next token.
+/// Returns how many bytes of `text`, the source in the event's span, really belong to `event`. The
+/// parser's spans can include trailing whitespace, comments or the next token.
 fn written_length(event: &Event, text: &str) -> usize {
     use ScalarStyle::{DoubleQuoted, SingleQuoted};
     match event {
@@ -134,7 +147,7 @@ fn written_length(event: &Event, text: &str) -> usize {
     }
 }
 
-/// The length of the quoted text at the start of `text`, with its quotes.
+/// Returns the length of the quoted string at the start of `text`, including its quotes.
 fn quoted_length(text: &str) -> usize {
     let is_double = text.starts_with('"');
     let mut bytes = text.bytes().enumerate().skip(1).peekable();
@@ -142,7 +155,7 @@ fn quoted_length(text: &str) -> usize {
         match byte {
             b'\\' if is_double => _ = bytes.next(),
             b'"' if is_double => return at + 1,
-            // `''` is an escaped quote
+            // `''` is an escaped quote.
             b'\'' if !is_double && bytes.next_if(|(_, next)| *next == b'\'').is_none() => {
                 return at + 1;
             }
@@ -152,15 +165,16 @@ fn quoted_length(text: &str) -> usize {
     text.len()
 }
 
-/// A part of a text that [`parse_yaml`] ignores.
+/// A YAML feature that [`parse_yaml`] doesn't interpret.
 pub enum IgnoredYaml {
     /// A tag such as `!!binary`.
     Tag,
-    /// The text after the first document.
+    /// Anything that follows the first document.
     Document,
 }
 
-/// The first part that [`parse_yaml`] ignores, and the span from there to the end of the text.
+/// Finds the first construct that [`parse_yaml`] doesn't interpret, so that callers don't rely on
+/// an incomplete result. The span runs from there to the end of the source.
 pub fn find_ignored_yaml(source: &Source) -> Option<(IgnoredYaml, Span)> {
     let text = source.text();
     let spaced = SpacedYaml::new(text);
@@ -191,35 +205,37 @@ pub fn find_ignored_yaml(source: &Source) -> Option<(IgnoredYaml, Span)> {
     None
 }
 
-/// A list or object whose end was not read yet.
+/// A sequence or mapping whose end hasn't been reached yet.
 struct OpenCollection {
     start: u32,
-    /// 0 if it has no anchor.
+    /// The parser's ID for the collection's anchor, or 0 if it has none.
     anchor: usize,
     kind: CollectionKind,
 }
 
 enum CollectionKind {
     Sequence(Vec<Expression>),
-    /// The entries, and a key whose value follows.
+    /// The entries so far, and the key that is still waiting for its value, if any.
     Mapping(Vec<EntryExpression>, Option<KeyExpression>),
 }
 
+/// Builds an `Expression` from the parser's events, using a stack of open collections.
 struct YamlReader {
-    /// The byte offset of each character that the parser gets. `None` if it equals the index.
+    /// Maps the parser's character indices to byte offsets in the original text. `None` if the two
+    /// are identical.
     byte_offsets: Option<Vec<u32>>,
     length: usize,
     open: Vec<OpenCollection>,
-    /// Open collections below [`MAX_DEPTH`].
+    /// How many open collections are being skipped because they exceed [`MAX_DEPTH`].
     skipped_depth: usize,
     root: Option<Expression>,
-    /// The values with an anchor, and how many values each has in it.
+    /// The anchored values by anchor ID, each with its size according to `count_values`.
     anchors: HashMap<usize, (Expression, usize)>,
-    /// The values so far, with the copies that anchors and aliases need.
+    /// The number of values built so far, including the copies made for anchors and aliases.
     value_count: usize,
-    /// The first value that is nested too deeply.
+    /// The span of the first value that is nested too deeply.
     too_deep: Option<Span>,
-    /// The offsets of `<<` without quotes. `None` if it is an ordinary key.
+    /// The offsets of the unquoted `<<` scalars seen so far, or `None` if merging is disabled.
     merge_keys: Option<HashSet<u32>>,
 }
 
@@ -302,8 +318,8 @@ impl YamlReader {
         });
     }
 
-    /// Ends the innermost open sequence or mapping. `end` is the closing bracket. Without brackets,
-    /// it is empty, and the last value ends the collection.
+    /// Closes the innermost open sequence or mapping. `end` is the span of its closing bracket. If
+    /// that span is empty, as in block style, the collection ends with its last value.
     fn close_collection(&mut self, end: Span) {
         let Some(OpenCollection {
             start,
@@ -360,7 +376,9 @@ impl YamlReader {
         }
     }
 
-    /// The value of an anchor, with its own spans. Unreadable within the anchor itself.
+    /// Resolves an alias to a copy of the anchored value, which keeps its original spans. The
+    /// result is unreadable if the alias occurs inside that value, or if the value is nested too
+    /// deeply.
     fn copy_anchor(&mut self, anchor: usize, span: Span) -> Expression {
         let Some((value, size)) = self.anchors.get(&anchor) else {
             return unreadable(span);
@@ -380,7 +398,8 @@ impl YamlReader {
         })
     }
 
-    /// Closes all collections. The last value may continue behind the error, so it is unreadable.
+    /// Closes all open collections after an error and returns the partial tree. The last value is
+    /// marked unreadable, because it may continue past the error.
     fn finish_after_error(mut self) -> Expression {
         if self.skipped_depth > 0 {
             self.add_value(0, unreadable(Span::empty_at(0)));
@@ -406,9 +425,10 @@ impl YamlReader {
     }
 }
 
-/// Applies the merge keys of a mapping: <https://yaml.org/type/merge.html>. Its own entries win,
-/// and then those of the first mapping. A merge key stays if its value does not consist of
-/// mappings.
+/// Expands the merge keys in a mapping, following <https://yaml.org/type/merge.html>.
+///
+/// The mapping's own entries take precedence, followed by the merged mappings in order. A merge key
+/// is kept as an ordinary entry unless its value is a mapping or a list of mappings.
 fn merge_entries(entries: Vec<EntryExpression>, merge_keys: &HashSet<u32>) -> Vec<EntryExpression> {
     let is_mapping = |value: &Expression| matches!(value.kind, ExpressionKind::Object(_));
     let is_merge = |entry: &EntryExpression| {
@@ -444,8 +464,8 @@ fn depth(value: &Expression) -> usize {
     1 + value.children().into_iter().map(depth).max().unwrap_or(0)
 }
 
-/// Counts a value and all values in it. A long text or key counts as the number of values that need
-/// the same memory.
+/// Estimates the size of `value` by counting it and its descendants. A long string or key is
+/// weighted as the number of values that would take up the same memory.
 fn count_values(value: &Expression) -> usize {
     let text_length = match &value.kind {
         ExpressionKind::Tuple(_) => 0,
@@ -459,8 +479,8 @@ fn count_values(value: &Expression) -> usize {
     1 + text_length / size_of::<Expression>() + parts.map(count_values).sum::<usize>()
 }
 
-/// Reads a scalar by YAML's core schema: only text without quotes can be something other than a
-/// string.
+/// Converts a scalar to an expression, following YAML's core schema. Only an unquoted, untagged
+/// scalar can be `null`, a boolean or a number; anything else is a string.
 fn read_scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>, span: Span) -> Expression {
     let is_quoted = matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted);
     let is_plain = style == ScalarStyle::Plain && tag.is_none();
@@ -480,14 +500,15 @@ fn read_scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>, span: Span
     Expression { span, kind }
 }
 
-/// Whether a text is a decimal number. Infinity, hexadecimal and octal numbers are strings here,
-/// because no configuration uses them.
+/// Whether `text` is a decimal number. Infinity, hexadecimal and octal numbers aren't expected in
+/// configuration, so they are read as strings.
 fn is_number(text: &str) -> bool {
     let digits = text.strip_prefix('-').unwrap_or(text);
     digits.starts_with(|first: char| first.is_ascii_digit()) && text.parse::<f64>().is_ok()
 }
 
-/// Converts an expression to the key of a mapping. Any scalar is a name, as written.
+/// Converts a parsed value to a mapping key. Scalars of any type become names, so `1` and `true`
+/// are the keys `"1"` and `"true"`.
 fn read_key(key: Expression) -> KeyExpression {
     let (text, span) = match (&key.kind, key.literal()) {
         (ExpressionKind::Null, _) => ("null".into(), key.span),
@@ -503,7 +524,7 @@ fn read_key(key: Expression) -> KeyExpression {
 mod tests {
     use super::*;
 
-    /// The tree as text: `{a: "x", b: [1, null]}`. `?` is unreadable.
+    /// Renders the tree compactly, as in `{a: "x", b: [1, null]}`, with `?` for unreadable values.
     fn outline(value: &Expression) -> String {
         match &value.kind {
             ExpressionKind::Null => "null".to_owned(),

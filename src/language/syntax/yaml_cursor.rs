@@ -1,11 +1,15 @@
-//! Finds the keys around a cursor in YAML, for completion. Only reads the text before the cursor,
-//! because text that is being typed has no syntax tree.
+//! Finds the keys that enclose the cursor in a YAML file, so that completion knows what to offer.
+//! For example, with the cursor after `a: [{ b: `, the path is `a`, `-` (a list item), `b`.
+//!
+//! Half-typed YAML often doesn't parse, so this scans the text before the cursor line by line,
+//! tracking indentation and brackets, instead of using the syntax tree.
 
 use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// A comment, a key with its colon, a quoted text, a bracket or comma, or another word.
+/// Matches a comment, a key with its colon, a quoted string, a bracket or comma, or any other word.
+/// Group 1 captures the key's name.
 static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
     let key = r#"["']?([[:word:]-]+)["']?:(?: |$)"#;
     Regex::new(&format!(
@@ -14,19 +18,21 @@ static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
     .unwrap()
 });
 
-/// Stands for an item of a list in [`KeyPath::keys`].
+/// Represents a list item in [`KeyPath::keys`].
 pub const LIST_ITEM: &str = "-";
 
-/// The way from the top level of a file to a cursor.
+/// The path from the top level of a YAML file to the cursor.
 #[derive(PartialEq, Eq, Debug)]
 pub struct KeyPath<'a> {
-    /// The keys and lists around the cursor, outermost first.
+    /// The keys that enclose the cursor, outermost first, with [`LIST_ITEM`] for each list.
     pub keys: Vec<&'a str>,
-    /// Whether the cursor is at the value of the last key. Otherwise a key can follow.
+    /// Whether the cursor is where the last key's value belongs, rather than where a new key can
+    /// start.
     pub is_value: bool,
 }
 
-/// The path to the end of a YAML text. `None` within comments and block texts, and behind a value.
+/// Returns the key path at the end of `text`, which is a YAML file up to the cursor. Returns `None`
+/// inside a comment or block scalar, or after a value.
 pub fn yaml_key_path(text: &str) -> Option<KeyPath<'_>> {
     let mut scanner = KeyScanner::default();
     let (lines, last) = text.rsplit_once('\n').unwrap_or(("", text));
@@ -41,16 +47,18 @@ pub fn yaml_key_path(text: &str) -> Option<KeyPath<'_>> {
 
 #[derive(Default)]
 struct KeyScanner<'a> {
-    /// The open keys and lists, each with its column.
+    /// The currently open keys and list items, each with its column.
     keys: Vec<(usize, &'a str)>,
-    /// For each open bracket: the number of keys before it, and the number at each of its items.
+    /// For each open bracket, the lengths that `keys` is truncated to at its closing bracket and at
+    /// a comma.
     brackets: Vec<[usize; 2]>,
-    /// Lines that are indented more than this continue a text.
+    /// Lines indented beyond this column continue a multi-line scalar, and are skipped.
     text_column: Option<usize>,
 }
 
 impl<'a> KeyScanner<'a> {
-    /// Returns whether a value or a key can follow. `None` if neither can.
+    /// Scans one line and reports what can follow it: `Some(true)` for a value, `Some(false)` for a
+    /// key and `None` for neither.
     fn read_line(&mut self, line: &'a str) -> Option<bool> {
         let indent = line.len() - line.trim_start().len();
         self.text_column.take_if(|column| indent <= *column);
@@ -58,7 +66,7 @@ impl<'a> KeyScanner<'a> {
             return None;
         }
         if self.brackets.is_empty() {
-            // a dash may be in the column of its key
+            // A list's dashes may be in the same column as its key.
             let column = indent + usize::from(line[indent..].starts_with('-'));
             self.keys.retain(|(key_column, _)| *key_column < column);
         }

@@ -1,24 +1,27 @@
-//! Adds the spaces that the YAML standard demands, but that Terraform, Atlantis and GitHub do not.
+//! Inserts whitespace that the YAML standard requires but Terraform, Atlantis and GitHub don't, so
+//! that our strict YAML parser can read the same files as they do.
 //!
-//! Their parsers accept any indentation between brackets and between quotes, and a comment directly
-//! after a bracket, a quote or `|`. Spaces at these positions change no value.
+//! Their parsers accept any indentation inside brackets and quotes, as well as a comment directly
+//! after a bracket, a quote or `|`. For example, `a: [1]#note` becomes `a: [1] #note`. Adding
+//! spaces in these positions doesn't change any value.
 
 use gantrycd_base::text::Span;
 
-/// A text may get this many spaces for each of its bytes.
+/// The maximum number of inserted spaces per byte of the original text.
 const MAX_GROWTH: usize = 16;
 
-/// A YAML text with further spaces.
+/// A copy of a YAML file with the missing spaces inserted.
 pub(super) struct SpacedYaml {
     pub(super) text: String,
-    /// For each character, its byte offset in the original text.
+    /// For each character of `text`, the corresponding byte offset in the original.
     pub(super) byte_offsets: Vec<u32>,
-    /// The lines of the original text that got spaces, in order.
+    /// For each insertion, in order, the span from there to the end of the line in the original.
     pub(super) changed_lines: Vec<Span>,
 }
 
 impl SpacedYaml {
-    /// Inserts the spaces that the YAML parser requires. Returns `None` if the text needs no space.
+    /// Inserts the spaces that the YAML parser requires. Returns `None` if none are missing, or if
+    /// adding them would exceed [`MAX_GROWTH`].
     pub(super) fn new(original: &str) -> Option<Self> {
         let mut scanner = SpaceScanner {
             text: original.as_bytes(),
@@ -54,13 +57,14 @@ impl SpacedYaml {
     }
 }
 
-/// Finds the brackets and quotes that start a value. It stops at the first that is not closed.
+/// Finds where spaces are missing, mainly by following the brackets and quotes that start a value.
+/// Scanning stops at the first one that isn't closed.
 struct SpaceScanner<'a> {
     text: &'a [u8],
     at: usize,
-    /// The indentation of a line that continues the value of the latest key or `-`.
+    /// The minimum indentation for a line that continues the value of the most recent key or `-`.
     least_indent: usize,
-    /// The byte offsets that need spaces, each with their number.
+    /// The insertions found so far, as a byte offset and a number of spaces.
     spaces: Vec<(usize, usize)>,
 }
 
@@ -74,10 +78,11 @@ impl SpaceScanner<'_> {
         }
     }
 
-    /// Scans a line outside of brackets, and the lines that continue its value.
+    /// Scans a line that starts outside brackets, along with any lines that continue its value.
+    /// Returns `None` if a bracket or quote is left unclosed.
     fn scan_line(&mut self) -> Option<()> {
         let line_start = self.at;
-        // The column of a key, which can start with an anchor or a tag.
+        // The column where the current key or value starts, including any anchor or tag.
         let mut node_column = None;
         loop {
             self.skip_while(|byte| matches!(byte, b' ' | b'\t'));
@@ -112,7 +117,8 @@ impl SpaceScanner<'_> {
         Some(())
     }
 
-    /// Scans a text that starts with `|` or `>`. That character can stand directly below its key.
+    /// Scans a block scalar, which starts with `|` or `>`. If that indicator is directly below its
+    /// key, it is indented by one space.
     fn scan_block_text(&mut self, line_start: usize) {
         if self.at - line_start + 1 == self.least_indent {
             self.spaces.push((line_start, 1));
@@ -122,10 +128,11 @@ impl SpaceScanner<'_> {
         self.skip_continued_text();
     }
 
-    /// Scans from a bracket or a quote to its counterpart.
+    /// Scans from an opening bracket or quote to the matching closing one.
     fn scan_flow_value(&mut self) -> Option<()> {
         let mut depth = 0_usize;
-        // Within text without quotes, a quote or `#` is an ordinary character.
+        // Inside an unquoted scalar, quotes are ordinary characters, and so is a `#` that doesn't
+        // follow whitespace.
         let mut is_in_text = false;
         loop {
             let byte = self.peek()?;
@@ -172,8 +179,8 @@ impl SpaceScanner<'_> {
         }
     }
 
-    /// Passes one byte between brackets or quotes, and indents the line after it. `None` at the end
-    /// of the document.
+    /// Consumes one byte inside brackets or quotes. After a line break, records any indentation
+    /// that the next line is missing. Returns `None` at the end of the document.
     fn advance(&mut self) -> Option<()> {
         let is_line_end = self.peek()? == b'\n';
         self.at += 1;
@@ -191,7 +198,7 @@ impl SpaceScanner<'_> {
         }
     }
 
-    /// Skips text without quotes up to the colon of a key, a comment or the end of the line.
+    /// Skips an unquoted scalar, stopping at a key's colon, a comment or the end of the line.
     fn skip_plain_text(&mut self) {
         while let Some(byte) = self.peek() {
             match byte {
@@ -203,7 +210,7 @@ impl SpaceScanner<'_> {
         }
     }
 
-    /// Skips the rest of the line, and the further lines of a plain text or a block of text.
+    /// Skips the rest of the line and the continuation lines of an unquoted or block scalar.
     fn skip_continued_text(&mut self) {
         self.skip_line();
         while self.at < self.text.len() && !self.is_document_marker() {

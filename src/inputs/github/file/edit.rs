@@ -1,4 +1,8 @@
-//! Edits of lists and objects in a settings file. All other text stays as it is.
+//! Builds minimal text edits for the lists and objects in a GitHub settings file
+//! (`.github/settings.hcl` or `.yml`), such as adding a variable or changing a value.
+//!
+//! Users maintain this file by hand, so we patch it instead of regenerating it. Their comments and
+//! formatting are preserved, and new text follows the layout of its neighbors.
 
 use gantrycd_base::text::{Source, Span};
 use gantrycd_language::syntax::{EntryExpression, Expression, ExpressionKind};
@@ -9,10 +13,11 @@ use crate::settings::constant_text;
 
 use super::format::{MAX_WIDTH, SettingsFormat, indented_lines};
 
-/// A span and its new text.
+/// A span and the text that replaces it.
 pub(super) type SpanEdit = (Span, String);
 
-/// Makes edits for one file. The edited values must have no [aliases](has_alias).
+/// Builds text edits for one settings file. The values being edited must not contain YAML
+/// [aliases](has_alias).
 pub(super) struct SettingsEditor<'a> {
     pub(super) file: &'a ConfigFile,
     source: &'a Source,
@@ -31,7 +36,7 @@ impl<'a> SettingsEditor<'a> {
         }
     }
 
-    /// Builds the edit that gives an entry another value. Returns `None` if the edit would delete a
+    /// Builds an edit that replaces the value of `entry`. Returns `None` if that would delete a
     /// comment.
     pub(super) fn replace_value(&self, entry: &EntryExpression, value: &Value) -> Option<SpanEdit> {
         let mut span = self.trimmed(entry.value.span);
@@ -40,7 +45,7 @@ impl<'a> SettingsEditor<'a> {
             ExpressionKind::Template(template) => template.is_heredoc,
             kind => matches!(kind, ExpressionKind::Object(_)),
         };
-        // in YAML, a block follows a `|` or a line break
+        // A YAML block value follows a `|` or a line break, so replace everything after the colon.
         if self.format == SettingsFormat::Yaml && may_be_block {
             let key_end = entry.key.span().end;
             span.start = key_end + self.rest(key_end).find(':').map_or(0, |at| at as u32 + 1);
@@ -54,7 +59,8 @@ impl<'a> SettingsEditor<'a> {
         (!has_comment).then_some((span, text))
     }
 
-    /// How often the texts of a value contain `marker`.
+    /// Counts the occurrences of the comment marker `marker` inside the strings in `value`, where
+    /// it doesn't start a comment.
     fn count_in_texts(&self, value: &Expression, marker: &str) -> usize {
         match constant_text(value, self.file) {
             Some(text) => text.matches(marker).count(),
@@ -66,7 +72,8 @@ impl<'a> SettingsEditor<'a> {
         }
     }
 
-    /// Adds an entry to an object, or a section to the file.
+    /// Builds an edit that adds an entry to `object`, or a new section if `object` is the whole
+    /// file.
     pub(super) fn add_entry(&self, object: &Expression, key: &str, value: &Value) -> SpanEdit {
         let last = object.entries().last().map(|entry| {
             let key = entry.key.span();
@@ -91,7 +98,8 @@ impl<'a> SettingsEditor<'a> {
         (Span::empty_at(text.len()), self.indent(&section, ""))
     }
 
-    /// Adds an item to the list that is the value of an entry.
+    /// Builds an edit that appends `item` to the list that is the value of `entry`. A single-line
+    /// HCL list is split over several lines if it would get too long.
     pub(super) fn add_item(&self, entry: &EntryExpression, item: &Value) -> SpanEdit {
         let list = &entry.value;
         let own_line = |column| self.format.item(item, column);
@@ -126,12 +134,13 @@ impl<'a> SettingsEditor<'a> {
         self.add_in_brackets(list, last, inline, own_line)
     }
 
-    /// Removes an item with its comma. If it has its own lines, removes these.
+    /// Builds an edit that removes a list item and its comma. If the item is on lines of its own,
+    /// those lines are removed too.
     pub(super) fn remove_item(&self, list: &Expression, index: usize) -> SpanEdit {
         let items = list.elements();
         let mut span = self.item_span(list, &items[index]);
         if items.len() == 1 && !self.has_brackets(list) {
-            // without items, YAML would read null
+            // YAML would read a block list with no items as `null`.
             let before = self.source.slice(0..span.start).trim_end();
             let line = before.lines().last().unwrap_or_default();
             if !line.contains('#') {
@@ -155,7 +164,8 @@ impl<'a> SettingsEditor<'a> {
         (span, String::new())
     }
 
-    /// Adds an item or entry behind the last one, on a new line if the last one has its own.
+    /// Appends an item or entry to a bracketed collection. It goes on a new line if `last`, the
+    /// current last one, is on its own line.
     fn add_in_brackets(
         &self,
         collection: &Expression,
@@ -185,7 +195,7 @@ impl<'a> SettingsEditor<'a> {
         ((last.end..end.end).into(), text)
     }
 
-    /// Adds text below `previous`, at the same column.
+    /// Inserts `text` on a new line below `previous`, starting in the same column.
     fn add_line(&self, previous: Span, text: impl FnOnce(usize) -> String) -> SpanEdit {
         let indent = self
             .line_before(previous.start)
@@ -195,12 +205,12 @@ impl<'a> SettingsEditor<'a> {
         (Span::empty_at(end), self.indent(&line, &indent))
     }
 
-    /// Indents all lines but the first, and uses the line ending of the file.
+    /// Indents every line of `text` except the first, and converts it to the file's line endings.
     fn indent(&self, text: &str, indent: &str) -> String {
         text.replace('\n', &[self.source.line_ending(), indent].concat())
     }
 
-    /// The span of an item, in YAML with its dash.
+    /// Returns the span of a list item, including the dash in a YAML block list.
     fn item_span(&self, list: &Expression, item: &Expression) -> Span {
         let mut span = self.trimmed(item.span);
         if !self.has_brackets(list) {
@@ -219,7 +229,7 @@ impl<'a> SettingsEditor<'a> {
             .starts_with(if is_list { '[' } else { '{' })
     }
 
-    /// Whether only a comma and a comment share the lines of a span.
+    /// Whether `span` is alone on its lines, apart from a trailing comma or comment.
     fn has_own_lines(&self, span: Span) -> bool {
         let after = self
             .rest_of_line(span.end)
@@ -245,8 +255,8 @@ impl<'a> SettingsEditor<'a> {
     }
 }
 
-/// Whether a part of a value is a YAML alias. It has the span of its anchor, so an edit would change
-/// the wrong text.
+/// Whether `value` contains a YAML alias. An alias has the span of its anchor, so editing it would
+/// change the wrong text. Aliases are detected by their spans being out of order.
 pub(super) fn has_alias(value: &Expression) -> bool {
     let parts = value.children();
     !parts.is_sorted_by(|a, b| a.span.start < b.span.start && a.span.end <= b.span.start)

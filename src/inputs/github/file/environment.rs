@@ -1,4 +1,9 @@
-//! The settings of an environment, and how they are compared.
+//! Models the settings of a GitHub deployment environment, such as its required reviewers and
+//! branch policy.
+//!
+//! The same type describes both an environment declared in the settings file and one that exists on
+//! GitHub. To plan a change, `updated_by` applies the declaration to the existing environment, and
+//! `diff` lists the settings that differ as a result.
 
 use std::collections::BTreeSet;
 
@@ -9,53 +14,54 @@ use crate::github::scope::SettingScope;
 
 use super::Variable;
 
-/// An environment, declared or on GitHub. A declared setting that is `None` keeps its value.
+/// A deployment environment, either as declared or as found on GitHub. In a declaration, `None`
+/// leaves a setting unchanged.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Environment {
-    /// As written.
+    /// The environment's name, in its original case.
     pub name: String,
-    /// In minutes.
+    /// How many minutes a deployment waits before it starts.
     pub wait_timer: Option<u32>,
-    /// Who may approve a deployment.
+    /// The users and teams who can approve a deployment.
     pub reviewers: Option<Vec<Reviewer>>,
-    /// Whether the user who started a deployment cannot approve it.
+    /// Whether the user who started a deployment is prevented from approving it.
     pub prevent_self_review: Option<bool>,
     /// Whether administrators can deploy without approval.
     pub can_admins_bypass: Option<bool>,
     /// The branches and tags that can be deployed.
     pub deployment_branch_policy: Option<BranchPolicy>,
-    /// Its own variables.
+    /// The environment's own Actions variables.
     pub variables: Option<Vec<Variable>>,
 }
 
-/// Who may approve a deployment.
+/// A user or team that can approve a deployment.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Reviewer {
-    /// The login of a user.
+    /// A GitHub username.
     User(String),
-    /// The slug of a team of the organisation.
+    /// The slug of a team in the organization.
     Team(String),
 }
 
 /// Which branches and tags can be deployed to an environment.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BranchPolicy {
-    /// All.
+    /// Any branch or tag can be deployed.
     Any,
-    /// Branches with protection rules.
+    /// Only branches with protection rules can be deployed.
     Protected,
-    /// Names that match a pattern. A list is `None` if the file omits it. Its patterns on GitHub
-    /// then stay unchanged.
+    /// Only branches and tags that match a pattern can be deployed. A list is `None` if the file
+    /// omits it, which leaves those patterns unchanged on GitHub.
     Custom {
-        /// Patterns of branches.
+        /// Branch name patterns.
         branches: Option<Vec<String>>,
-        /// Patterns of tags.
+        /// Tag name patterns.
         tags: Option<Vec<String>>,
     },
 }
 
 impl BranchPolicy {
-    /// Takes the lists that this policy does not declare from the old policy.
+    /// Fills in the pattern lists that this policy omits from the `old` policy.
     fn with_omitted_lists(mut self, old: Option<&Self>) -> Self {
         if let Self::Custom { branches, tags } = &mut self
             && let Some(Self::Custom {
@@ -71,7 +77,7 @@ impl BranchPolicy {
 }
 
 impl Environment {
-    /// The settings of a new environment.
+    /// The settings that GitHub gives a newly created environment.
     pub const GITHUB_DEFAULT: Self = Self {
         name: String::new(),
         wait_timer: Some(0),
@@ -86,11 +92,13 @@ impl Environment {
         SettingScope::Environment(self.name.clone())
     }
 
-    /// The settings after a declaration is applied to this environment.
+    /// Returns the settings that result from applying `declared` to this environment. The name and
+    /// variables are taken from `declared` as they are.
     pub fn updated_by(&self, declared: &Self) -> Self {
         let old = self.clone();
         let new = declared.clone();
-        // `prevent_self_review` is a part of the rule that GitHub removes with the last reviewer
+        // `prevent_self_review` is part of the required reviewers rule, which GitHub removes along
+        // with the last reviewer.
         let removes_rule = new.reviewers.as_ref().is_some_and(Vec::is_empty);
         let prevent_self_review = old.prevent_self_review.map(|is_on| is_on && !removes_rule);
         Self {
@@ -106,8 +114,8 @@ impl Environment {
         }
     }
 
-    /// The settings that are set, except name and variables. Equal settings have equal values: lists
-    /// are sorted sets, and reviewers are in lower case.
+    /// Returns each setting that is set, other than the name and variables, in a normalized form
+    /// for comparison. Lists are sorted and deduplicated, and reviewers are lowercased.
     pub fn fields(&self) -> impl Iterator<Item = (&'static str, Value)> + use<> {
         let policy = self.deployment_branch_policy.as_ref();
         let fields = [
@@ -125,7 +133,7 @@ impl Environment {
             .filter_map(|(name, value)| Some((name, value?)))
     }
 
-    /// The fields that both have, with different values.
+    /// Returns the settings that are set in both `self` and `new` but have different values.
     pub fn diff(&self, new: &Self) -> Vec<FieldDiff> {
         let changed = new.fields().filter_map(|(name, after)| {
             let (_, before) = self.fields().find(|(known, _)| *known == name)?;
@@ -138,7 +146,8 @@ impl Environment {
         changed.collect()
     }
 
-    /// The patterns of a custom policy, each with its type: `branch` or `tag`.
+    /// Returns the patterns of a custom branch policy as `(type, pattern)` pairs, where the type is
+    /// `branch` or `tag`.
     pub fn patterns(&self) -> BTreeSet<(&str, &str)> {
         let Some(BranchPolicy::Custom { branches, tags }) = &self.deployment_branch_policy else {
             return BTreeSet::new();

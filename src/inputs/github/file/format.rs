@@ -1,4 +1,7 @@
-//! Writes settings as HCL or YAML. Keys with GitHub's default or an empty list are left out.
+//! Formats values as HCL or YAML for the GitHub settings file, either to write a whole file or to
+//! insert a single entry or list item into an existing one.
+//!
+//! To keep the file short, keys are omitted if their value is GitHub's default or an empty list.
 
 use gantrycd_language::syntax::{string_literal, yaml_string};
 use hcl::Value;
@@ -7,7 +10,7 @@ use crate::github::paths::{HCL_SETTINGS, YAML_SETTINGS};
 
 use super::Environment;
 
-/// Longer lists and objects get one line for each item.
+/// The line width beyond which an HCL list or object is split into one item per line.
 pub(super) const MAX_WIDTH: usize = 100;
 
 /// The language of a settings file.
@@ -18,7 +21,7 @@ pub enum SettingsFormat {
 }
 
 impl SettingsFormat {
-    /// The path of the settings file, relative to the root of the repository.
+    /// Returns the settings file's path for this format, relative to the repository root.
     pub fn path(self) -> &'static str {
         match self {
             Self::Hcl => HCL_SETTINGS,
@@ -26,7 +29,7 @@ impl SettingsFormat {
         }
     }
 
-    /// A whole file with the entries of an object.
+    /// Formats a whole file, with one top-level section for each entry in the object `sections`.
     pub fn document(self, sections: &Value) -> String {
         let sections = written_entries(sections);
         sections
@@ -34,7 +37,7 @@ impl SettingsFormat {
             .collect()
     }
 
-    /// A value on one line.
+    /// Formats `value` on a single line.
     pub fn inline(self, value: &Value) -> String {
         match value {
             Value::String(text) if self == Self::Yaml => yaml_string(text),
@@ -58,7 +61,8 @@ impl SettingsFormat {
         format!("{key}{separator} {}", self.inline(value))
     }
 
-    /// An entry that starts a line at this column. The caller indents its lines.
+    /// Formats a key and value that start their own line at `column`. The column only affects
+    /// wrapping, so the caller must indent the result.
     pub(super) fn entry(self, key: &str, value: &Value, column: usize) -> String {
         match (self, value) {
             (Self::Hcl, _) => format!("{key} = {}", wrap_hcl(value, column, key.len() + 3)),
@@ -70,8 +74,8 @@ impl SettingsFormat {
         }
     }
 
-    /// An item of a list that starts a line at this column: in YAML with its dash, in HCL without
-    /// its comma.
+    /// Formats a list item that starts its own line at `column`. The result includes the dash in
+    /// YAML, but not the trailing comma in HCL.
     pub(super) fn item(self, value: &Value, column: usize) -> String {
         let is_environment = value
             .as_object()
@@ -88,7 +92,8 @@ impl SettingsFormat {
     }
 }
 
-/// A value on one line if it fits beside `reserved` other characters, otherwise on several.
+/// Formats `value` as HCL on one line if it fits at `column` with `reserved` characters to spare,
+/// and on several lines otherwise.
 fn wrap_hcl(value: &Value, column: usize, reserved: usize) -> String {
     let format = SettingsFormat::Hcl;
     let inline = format.inline(value);
@@ -107,7 +112,7 @@ fn wrap_hcl(value: &Value, column: usize, reserved: usize) -> String {
     }
 }
 
-/// Puts each text on a new line, one level deeper.
+/// Puts each of `texts` on a new line, indented by one level.
 pub(super) fn indented_lines(texts: impl Iterator<Item = String>) -> String {
     texts
         .map(|text| format!("\n{text}").replace('\n', "\n  "))
@@ -119,7 +124,8 @@ fn written_entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
     entries.filter(|(key, value)| !is_default(key, value))
 }
 
-/// Whether a new setting has this value without a declaration.
+/// Whether `value` is what `key` defaults to when it isn't declared: an empty list, or GitHub's
+/// default for a new environment.
 pub(super) fn is_default(key: &str, value: &Value) -> bool {
     let mut defaults = Environment::GITHUB_DEFAULT.fields();
     value.as_array().is_some_and(Vec::is_empty)

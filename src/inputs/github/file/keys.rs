@@ -1,9 +1,10 @@
-//! The table of all keys in a settings file. Reading, checking, completion and hover use it.
+//! The schema of the GitHub settings file (`.github/settings.hcl` or `.yml`): every key, with its
+//! type and documentation. Reading, validation, completion and hover are all driven by this table.
 
 use crate::settings::keys::SettingsValue::{Bool, Number, Objects, Section, Text, Texts, Word};
 use crate::settings::keys::{SettingsKey, SettingsKeys, key, word};
 
-/// The keys at the top level.
+/// Returns the settings file's top-level keys.
 pub fn keys() -> SettingsKeys {
     SettingsKeys::for_github(TABLE)
 }

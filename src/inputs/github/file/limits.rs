@@ -1,4 +1,6 @@
-//! The names, values and numbers of settings that GitHub accepts.
+//! GitHub's limits on environments and Actions variables: which names and values are valid, and how
+//! many reviewers and variables are allowed. Checking these while reading the settings file reports
+//! a mistake up front, instead of partway through `github apply`.
 
 use crate::github::scope::SettingScope;
 
@@ -6,7 +8,7 @@ pub(super) const MAX_REVIEWERS: usize = 6;
 pub(super) const MAX_VARIABLES_OF_ENVIRONMENT: usize = 100;
 pub(super) const MAX_VARIABLES_OF_REPOSITORY: usize = 500;
 
-/// The number of variables that GitHub allows in a scope.
+/// Returns the maximum number of variables that GitHub allows in the repository or an environment.
 pub fn max_variables(scope: &SettingScope) -> usize {
     match scope {
         SettingScope::Repository => MAX_VARIABLES_OF_REPOSITORY,
@@ -14,7 +16,7 @@ pub fn max_variables(scope: &SettingScope) -> usize {
     }
 }
 
-/// The mistake in a text, and its remedy. `None` for a valid text.
+/// The result of validating a string: `[what is wrong, how to fix it]`, or `None` if it is valid.
 pub(super) type TextError = Option<[&'static str; 2]>;
 
 pub(super) fn environment_name_error(name: &str) -> TextError {

@@ -1,5 +1,9 @@
-//! Recognises a `.github/settings.yml` of another tool: the Probot app "Settings", safe-settings or
-//! gh-settings.
+//! Recognizes a `.github/settings.yml` that belongs to another tool: the Probot Settings app,
+//! safe-settings or gh-settings.
+//!
+//! These tools use the same file name as our GitHub settings file, with a similar but different
+//! schema. Without this check, a repository that uses one of them would be flooded with errors
+//! about a file that isn't ours.
 
 use gantrycd_language::syntax::Expression;
 
@@ -7,7 +11,7 @@ use crate::config::ConfigFile;
 
 use super::keys;
 
-/// Sections of other tools that can stand beside ours. They are ignored.
+/// Other tools' top-level sections that can coexist with ours in one file. We ignore them.
 pub(super) const SHARED_SECTIONS: &[&str] = &[
     "repository",
     "topics",
@@ -23,7 +27,7 @@ pub(super) const SHARED_SECTIONS: &[&str] = &[
     "version",
 ];
 
-/// Keys at the top level that only another tool accepts.
+/// Top-level keys that mark the file as belonging to another tool.
 const FOREIGN_SECTIONS: &[&str] = &[
     "_extends",
     "extends",
@@ -32,7 +36,7 @@ const FOREIGN_SECTIONS: &[&str] = &[
     "validator",
 ];
 
-/// Keys of an environment, or of an object in it, that only another tool accepts.
+/// Keys that only other tools accept, grouped by the environment setting they appear in.
 const FOREIGN_KEYS: &[(&str, &[&str])] = &[
     ("reviewers", &["id", "type"]),
     (
@@ -46,12 +50,14 @@ const FOREIGN_KEYS: &[(&str, &[&str])] = &[
     ("deployment_protection_rules", &["app_id"]),
 ];
 
-/// Whether a file is YAML without our sections, or with a key of another tool.
+/// Whether `file` is a YAML file meant for another tool, because it contains none of our sections
+/// or uses a key that only another tool accepts.
 pub fn is_for_other_tool(file: &ConfigFile) -> bool {
     let Some(root) = file.yaml() else {
         return false;
     };
-    // A section can also be behind a syntax error, or in a second document.
+    // Search the text too, because a section may come after a syntax error or be in a second
+    // document.
     let has_section = |name: &str| {
         let mut rests = file
             .source()

@@ -1,41 +1,44 @@
-//! Paths of settings.
+//! Identifies a value in the GitHub settings file by a dotted path, such as
+//! `environments.3.variables.0.name`, so that findings and edits can be mapped back to the source.
 //!
-//! A **logical** path counts the items of [`RepositorySettings`](super::RepositorySettings), such as
-//! `environments.3.variables.0.name`. The **written** path of the same setting in the file can
-//! differ: a section can have its list in `items`, and items with errors are left out.
+//! A **logical** path indexes the parsed [`RepositorySettings`](super::RepositorySettings), whereas
+//! a **written** path indexes the file's syntax tree. The two can differ because a section may wrap
+//! its list in `items`, and because invalid items are left out of the parsed settings. `Provenance`
+//! translates logical paths to written ones.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use gantrycd_language::syntax::Expression;
 
-/// Keys and indexes, separated by dots.
+/// A path to a setting, made of keys and list indices separated by dots.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct SettingPath(String);
 
 impl SettingPath {
-    /// A section at the top level.
+    /// Creates the path to a top-level section.
     pub fn new(section: &str) -> Self {
         Self(section.to_owned())
     }
 
-    /// A key or an index below this path.
+    /// Returns this path with a key or index appended.
     pub fn join(&self, part: impl Display) -> Self {
         Self(format!("{self}.{part}"))
     }
 
-    /// For an item of a list: the list, and the index.
+    /// Splits the path of a list item into the list's path and the item's index.
     pub(super) fn split_index(&self) -> Option<(Self, usize)> {
         let (list, index) = self.0.rsplit_once('.')?;
         Some((Self::new(list), index.parse().ok()?))
     }
 
-    /// The keys and indexes.
+    /// Iterates over the path's keys and indices.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &str> {
         self.0.split('.')
     }
 
-    /// The value at this written path. If it does not exist, the innermost value around it.
+    /// Returns the value at this written path in `root`. If there is none, returns its closest
+    /// existing ancestor.
     pub(super) fn find_in<'t>(&self, root: &'t Expression) -> &'t Expression {
         let mut value = root;
         for part in self.parts() {
@@ -58,29 +61,32 @@ impl Display for SettingPath {
     }
 }
 
-/// The written paths of all settings.
+/// Maps each setting's logical path to the path at which it is written in the file.
 #[derive(Default, Debug)]
 pub struct Provenance {
-    /// Maps a logical path to its written path. An entry also maps all paths below it.
+    /// The written path for each logical path that differs from it. An entry also applies to every
+    /// path beneath it.
     pub written: BTreeMap<SettingPath, SettingPath>,
 }
 
 impl Provenance {
-    /// Records where a setting is written. Paths that [`Self::resolve`] already knows need no entry.
+    /// Records that the setting at `path` is written at `written`, unless [`Self::resolve`] would
+    /// already return that.
     pub fn record(&mut self, path: &SettingPath, written: &SettingPath) {
         if self.resolve(path) != *written {
             self.written.insert(path.clone(), written.clone());
         }
     }
 
-    /// Removes the entries of a setting that is left out.
+    /// Removes the entries for `path` and everything beneath it, once that setting has been
+    /// rejected as invalid.
     pub fn forget(&mut self, path: &SettingPath) {
         let below = format!("{path}.");
         self.written
             .retain(|entry, _| entry != path && !entry.0.starts_with(&below));
     }
 
-    /// The written path of a logical one.
+    /// Translates a logical path to its written path, using the longest recorded prefix.
     pub fn resolve(&self, path: &SettingPath) -> SettingPath {
         let dots = path.0.rmatch_indices('.').map(|(at, _)| at);
         let ends = std::iter::once(path.0.len()).chain(dots);

@@ -1,5 +1,9 @@
-//! Turns the valid values of a settings file into [`RepositorySettings`], and reports the
-//! declarations that GitHub does not accept.
+//! Reads the GitHub settings file (`.github/settings.hcl` or `.yml`) into [`RepositorySettings`],
+//! the environments and Actions variables that it declares.
+//!
+//! `SettingsValidator` first checks keys and types against the schema. This file then applies
+//! GitHub's own rules, such as valid names, limits and uniqueness. An invalid declaration is
+//! reported without stopping the rest of the file from being read.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,7 +31,7 @@ use super::{
 };
 
 impl SettingsFile {
-    /// Reads what a file declares.
+    /// Reads and validates a settings file. Errors are collected in `problems`.
     pub fn read(file: &Arc<ConfigFile>) -> Self {
         let tree = read_tree(file);
         let mut validator = SettingsValidator::new(file, SettingsSource::Github);
@@ -60,7 +64,7 @@ struct SettingsReader<'a> {
     validator: SettingsValidator<'a>,
 }
 
-/// A value that has the type of its key, with its syntax.
+/// A value that passed type checking, paired with the expression it was read from.
 #[derive(Clone, Copy)]
 struct ValidSetting<'a> {
     value: &'a Value,
@@ -117,7 +121,8 @@ impl<'a> SettingsReader<'a> {
         settings
     }
 
-    /// Whether an entry at the top level is not meant for another tool. Reports inheritance.
+    /// Whether a top-level entry is for us to validate, rather than for another tool. Also reports
+    /// attempts to inherit settings, which we don't support.
     fn is_own_entry(&mut self, entry: &EntryExpression) -> bool {
         let Some((name, span)) = self.file.yaml().and(entry.key.literal()) else {
             return true;
@@ -125,7 +130,8 @@ impl<'a> SettingsReader<'a> {
         if !matches!(name, "extends" | "_extends") {
             return !SHARED_SECTIONS.contains(&name);
         }
-        // The Probot app inherits with `_extends`. A file without our sections is only for that app.
+        // `_extends` is how the Probot app inherits settings. It isn't an error in a file without
+        // our sections, which is meant for that app alone.
         let has_section = keys::keys()
             .iter()
             .any(|(own, _)| self.tree.get(own).is_some());
@@ -136,7 +142,8 @@ impl<'a> SettingsReader<'a> {
         false
     }
 
-    /// Reads a list at the top level, or a block with `prune` and `items`.
+    /// Reads a top-level section, which is either a plain list or an object with `prune` and
+    /// `items`.
     fn read_section<T>(
         &mut self,
         root: ValidSetting,
@@ -155,7 +162,8 @@ impl<'a> SettingsReader<'a> {
         })
     }
 
-    /// Reads a list of objects. `written` is the path of the list in the file.
+    /// Reads a list of objects with `read_item`, skipping invalid ones and recording where the rest
+    /// are written. `path` is the list's logical path, and `written` is its path in the file.
     fn read_items<T>(
         &mut self,
         path: &SettingPath,
@@ -208,7 +216,7 @@ impl<'a> SettingsReader<'a> {
     ) -> Option<Vec<Variable>> {
         let written = environment.written.get("variables")?;
         if let Some(prune) = written.entry("prune") {
-            // This explains the mistake better than the expected type does.
+            // Replace the generic type error with a more helpful one.
             let problems = &mut self.validator.problems;
             problems.retain(|problem| problem.span.start != written.span.start);
             let help = "set `environments.prune` instead";
@@ -291,7 +299,7 @@ impl<'a> SettingsReader<'a> {
         None
     }
 
-    /// Reports variables that are declared twice, and those beyond the number that GitHub allows.
+    /// Reports duplicate variables, and the first variable that exceeds GitHub's limit of `max`.
     fn check_variables(&mut self, path: &SettingPath, variables: &[Variable], max: usize) {
         let names = variables.iter().map(|it| &*it.name);
         self.report_duplicates("Variable", path, names, stored_variable_name);
@@ -302,7 +310,8 @@ impl<'a> SettingsReader<'a> {
         }
     }
 
-    /// Reports names that are declared twice. Names with the same `key` are the same.
+    /// Reports each name that repeats an earlier one, with a fix that removes it where possible.
+    /// Names are normalized with `key` before they are compared.
     fn report_duplicates<'n>(
         &mut self,
         kind: &str,

@@ -1,4 +1,6 @@
-//! Reports the text of a settings file that cannot be read.
+//! Reports the parts of the GitHub settings file (`.github/settings.hcl` or `.yml`) that can't be
+//! read: syntax errors, and YAML features that our parser would silently ignore. Either one makes
+//! `github apply` reject the file, instead of applying something other than what the user wrote.
 
 use gantrycd_base::text::{Span, capitalize};
 use gantrycd_language::syntax::{IgnoredYaml, find_ignored_yaml};
@@ -6,7 +8,8 @@ use gantrycd_language::syntax::{IgnoredYaml, find_ignored_yaml};
 use crate::config::ConfigFile;
 use crate::settings::{SettingsFix, SettingsValidator};
 
-/// Reports the syntax errors of the file.
+/// Reports the file's syntax errors. A workflow expression such as `${{ vars.X }}` in an HCL file
+/// gets a dedicated message, and a fix that escapes it.
 pub(super) fn report_syntax_errors(file: &ConfigFile, validator: &mut SettingsValidator) {
     let source = file.source();
     for (error, span) in file.main_syntax_errors() {
@@ -34,7 +37,7 @@ pub(super) fn report_syntax_errors(file: &ConfigFile, validator: &mut SettingsVa
     }
 }
 
-/// Reports YAML whose meaning would be lost.
+/// Reports a YAML tag or a non-empty second document, since the parser would drop its meaning.
 pub(super) fn report_ignored_yaml(file: &ConfigFile, validator: &mut SettingsValidator) {
     let ignored = file.yaml().and_then(|_| find_ignored_yaml(file.source()));
     let Some((ignored, span)) = ignored else {
@@ -54,7 +57,7 @@ pub(super) fn report_ignored_yaml(file: &ConfigFile, validator: &mut SettingsVal
     validator.report_with_help(span, title, help);
 }
 
-/// Whether YAML has only the markers of documents, and comments.
+/// Whether `text` consists only of YAML document markers, comments and blank lines.
 fn is_empty_document(text: &str) -> bool {
     let mut lines = text.lines().filter_map(|line| line.split('#').next());
     lines.all(|line| matches!(line.trim(), "" | "---" | "..."))

@@ -1,7 +1,10 @@
-//! Updates a settings file to the values on GitHub, for `export --write`.
+//! Updates an existing GitHub settings file to match the environments and variables on GitHub, for
+//! `github export --write`. The file is edited rather than regenerated, so that comments and
+//! formatting survive.
 //!
-//! It makes one edit at a time and parses the result again. So edits never overlap, and the last
-//! pass proves that the file has the exported values.
+//! The update finds the first difference, makes one edit, reparses the file and repeats. Edits
+//! therefore never overlap, and the final pass, which finds no difference, confirms that the file
+//! contains the exported values.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -18,7 +21,7 @@ use super::edit::{SettingsEditor, SpanEdit, has_alias};
 use super::format::is_default;
 use super::{SettingPath, SettingsFile, rejection_message};
 
-/// Why a settings file cannot be updated.
+/// The reason a settings file can't be updated automatically.
 #[derive(Debug, thiserror::Error)]
 pub enum UpdateError {
     #[error("it uses YAML aliases, so one edit could change several settings")]
@@ -34,8 +37,8 @@ pub enum UpdateError {
 }
 
 impl SettingsFile {
-    /// The text with the exported settings. With `prune`, it lacks the environments and variables
-    /// that are not exported.
+    /// Returns the file's text, edited to match the `exported` settings. With `prune`, environments
+    /// and variables that aren't in `exported` are removed.
     pub fn updated_text(&self, exported: &Value, prune: bool) -> Result<String, UpdateError> {
         if has_alias(&self.tree) {
             return Err(UpdateError::Aliases);
@@ -57,6 +60,8 @@ impl SettingsFile {
             let (span, new) = edit.ok_or_else(|| UpdateError::DeletesComment(path.clone()))?;
             text.replace_range(span.range(), &new);
             file = Arc::new(ConfigFile::parse(file.path.clone(), Source::new(&text)));
+            // Editing the same path twice means that the first edit didn't work. Giving up also
+            // ensures that the loop ends.
             if !file.syntax_errors().is_empty() || !edited.insert(path.clone()) {
                 return Err(UpdateError::UnsupportedLayout(path));
             }
@@ -70,8 +75,8 @@ impl SettingsFile {
     }
 }
 
-/// Whether an edit has left all texts outside of its span unchanged. In YAML, the empty lines and
-/// comments below a block can be part of its text.
+/// Whether an edit left every string outside its span unchanged. In YAML that isn't a given,
+/// because blank lines and comments below a block scalar can be part of its value.
 fn has_same_texts_around(edit: Span, old: &Expression, new: &Expression) -> bool {
     let old = texts(old);
     let new = texts(new);
@@ -83,25 +88,27 @@ fn has_same_texts_around(edit: Span, old: &Expression, new: &Expression) -> bool
         .all(|((old, _), (new, _))| old == new)
 }
 
-/// All texts in a value, in order.
+/// Returns every string literal in `value` with its span, in source order.
 fn texts(value: &Expression) -> Vec<(&str, Span)> {
     let nested = value.children().into_iter().flat_map(texts);
     value.literal().into_iter().chain(nested).collect()
 }
 
-/// Finds the first difference between the file and the exported settings.
+/// Finds the first difference between the file and the exported settings, and builds the edit that
+/// resolves it.
 struct EditFinder<'a> {
     editor: SettingsEditor<'a>,
     prune: bool,
 }
 
-/// An edit, and the setting that it corrects. The path has names instead of indexes. The edit is
-/// `None` if it would delete a comment.
+/// The next edit with the path of the setting it changes, or `None` if there is no difference. The
+/// path identifies list items by name instead of by index. The inner edit is `None` if it would
+/// delete a comment.
 type NamedEdit = Option<(SettingPath, Option<SpanEdit>)>;
 
 impl EditFinder<'_> {
     fn in_object(&self, path: &SettingPath, written: &Expression, exported: &Value) -> NamedEdit {
-        // items are matched by these keys, which keep their spelling
+        // Items are matched by their name keys, so leave the user's spelling of those alone.
         let mut entries = exported
             .as_object()?
             .iter()
@@ -153,7 +160,8 @@ impl EditFinder<'_> {
                 return edit;
             }
         }
-        // reviewers and patterns are values of their environment, not declarations
+        // Without `prune`, keep extra environments and variables. Extra reviewers and patterns are
+        // removed regardless, because they are part of their environment's value.
         if !self.prune && matches!(key, "environments" | "variables") {
             return None;
         }
@@ -177,7 +185,8 @@ impl EditFinder<'_> {
     }
 }
 
-/// The keys that name an item of a list. A pattern has none.
+/// The keys that identify an item in a list. A branch or tag pattern is a plain string, so it has
+/// none.
 const NAME_KEYS: [&str; 3] = ["name", "user", "team"];
 
 fn exported_name(list: &str, item: &Value) -> String {
@@ -188,7 +197,7 @@ fn exported_name(list: &str, item: &Value) -> String {
     comparable_name(list, key, name.as_str().unwrap_or_default())
 }
 
-/// A text that is equal for all spellings of an item.
+/// Normalizes the name of an item in `list`, so that all spellings of the same item compare equal.
 fn comparable_name(list: &str, key: &str, name: &str) -> String {
     match list {
         "environments" => environment_key(name),
