@@ -1,11 +1,14 @@
-//! Reads states in all formats. The content decides the format, not the name of the file.
+//! Reads a stack's state from a state file, the output of `show -json`, or an *inventory* (the
+//! subset of state that `gantrycd-ls refresh` caches). The format is detected from the content
+//! rather than the file name. This module knows nothing about HCL, the workspace or what attributes
+//! mean.
 //!
-//! Knows nothing about HCL, the workspace, or the meaning of attributes. States contain secrets: only
-//! the values of a [`RecordedRow`] are kept, sensitive ones are hidden before they leave this
-//! module, and error messages never quote a file.
+//! State contains secrets, so each *row* (a resource instance in the state) keeps only the values
+//! in [`RecordedRow`]. Sensitive values are redacted before they leave this module, and error
+//! messages never quote the file.
 //!
-//! serde_json checks each state and plan completely. Skipping unused attributes by their brackets
-//! is faster, but a damaged file could then look valid.
+//! serde_json validates each state and plan in full. Skipping unused attributes by matching
+//! brackets would be faster, but could make a corrupt file look valid.
 
 mod argument_paths;
 mod attributes;
@@ -69,49 +72,56 @@ use json::{Field, FromJson, json_object};
 use outputs::ListedOutputs;
 use rows::ReadRows;
 
-/// The state of one stack.
+/// The parts of one stack's state that the analysis needs.
 #[derive(Clone, Debug)]
 pub struct State {
-    /// The format of the file.
+    /// The format that the state was read from.
     pub format: StateFormat,
-    /// Grows with every change of the state. `show -json` does not print it.
+    /// Terraform's serial, which increases with every change to the state. Absent from
+    /// `show -json`.
     pub serial: Option<u64>,
-    /// Stays the same for the life of a state, and is unique to it. `show -json` does not print it.
+    /// Terraform's lineage, a unique ID that lasts for the lifetime of the state. Absent from
+    /// `show -json`.
     pub lineage: Option<Box<str>>,
-    /// The name of the stack. Only inventories have it.
+    /// The stack's name. Only set for inventories.
     pub name: Option<Box<str>>,
-    /// When the state was fetched. Only inventories have it.
+    /// When the state was fetched. Only set for inventories.
     pub cached_at: Option<SystemTime>,
-    /// When this serial of the state was fetched for the first time. Only inventories can have it.
+    /// When this serial was first fetched. Only set for inventories, and not for all of them.
     pub first_cached_at: Option<SystemTime>,
-    /// Whether `refresh` has found another state in the backend, or none, and kept this inventory.
+    /// Whether `refresh` found different state in the backend, or none at all, but kept this
+    /// inventory.
     pub is_outdated: bool,
-    /// Where the backend stored the state. Only inventories can have it.
+    /// The state's address in its backend, if known. Only set for inventories.
     pub address: Option<StoredAddress>,
-    /// Whether the file only records that the backend had no state. Only inventories do.
+    /// Whether this is an inventory that merely records that the backend had no state.
     pub is_absent: bool,
-    /// In the order of the file.
+    /// The resource instances, in file order.
     pub rows: RecordedRows,
-    /// The number of entries that are missing in `rows`, because they could not be read.
+    /// The number of entries that were left out of `rows` because they couldn't be read.
     pub malformed_rows: usize,
-    /// Whether the id of a row may contain a sensitive name.
+    /// Whether any resource instance's ID may contain a sensitive name.
     pub has_sensitive_names: bool,
-    /// The facts that the writer of an inventory did not know.
+    /// For an inventory, the kinds of information that its writer didn't store.
     pub missing_facts: Box<[InventoryFact]>,
-    /// Whether the source keeps no digests of arguments: the organization index, or an inventory
-    /// without that fact. The rows cannot show this, because many types have no compared argument.
+    /// Whether the source doesn't store argument digests, as with the organization index or an
+    /// older inventory. This can't be inferred from `rows`, because many types have no compared
+    /// arguments.
     pub lacks_digests: bool,
-    /// The sorted names of the root module's outputs. `None` if the file does not list them.
+    /// The names of the root module's outputs, sorted. `None` if the file doesn't list them.
     pub outputs: Option<Box<[ArcStr]>>,
-    /// The shapes of those outputs that are not sensitive.
+    /// The shapes of the outputs. Sensitive outputs are left out, except for references to a
+    /// cluster's or server's address.
     pub output_shapes: OutputShapes,
-    /// The parameters whose value is the id or the name of another row, by their own id.
+    /// The parameters (such as SSM parameters) whose value is the ID or name of another resource
+    /// instance, keyed by the parameter's own ID.
     pub passed_values: OutputShapes,
-    /// Stands for the path of its file, and for the content of an inventory or else the stamp. A stamp
-    /// counts only with a cache, and if it is old enough to trust.
+    /// Identifies this version of the file. It covers the path, plus the content for an inventory
+    /// or the file stamp otherwise. A stamp is only used if there is a cache and the stamp is old
+    /// enough to trust.
     pub(crate) digest: Option<Digest>,
-    /// The digest of an inventory's first line. Set if the file is undamaged, and only that line
-    /// was parsed.
+    /// The digest of an inventory's first line. Set if the file is intact and only that line was
+    /// parsed.
     pub header_digest: Option<Digest>,
 }
 
@@ -140,13 +150,13 @@ impl State {
         }
     }
 
-    /// Whether both differ at most in their freshness. It compares no rows: without a digest, a state
-    /// that is read again is another version.
+    /// Whether both are the same version of the state, ignoring fetch dates and `is_outdated`. Rows
+    /// aren't compared, so a state without a digest is a new version each time it is read.
     pub(crate) fn is_same_version(&self, other: &Self) -> bool {
         std::ptr::eq(self, other) || self.digest.is_some() && self.digest == other.digest
     }
 
-    /// The record that a backend has no state.
+    /// Creates the marker for a backend that has no state.
     pub fn absent() -> Self {
         Self {
             is_absent: true,
@@ -161,46 +171,48 @@ impl State {
         }
     }
 
-    /// Whether an older release stored this inventory, so that fetching it again adds facts.
+    /// Whether this inventory was cached by an older release, so that fetching it again would add
+    /// information.
     pub fn is_from_older_release(&self) -> bool {
         self.cached_at.is_some() && !self.missing_facts.is_empty()
     }
 
-    /// Whether an older release stored the rows without a fact.
+    /// Whether an older release cached the resource instances without `fact`.
     pub fn lacks(&self, fact: InventoryFact) -> bool {
         self.cached_at.is_some() && !self.rows.is_empty() && self.missing_facts.contains(&fact)
     }
 
-    /// Whether an older release left out facts that a current state must have.
+    /// Whether an older release cached this inventory without information that `--require-states`
+    /// demands.
     pub fn lacks_required_facts(&self) -> bool {
         self.cached_at.is_some() && self.missing_facts.iter().any(|fact| fact.is_required())
     }
 }
 
-/// The address of a state in its backend, as an inventory records it. It has no credentials.
+/// A state's address in its backend, as recorded in an inventory. It contains no credentials.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct StoredAddress {
-    /// For users, such as `s3:states/web`.
+    /// The address as shown to users, such as `s3:states/web`.
     pub text: Box<str>,
-    /// Equal for equal addresses. Unlike the text, it also identifies the server.
+    /// A digest for comparing addresses. Unlike `text`, it also identifies the server.
     pub digest: Box<str>,
 }
 
-/// The supported formats.
+/// The file formats that state can be read from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum StateFormat {
-    /// A state file of OpenTofu, or of Terraform since 0.12.
+    /// A state file written by OpenTofu, or by Terraform 0.12 or later.
     StateV4,
-    /// `show -json` of a state.
+    /// The output of `show -json` for a state.
     ShowState,
-    /// `show -json` of a plan: the state that the plan was made from.
+    /// The output of `show -json` for a plan, which includes the state that the plan was made from.
     ShowPlan,
-    /// A file that `gantrycd-ls refresh` writes for each stack.
+    /// Cached state, as written for each stack by `gantrycd-ls refresh`.
     Inventory,
 }
 
 impl StateFormat {
-    /// Its name in JSON output.
+    /// Returns the format's name in JSON output.
     pub fn as_str(self) -> &'static str {
         match self {
             StateFormat::StateV4 => "state-v4",
@@ -211,25 +223,27 @@ impl StateFormat {
     }
 }
 
-/// A row as a file records it.
+/// A resource instance as read from a state file or inventory.
 #[derive(Clone, Debug)]
 pub struct RecordedRow {
-    /// The row. In an inventory, it may have no attributes.
+    /// The resource instance. If it comes from an inventory, it may have no attributes.
     pub row: StateRow,
-    /// The verdict of an inventory. If the inventory has the row's attributes, only the verdict of an
-    /// ignore comment is kept, because attributes do not show it.
+    /// The identity that an inventory recorded for the instance. If the inventory includes
+    /// attributes, the identity is recomputed from them, and this only records an opt-out by an
+    /// ignore comment, which attributes can't show.
     pub inventory_verdict: Option<Box<RowVerdict>>,
 }
 
 impl RecordedRow {
-    /// The verdict of an inventory without attributes. It counts whatever the configuration says.
+    /// Returns the identity recorded by an inventory entry without attributes. It applies
+    /// regardless of the configuration.
     pub fn inventory_verdict(&self) -> Option<&RowVerdict> {
         let verdict = self.inventory_verdict.as_deref();
         verdict.filter(|verdict| !verdict.is_by_comment)
     }
 
-    /// Whether an ignore comment opted the row out when the inventory was made. It counts only if the
-    /// stack has no configuration here.
+    /// Whether an ignore comment opted the instance out when the inventory was written. This only
+    /// applies if the stack has no configuration in this workspace.
     pub fn is_ignored_by_comment(&self) -> bool {
         let verdict = self.inventory_verdict.as_ref();
         verdict.is_some_and(|verdict| verdict.is_by_comment)
@@ -245,11 +259,11 @@ impl From<StateRow> for RecordedRow {
     }
 }
 
-/// Reads a file of any format and encoding. Skips whole lines around its JSON, and counts malformed
-/// entries.
+/// Reads state in any supported format and encoding. Whole lines before and after the JSON are
+/// skipped, and malformed resources are counted instead of causing an error.
 ///
 /// # Errors
-/// If the file is not a state, or its JSON has a syntax error.
+/// Fails if the input isn't usable state, or its JSON has a syntax error.
 pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
     let json = text::to_utf8(bytes);
     read_utf8(&json).or_else(|error| match surrogates::replace_lone_ones(&json) {
@@ -260,7 +274,7 @@ pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
 
 fn read_utf8(mut json: &[u8]) -> Result<State, ReadError> {
     let skipped_lines = find_json(&mut json)?;
-    // A valid header has shown the format and its version already.
+    // A valid inventory header already establishes the format and its version.
     let has_header = InventoryHeader::read(json).is_some();
     if !has_header {
         let (keys, length): (TopLevelKeys, _) = parse_bytes(json, skipped_lines)?;
@@ -281,17 +295,17 @@ fn read_utf8(mut json: &[u8]) -> Result<State, ReadError> {
 
 fn parse_bytes<T: FromJson>(json: &[u8], skipped_lines: usize) -> Result<(T, usize), ReadError> {
     match str::from_utf8(json) {
-        // One check of the whole text is faster than one for each key.
+        // Validating UTF-8 once for the whole input is faster than doing so for each key.
         Ok(text) => parse_object(Deserializer::from_str(text), skipped_lines),
         Err(_) => parse_object(Deserializer::from_slice(json), skipped_lines),
     }
 }
 
-/// Reads the output of a command, without keeping it in memory. Inventories are not supported, because
-/// they are read twice.
+/// Reads state from a stream, such as a command's output, without buffering all of it. Inventories
+/// aren't supported because they have to be parsed twice.
 ///
 /// # Errors
-/// As [`read`].
+/// Fails in the same cases as [`read`].
 pub fn read_stream(stream: impl Read) -> Result<State, ReadError> {
     let mut stream = files::decode_stream(stream)?;
     let skipped_lines = find_json(&mut stream)?;
@@ -301,8 +315,8 @@ pub fn read_stream(stream: impl Read) -> Result<State, ReadError> {
     Ok(keys.into_state()?.ok_or(FileFault::NotAState)?)
 }
 
-/// Moves to the start of the JSON, and returns the number of lines before it. Recognises some other
-/// files by their first bytes.
+/// Advances to the start of the JSON, and returns the number of lines skipped. Files encrypted by
+/// git-crypt and Git LFS pointers are detected from their first bytes and rejected.
 fn find_json(input: &mut impl BufRead) -> Result<usize, ReadError> {
     let head = input.fill_buf()?;
     if files::is_encrypted(head) {
@@ -314,7 +328,7 @@ fn find_json(input: &mut impl BufRead) -> Result<usize, ReadError> {
     Ok(files::skip_lines_before(input)?)
 }
 
-/// Parses one object. Also returns its length.
+/// Parses one JSON object, and returns it with the number of bytes consumed.
 fn parse_object<'de, T: FromJson>(
     json: Deserializer<impl serde_json::de::Read<'de>>,
     skipped_lines: usize,
@@ -329,7 +343,7 @@ fn parse_object<'de, T: FromJson>(
 }
 
 json_object! {
-    /// The keys that tell the formats apart, and those with rows.
+    /// The top-level keys that identify a file's format or contain its resources and outputs.
     struct TopLevelKeys {
         version: Field<u64> = "version",
         serial: Field<u64> = "serial",
@@ -346,21 +360,21 @@ json_object! {
         planned_values: Option<IgnoredAny> = "planned_values",
         resource_changes: Option<IgnoredAny> = "resource_changes",
         _unused: Option<IgnoredAny> = "terraform_version" | "checks",
-        /// Any other key. A file with such a key and without `values` is not a state.
+        /// Set if there is any other key, which suggests that the file is some other kind of JSON.
         other: Option<IgnoredAny> = _,
     }
 }
 
 impl TopLevelKeys {
-    /// Converts the parsed document to a state. Returns `None` for an inventory, whose rows have
-    /// other keys.
+    /// Converts the parsed document to a state. Returns `None` for an inventory, which must be
+    /// parsed again because its resources use different keys.
     fn into_state(mut self) -> Result<Option<State>, FileFault> {
         let format = self.format()?;
         let outputs = match (format, &mut self.values) {
             (StateFormat::StateV4, _) => self.outputs.or_default(),
             (StateFormat::ShowState, Field::Value(values)) => values.take_outputs(),
             (StateFormat::ShowState, _) => Some(ListedOutputs::default()),
-            // The `prior_state` of a plan already has the outputs of the new configuration.
+            // The outputs in a plan's `prior_state` already reflect the new configuration.
             (StateFormat::ShowPlan | StateFormat::Inventory, _) => None,
         };
         let rows = match format {
@@ -388,13 +402,15 @@ impl TopLevelKeys {
         }
         match self.version {
             Field::Value(4) => return Ok(StateFormat::StateV4),
-            // State format 1 has all resources in modules. An inventory has no modules.
+            // Terraform's state format 1 nests all resources under `modules`, a key that
+            // inventories don't have.
             Field::Value(1) if self.modules.is_some() => return Err(FileFault::OldFormat(1)),
             Field::Value(inventory::VERSION) => return Ok(StateFormat::Inventory),
             Field::Value(inventory::NO_STATE_VERSION) if self.no_state.value() == Some(&true) => {
                 return Ok(StateFormat::Inventory);
             }
-            // Formats 2 and 3 also have all resources in modules.
+            // State formats 2 and 3 also nest their resources under `modules`, so this is a newer
+            // inventory.
             Field::Value(version @ 2..=3)
                 if self.modules.is_none() && !matches!(self.resources, Field::Absent) =>
             {
@@ -416,7 +432,8 @@ impl TopLevelKeys {
         let is_plan = self.planned_values.is_some()
             || self.resource_changes.is_some()
             || !matches!(self.prior_state, Field::Absent);
-        // such as the output of `providers schema`, `validate` or `modules`
+        // Other commands print `format_version` too, such as `providers schema`, `validate` and
+        // `modules`.
         let has_other_keys = self.other.is_some()
             || !matches!(self.version, Field::Absent)
             || !matches!(self.resources, Field::Absent)
@@ -425,7 +442,7 @@ impl TopLevelKeys {
             Field::Value(values) if values.has_root_module() => Ok(StateFormat::ShowState),
             Field::Absent if is_plan => Ok(StateFormat::ShowPlan),
             _ if has_other_keys => Err(FileFault::NotAState),
-            // for an empty state, only the version is printed
+            // For an empty state, `show -json` prints nothing but the version.
             _ => Ok(StateFormat::ShowState),
         }
     }

@@ -1,16 +1,23 @@
-//! The settings `backend_config` and `backend_environments`: the arguments that a pipeline passes
-//! with `-backend-config=NAME=VALUE`, and the stacks that they define.
+//! Resolves the `backend_config` and `backend_environments` settings in `gantrycd.hcl`.
+//!
+//! Pipelines often complete a partial backend with `init -backend-config=NAME=VALUE`, so the `.tf`
+//! files alone don't say where the state is stored. These settings repeat those arguments, as in
+//! `backend_config = { key = "{directory}/{environment}.tfstate" }`, and list the environments.
+//! Each environment becomes a separate stack called `DIRECTORY@NAME`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::placeholders::fill_placeholders;
 use super::{StackBlocks, StackSettings, label_directory};
 
-/// The values of `-backend-config=NAME=VALUE`, by name. `None` is an unknown value.
+/// The arguments passed with `-backend-config=NAME=VALUE`, by name. `None` means that the value is
+/// unknown.
 pub type PassedArguments = BTreeMap<String, Option<String>>;
 
 impl StackBlocks {
-    /// The arguments of a stack, merged from all blocks that match it.
+    /// Returns a stack's backend arguments with their placeholders filled in. They are merged
+    /// across all matching `stack` blocks, and a nested repository's blocks override those of the
+    /// enclosing workspace.
     pub(crate) fn backend_arguments(
         &self,
         directory: &str,
@@ -37,8 +44,9 @@ impl StackBlocks {
         arguments
     }
 
-    /// The environments that the settings give a directory: those in `backend_environments`, and
-    /// the `NAME` of each block `DIRECTORY@NAME` with `backend_config`.
+    /// Returns the environments that the settings declare for a directory: those listed in
+    /// `backend_environments`, plus the `NAME` of each `DIRECTORY@NAME` block that sets
+    /// `backend_config`.
     pub(crate) fn backend_environments(&self, directory: &str) -> BTreeSet<&str> {
         let outer = self
             .outer
@@ -59,8 +67,9 @@ impl StackBlocks {
         }
     }
 
-    /// The blocks with a setting that match a name: the globs in the order of the file, then the
-    /// exact labels in the order of `names`.
+    /// Returns the blocks that satisfy `has_setting` and match one of `names`, from lowest to
+    /// highest precedence: first the globs in file order, then the exact labels in the order of
+    /// `names`.
     pub(super) fn matching_blocks(
         &self,
         names: &[&str],
@@ -76,7 +85,8 @@ impl StackBlocks {
 }
 
 impl StackSettings {
-    /// Whether the block has options for `init`.
+    /// Whether the block sets `backend_files`, `backend_config` or `backend_environments`, which
+    /// describe how `init` completes a partial backend.
     pub fn completes_backend(&self) -> bool {
         self.backend_files.is_some()
             || self.backend_environments.is_some()
@@ -84,7 +94,8 @@ impl StackSettings {
     }
 }
 
-/// Whether a text can be the `NAME` of `DIRECTORY@NAME` in a label, a path and a file name.
+/// Whether a string is valid as the `NAME` in `DIRECTORY@NAME`. It must be safe to use in a block
+/// label, a path and a file name.
 pub fn is_environment_name(name: &str) -> bool {
     name.starts_with(char::is_alphanumeric)
         && name

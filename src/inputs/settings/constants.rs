@@ -1,4 +1,8 @@
-//! Evaluates the values of settings, which must be constant.
+//! Evaluates the expressions in a settings file.
+//!
+//! Settings use HCL syntax, but there are no variables or resources to refer to, so every value
+//! must be constant. This module extracts strings as the user wrote them, and locates the
+//! non-constant part of a value so that an error can point to it.
 
 use std::borrow::Cow;
 use std::path::Path;
@@ -10,16 +14,18 @@ use gantrycd_language::syntax::{Expression, ExpressionKind, UnaryOperator, parse
 
 use crate::config::ConfigFile;
 
-/// The text of a constant. Numbers and booleans count as written, and Unicode is not normalized.
+/// Returns a constant's value as a string. Number and boolean literals keep their spelling, and
+/// Unicode is not normalized.
 pub(crate) fn constant_text(value: &Expression, file: &ConfigFile) -> Option<String> {
-    // The parser of YAML has already replaced the line ends.
+    // The YAML parser has already normalized the line endings.
     let (Cow::Owned(text), None) = (
         with_unix_line_ends(file.source().slice(value.span)),
         file.yaml(),
     ) else {
         return text_as_written(value, file.source(), &file.path);
     };
-    // A heredoc must have the same value in a checkout on Windows. An escaped `\r` stays.
+    // Parse the value again with Unix line endings, so that a heredoc has the same value in a
+    // Windows checkout. An escaped `\r` is preserved.
     let source = Source::new(&format!("{}\n", text.trim_end_matches('\r')));
     let value = parse_expression(&source, Span::new(0, source.text().len()));
     text_as_written(&value, &source, &file.path)
@@ -39,7 +45,8 @@ fn text_as_written(value: &Expression, source: &Source, path: &Arc<Path>) -> Opt
     }
 }
 
-/// The innermost part of a value that is unknown.
+/// Returns the span of the first non-constant part of a value, narrowed down through templates,
+/// lists and objects. Returns `None` if the whole value is constant.
 pub(super) fn find_unknown(value: &Expression, file: &ConfigFile) -> Option<Span> {
     if constant(value, &file.path).is_wholly_known() {
         return None;

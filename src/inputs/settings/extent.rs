@@ -1,20 +1,26 @@
-//! The part of its tree that an editor chooses for a workspace.
+//! Defines which directories under the workspace root belong to the workspace.
+//!
+//! Normally that is the whole tree. The language server narrows it for a lone file outside any
+//! repository, and for an editor window with several repositories, where the root is merely their
+//! common ancestor and may contain unrelated directories.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-/// These belong to a directory, although its other subdirectories are not searched.
+/// The subdirectories that [`WorkspaceExtent::Directory`] includes. No others are searched.
 const OWN_SUBDIRECTORIES: [&str; 4] = ["modules", "terraform.tfstate.d", ".terraform", ".gantrycd"];
 
-/// The directories below its root that a workspace has.
+/// The part of the directory tree under its root that a workspace covers.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub enum WorkspaceExtent {
     #[default]
     Tree,
-    /// Only the root, for a file that belongs to no repository.
+    /// Just the root directory and its [`OWN_SUBDIRECTORIES`]. Used for a file outside any
+    /// repository.
     Directory,
-    /// Only these workspaces, which one window of an editor has open. The root is above all of them.
+    /// Just the listed directories, which are open in the same editor window. The root is their
+    /// common ancestor.
     Window(BTreeSet<Arc<Path>>),
 }
 
@@ -32,7 +38,8 @@ impl WorkspaceExtent {
         }
     }
 
-    /// The directories at which the search for files starts.
+    /// Returns the directories where the search for files starts: the root, or each member of a
+    /// window.
     pub fn tops<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
         match self {
             Self::Tree | Self::Directory => vec![root],
@@ -40,7 +47,8 @@ impl WorkspaceExtent {
         }
     }
 
-    /// The one of these that has a path. Its stacks may read no file of another one.
+    /// Returns the [top-level directory](Self::tops) that contains `path`, falling back to `root`.
+    /// Stacks under one of these directories may not read files under another.
     pub fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
         self.tops(root)
             .into_iter()

@@ -1,9 +1,11 @@
-//! Globs in settings.
+//! Parses the globs that settings use to select paths and stacks, as in `exclude = ["sandbox/**"]`.
+//!
+//! `*` and `?` match within one path segment, while `**` matches any number of directories.
 
 use globset::{GlobBuilder, GlobMatcher, GlobSet, GlobSetBuilder};
 use serde::Deserialize;
 
-/// Globs of paths relative to the workspace root.
+/// A list of globs that match paths relative to the workspace root.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(try_from = "Vec<String>")]
 pub struct Globs {
@@ -13,7 +15,7 @@ pub struct Globs {
 }
 
 impl Globs {
-    /// Whether one of them matches a path relative to the workspace root.
+    /// Whether any of the globs matches `path`, which is relative to the workspace root.
     pub fn is_match(&self, path: &str) -> bool {
         self.set.is_match(path)
     }
@@ -38,26 +40,27 @@ impl TryFrom<Vec<String>> for Globs {
     }
 }
 
-/// Parses a glob in which `*` and `?` stay in one directory.
+/// Parses a glob in which `*` and `?` don't match `/`.
 ///
 /// # Errors
-/// If the glob is not valid.
+/// Fails if the glob is invalid.
 pub(crate) fn parse_glob(text: &str) -> Result<globset::Glob, globset::Error> {
     GlobBuilder::new(text).literal_separator(true).build()
 }
 
-/// A glob for the names of stacks is not valid.
+/// The error for an invalid glob over stack names.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("`{}` is not a valid glob: {}", .0.glob().unwrap_or_default(), .0.kind())]
 pub struct InvalidGlob(#[from] globset::Error);
 
 /// Parses a glob that selects stacks by name.
 pub fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
-    // `**` crosses directories only as a whole step, and the name of an environment ends that step.
+    // `**` only crosses directories as a whole path segment, which it isn't in `**@NAME`.
     Ok(parse_glob(&text.replace("**@", "**/*@"))?.compile_matcher())
 }
 
-/// Whether a glob can match a path relative to the workspace root.
+/// Whether a glob can match a path relative to the workspace root. It can't if it has an empty, `.`
+/// or `..` segment.
 pub(super) fn is_below_root(glob: &str) -> bool {
     !glob.split('/').any(|part| matches!(part, "" | "." | ".."))
 }

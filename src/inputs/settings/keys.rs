@@ -1,5 +1,8 @@
-//! The table of all settings. Reading, checking, completion, hover and `docs/reference/settings.md`
-//! use it. The keys of `.github/settings.hcl` are described in the same way, in `github::file::keys`.
+//! The schema for `gantrycd.hcl` and the editor settings: each key's name, type and documentation.
+//!
+//! Reading, validation, completion, hover and `docs/reference/settings.md` are all driven by
+//! `TABLE`, so they can't disagree about which settings exist. `github::file::keys` uses the same
+//! types to describe `.github/settings.hcl`.
 
 use std::ops::RangeInclusive;
 
@@ -12,17 +15,17 @@ use SettingsValue::{
     Section, StackFiles, Text, Texts, TextsOrNulls, Variables, Word,
 };
 
-/// One setting, or a block of settings.
+/// The definition of a setting, or of a block of settings.
 pub struct SettingsKey {
-    /// Its name; [`CHECK_CODE`] stands for the code of each check.
+    /// The key's name. [`CHECK_CODE`] is a wildcard for the code of any check.
     pub name: &'static str,
-    /// What it does, in Markdown.
+    /// User-facing documentation, in Markdown.
     pub about: &'static str,
-    /// Its type.
+    /// The type of value that the key accepts.
     pub value: SettingsValue,
-    /// The only source that can have this setting. `None` if both can.
+    /// Restricts the key to one source. `None` allows it in both `gantrycd.hcl` and the editor.
     pub(crate) only_in: Option<SettingsSource>,
-    /// Whether the block that holds it is useless without it.
+    /// Whether the enclosing block or object must set this key.
     pub is_required: bool,
 }
 
@@ -31,9 +34,9 @@ pub struct SettingsKey {
 pub enum SettingsSource {
     /// `gantrycd.hcl`.
     File,
-    /// The settings of an editor, as JSON.
+    /// The editor's settings, which arrive as JSON.
     Editor,
-    /// `.github/settings.hcl` or `.github/settings.yml`, which have their own table.
+    /// `.github/settings.hcl` or `.github/settings.yml`, which use a separate table of keys.
     Github,
 }
 
@@ -49,60 +52,61 @@ impl std::fmt::Display for SettingsSource {
 
 /// The type of a setting.
 pub enum SettingsValue {
-    /// A block with these keys. With a label, there can be many of them.
+    /// A block with the given keys. A labeled block can be repeated with different labels.
     Block(Option<SettingsLabel>, &'static [SettingsKey]),
-    /// One of these words in quotes. If there are keys, also an object. If the first key takes
-    /// the word too, the word alone sets that key.
+    /// One of the given words as a quoted string or, if there are keys, an object with those keys.
+    /// A word that the first key also accepts is shorthand for setting that key, so `"off"` means
+    /// `{ severity = "off" }`.
     Word(&'static [SettingsWord], &'static [SettingsKey]),
-    /// A list of globs of paths below the workspace root.
+    /// A list of globs that match paths inside the workspace root.
     Globs,
-    /// A glob of any paths.
+    /// A single glob, which may point outside the workspace root.
     Path,
-    /// A list of relative paths, in which `*` is a name.
+    /// A list of relative paths whose only allowed wildcard is `*`.
     StackFiles,
-    /// A whole number in this range.
+    /// A whole number in the given range.
     Number(RangeInclusive<u64>),
-    /// An object of input variables.
+    /// A map of values for input variables.
     Variables,
-    /// An object of environment variables.
+    /// A map of environment variables.
     Environment,
-    /// An object of names that the user chooses, with texts or `null`.
+    /// A map from user-chosen names to strings or `null`.
     TextsOrNulls,
-    /// An object of the arguments of a backend, with placeholders in their texts.
+    /// A map of backend arguments, whose values may contain placeholders.
     BackendConfig,
-    /// A list of names for `DIRECTORY@NAME`.
+    /// A list of environment names, each of which becomes the `NAME` in `DIRECTORY@NAME`.
     EnvironmentNames,
-    /// `true` or `false`, with the default.
+    /// A boolean. The field is its default value.
     Bool(bool),
-    /// Text. Numbers and booleans count as written.
+    /// A string. Numbers and booleans are accepted too, and keep their spelling.
     Text,
-    /// A list of texts.
+    /// A list of strings.
     Texts,
-    /// A list of objects with these keys.
+    /// A list of objects with the given keys.
     Objects(&'static [SettingsKey]),
-    /// A block with these keys, or only the list for its key `items`.
+    /// A block with the given keys, or a bare list as shorthand for its `items` key.
     Section(&'static [SettingsKey]),
 }
 
-/// The label of a block.
+/// What a block's label refers to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SettingsLabel {
     /// The name of a stack in the workspace.
     Stack,
-    /// A name that the user chooses.
+    /// An arbitrary name chosen by the user.
     Name,
 }
 
-/// A word that a setting accepts.
+/// One of the fixed strings that a setting accepts.
 #[derive(Debug)]
 pub struct SettingsWord {
-    /// The word without quotes.
+    /// The word, without quotes.
     pub name: &'static str,
-    /// What it does, in Markdown.
+    /// User-facing documentation, in Markdown.
     pub about: &'static str,
 }
 
-/// The name of the key that stands for the code of each check.
+/// A placeholder key name that expands to one key for each check's code.
 pub const CHECK_CODE: &str = "CODE";
 
 pub const PARALLELISM: usize = 4;
@@ -143,7 +147,7 @@ const SWITCH: &[SettingsWord] = &[
     ),
 ];
 
-/// One key for each provider.
+/// The keys of the `identity` block, one for each cloud provider.
 static PROVIDER_KEYS: [SettingsKey; CLOUDS.len()] = {
     const ABOUT: &str = "Whether to compute identities for this provider's resources.";
     let mut keys = [const { key("", ABOUT, Word(SWITCH, &[])) }; CLOUDS.len()];
@@ -296,7 +300,7 @@ static TABLE: &[SettingsKey] = &[
     ])).only_in(Editor),
 ];
 
-/// An optional setting.
+/// Defines an optional setting.
 pub(crate) const fn key(
     name: &'static str,
     about: &'static str,
@@ -311,7 +315,7 @@ pub(crate) const fn key(
     }
 }
 
-/// A word and its documentation.
+/// Defines a word that a setting accepts.
 pub(crate) const fn word(name: &'static str, about: &'static str) -> SettingsWord {
     SettingsWord { name, about }
 }
@@ -324,7 +328,7 @@ impl SettingsKey {
         }
     }
 
-    /// Marks the key as required in the block or object that holds it.
+    /// Marks the key as required in its enclosing block or object.
     pub(crate) const fn required(self) -> Self {
         Self {
             is_required: true,
@@ -333,7 +337,7 @@ impl SettingsKey {
     }
 }
 
-/// The keys that are valid in one section of the settings.
+/// The keys that are valid at one nesting level of the settings, for one source.
 #[derive(Clone, Copy)]
 pub struct SettingsKeys {
     keys: &'static [SettingsKey],
@@ -342,7 +346,8 @@ pub struct SettingsKeys {
 }
 
 impl SettingsKeys {
-    /// The keys at the top level. `check_codes` are the codes of all checks.
+    /// Returns the top-level keys. `check_codes` lists the codes of all checks, which are the valid
+    /// keys in the `checks` block.
     pub fn new(source: SettingsSource, check_codes: &'static [&'static str]) -> Self {
         Self {
             keys: TABLE,
@@ -351,7 +356,7 @@ impl SettingsKeys {
         }
     }
 
-    /// The keys at the top level of the settings for GitHub.
+    /// Wraps the top-level keys of the GitHub settings file.
     pub(crate) fn for_github(keys: &'static [SettingsKey]) -> Self {
         Self {
             keys,
@@ -360,7 +365,7 @@ impl SettingsKeys {
         }
     }
 
-    /// The keys within a key of this section.
+    /// Returns the keys nested inside `key`.
     pub fn within(self, key: &SettingsKey) -> Self {
         let keys = match key.value {
             Block(_, keys) | Word(_, keys) | Objects(keys) | Section(keys) => keys,
@@ -369,7 +374,8 @@ impl SettingsKeys {
         Self { keys, ..self }
     }
 
-    /// The key with this name. Without the codes of the checks, any name can be such a code.
+    /// Looks up a key by name. If no check codes were provided, the `checks` block accepts any
+    /// name.
     pub fn find(self, name: &str) -> Option<&'static SettingsKey> {
         if self.check_codes.is_empty()
             && let Some(key) = self.keys.iter().find(|key| key.name == CHECK_CODE)
@@ -380,7 +386,8 @@ impl SettingsKeys {
         Some(key)
     }
 
-    /// All names with their keys, in the order of the table.
+    /// Iterates over the valid names and their definitions in table order, expanding [`CHECK_CODE`]
+    /// to each check's code.
     pub fn iter(self) -> impl Iterator<Item = (&'static str, &'static SettingsKey)> {
         let is_valid =
             move |key: &&SettingsKey| key.only_in.is_none_or(|source| source == self.source);
@@ -391,7 +398,7 @@ impl SettingsKeys {
         })
     }
 
-    /// The source that has this key, if it is not the source of this section.
+    /// If the key `name` exists but is restricted to a different source, returns that source.
     pub(super) fn other_source(self, name: &str) -> Option<SettingsSource> {
         let key = self.keys.iter().find(|key| key.name == name)?;
         key.only_in.filter(|source| *source != self.source)
@@ -399,7 +406,7 @@ impl SettingsKeys {
 }
 
 impl SettingsValue {
-    /// The words that the setting accepts.
+    /// Returns the fixed strings that the setting accepts, if any.
     pub fn words(&self) -> &'static [SettingsWord] {
         match self {
             Word(words, _) => words,
@@ -419,7 +426,7 @@ impl SettingsValue {
     }
 }
 
-/// Continues a sentence such as "`exclude` takes".
+/// Describes the type as a phrase that completes a message such as "expected …".
 impl std::fmt::Display for SettingsValue {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

@@ -1,24 +1,31 @@
-//! The placeholders in the values of `backend_config`.
+//! Expands the placeholders in `backend_config` values, which let one `stack` block describe the
+//! state addresses of many stacks.
+//!
+//! For stack `live/eu/web@prod`, `{environment}` is `prod` and `{directory}` is `live/eu/web`. Path
+//! segments can be selected by position: `{directory:2}` is `eu`, `{directory:-1}` is `web`, and
+//! `{directory:2..}` is `eu/web`.
 
-/// Stands for the `NAME` of `DIRECTORY@NAME`.
+/// The placeholder for the `NAME` in `DIRECTORY@NAME`.
 pub const ENVIRONMENT_PLACEHOLDER: &str = "{environment}";
 
-/// A part of a text with placeholders.
+/// A piece of a parsed value: either literal text or a placeholder.
 enum ValuePart<'a> {
     Text(&'a str),
-    /// The steps of the directory from the first position to the second. 1 is the first step, and
-    /// -1 the last.
+    /// An inclusive range of the directory's path segments, where 1 is the first segment and -1 is
+    /// the last.
     Steps(isize, isize),
     Environment,
 }
 
-/// The first text in braces that is no placeholder, or a brace without its counterpart.
+/// Returns the first part of `text` that is an unrecognized placeholder or has an unmatched brace.
 pub fn find_invalid_placeholder(text: &str) -> Option<&str> {
     parse(text).err()
 }
 
-/// Replaces the placeholders of a text. `directory` is relative to the workspace root. `None` if
-/// the stack lacks a step or an environment that the text needs.
+/// Replaces the placeholders in `text`. `directory` is relative to the workspace root.
+///
+/// Returns `None` if a placeholder is invalid, or refers to a path segment or environment that the
+/// stack doesn't have.
 pub fn fill_placeholders(text: &str, directory: &str, environment: Option<&str>) -> Option<String> {
     let steps: Vec<_> = directory.split('/').collect();
     let index = |position: isize| match position {

@@ -1,41 +1,47 @@
-//! A mistake in settings, and its correction.
+//! Describes a mistake in the settings, such as a misspelled key, along with an optional fix.
+//!
+//! A mistake doesn't invalidate the other settings, so each one also says what is ignored as a
+//! result. Mistakes in a file become findings, while those in the editor's settings are shown as a
+//! plain message.
 
 use gantrycd_base::text::nearest::nearest;
 use gantrycd_base::text::{Source, Span, capitalize, end_sentence};
 use gantrycd_language::syntax::string_literal;
 
-/// A mistake in the settings. Its texts have no full stop.
+/// A mistake in the settings. Its messages don't end in a period.
 #[derive(Debug)]
 pub struct SettingsProblem {
-    /// The text to underline.
+    /// The source range to underline.
     pub span: Span,
     pub title: String,
-    /// Details of the mistake.
+    /// More detail, such as the expected and actual values.
     pub label: Option<String>,
-    /// Says which settings are lost, if the other settings count.
+    /// What happens as a result, such as "it is ignored", assuming that the other settings still
+    /// apply.
     pub consequence: &'static str,
-    /// Tells the user what to do.
+    /// What the user should do about the mistake.
     pub help: Option<String>,
-    /// The first declaration of something that is declared twice.
+    /// For a duplicate, the location of the first declaration.
     pub first_declaration: Option<Span>,
-    /// The correction, if there is only one.
+    /// An automatic fix, if the correction is unambiguous.
     pub fix: Option<SettingsFix>,
 }
 
-/// A correction in a settings file.
+/// An edit that corrects a mistake in a settings file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SettingsFix {
-    /// What it does.
+    /// A user-facing description of the edit.
     pub title: String,
-    /// The text to replace.
+    /// The source range to replace.
     pub span: Span,
-    /// The text to insert.
+    /// The replacement text.
     pub new_text: String,
-    /// Whether the user can have meant nothing else.
+    /// Whether the edit is certain to be what the user meant.
     pub is_safe: bool,
 }
 
-/// Whether a misspelt word is in quotes, and whether it has to be.
+/// How a misspelled word is quoted: `None` for a bare key, `Present` for a quoted string, and
+/// `Missing` for a value that needs quotes but has none.
 #[derive(Clone, Copy)]
 pub(super) enum Quotes {
     None,
@@ -44,7 +50,7 @@ pub(super) enum Quotes {
 }
 
 impl SettingsProblem {
-    /// A mistake in the first line of `span`.
+    /// Creates a problem that underlines the first line of `span`.
     pub(crate) fn new(source: &Source, span: Span, title: &str) -> Self {
         Self {
             span: source.first_line(span),
@@ -57,7 +63,8 @@ impl SettingsProblem {
         }
     }
 
-    /// Adds the known word that the user probably meant.
+    /// Adds "did you mean" help if `word` resembles one of the `known` words, and a fix if the
+    /// match is unambiguous.
     pub(super) fn suggest<'w>(
         &mut self,
         source: &Source,
@@ -75,7 +82,7 @@ impl SettingsProblem {
             Quotes::Missing => (literal.clone(), literal),
         };
         self.help = Some(format!("did you mean {meant}?"));
-        // The word of a heredoc or an alias differs from the underlined text.
+        // For a heredoc or a YAML alias, the underlined text isn't the word itself.
         let is_replaceable = near.is_only && source.slice(self.span) == word;
         self.fix = is_replaceable.then(|| SettingsFix {
             title: format!("Change `{word}` to `{new_text}`"),
@@ -85,13 +92,13 @@ impl SettingsProblem {
         });
     }
 
-    /// The label and the help, as one text.
+    /// Joins the label and the help into one string.
     pub fn details(&self) -> String {
         let parts = self.label.iter().chain(&self.help);
         parts.map(String::as_str).collect::<Vec<_>>().join(": ")
     }
 
-    /// The mistake and its consequence, as two sentences.
+    /// Formats the mistake and its consequence as two sentences.
     pub(super) fn message(&self) -> String {
         let mistake = match self.details().as_str() {
             "" => self.title.clone(),
@@ -103,7 +110,7 @@ impl SettingsProblem {
 }
 
 impl SettingsFix {
-    /// Writes `$${` for the `${` at byte `start`.
+    /// Creates a fix that escapes the `${` at byte offset `start` as `$${`.
     pub(crate) fn escape_template(start: usize, is_safe: bool) -> Self {
         Self {
             title: "Escape `${` as `$${`".to_owned(),

@@ -1,4 +1,7 @@
-//! Reads `gantrycd.hcl` and the settings of an editor.
+//! Builds `Settings` from `gantrycd.hcl` or from the JSON that an editor sends, and merges the two.
+//!
+//! Both sources go through `SettingsValidator`, which drops and reports invalid values so that one
+//! mistake doesn't discard the other settings. The remaining values are deserialized with serde.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -18,7 +21,8 @@ use super::variables::FileVariables;
 use super::{Settings, SettingsMap, SettingsProblem, SettingsValidator, StackName};
 
 impl Settings {
-    /// Reads the valid settings of `gantrycd.hcl`.
+    /// Reads `gantrycd.hcl`, skipping any invalid settings. Use [`Self::find_problems`] to report
+    /// those.
     pub fn read_file(file: &ConfigFile) -> Self {
         Self {
             file_variables: FileVariables::read(file),
@@ -26,7 +30,8 @@ impl Settings {
         }
     }
 
-    /// The settings of a repository in the directory `base` of a larger workspace.
+    /// Turns these into the settings of a repository nested at directory `base` in a larger
+    /// workspace, layered on top of `outer`.
     pub(crate) fn nested_at(mut self, base: Box<str>, outer: Option<&Arc<Self>>) -> Self {
         self.stack.base = Some(base);
         self.states.stack_blocks = self.stack.clone();
@@ -35,8 +40,10 @@ impl Settings {
         self
     }
 
-    /// Finds the mistakes in `gantrycd.hcl`, except for those in [`ConfigFile::syntax_errors`]. This
-    /// is a later step, because the settings decide which `stacks` exist.
+    /// Finds the mistakes in `gantrycd.hcl`, other than its [`ConfigFile::syntax_errors`].
+    ///
+    /// This is separate from reading the file because `stack` labels are checked against `stacks`,
+    /// which can only be discovered once the settings are known.
     pub fn find_problems(
         file: &ConfigFile,
         check_codes: &'static [&'static str],
@@ -45,7 +52,8 @@ impl Settings {
         Self::validate_file(file, check_codes, Some(stacks)).1
     }
 
-    /// Like [`Self::find_problems`], but accepts the names of all stacks.
+    /// Whether [`Self::find_problems`] would report anything, without checking that `stack` labels
+    /// match a stack.
     pub fn has_problems(file: &ConfigFile, check_codes: &'static [&'static str]) -> bool {
         !Self::validate_file(file, check_codes, None).1.is_empty()
     }
@@ -69,14 +77,15 @@ impl Settings {
         (settings, problems)
     }
 
-    /// Reads the settings of an editor. Also returns a sentence for each mistake in them.
+    /// Reads an editor's settings, and returns them with a message for each mistake.
     pub fn read_editor(json: &Json, check_codes: &'static [&'static str]) -> (Self, Vec<String>) {
-        // Neovim writes an empty object as `[]`.
+        // Neovim serializes an empty object as `[]`.
         if !json.is_object() && !json.as_array().is_some_and(Vec::is_empty) {
             let message = format!("The settings must be an object, not `{json}`.");
             return (Self::default(), vec![message]);
         }
-        // As in a file of variables, each property is an argument, and no string is a template.
+        // Parse the JSON as a variable file, where every property is an attribute and strings
+        // aren't templates.
         let path = Path::new("editor.tfvars.json");
         let file = ConfigFile::parse(path.into(), Source::new(&json.to_string()));
         let body = file.top_level();
@@ -95,7 +104,8 @@ impl Settings {
         (settings, errors.chain(messages).collect())
     }
 
-    /// Whether JSON from a client is meant for gantrycd: it has one of the keys, perhaps misspelt.
+    /// Whether JSON from an LSP client looks like gantrycd settings, meaning that at least one
+    /// top-level key matches or resembles one of ours.
     pub fn are_meant(json: &Json) -> bool {
         let keys = SettingsKeys::new(SettingsSource::Editor, &[]);
         let mut names = json
@@ -105,7 +115,7 @@ impl Settings {
         names.any(|name| nearest(name, keys.iter().map(|(known, _)| known)).is_some())
     }
 
-    /// Merges in the settings of an editor, which win key by key.
+    /// Merges in an editor's settings, which take precedence key by key.
     pub fn with_editor(mut self, editor: &Settings) -> Self {
         merge_settings(&mut self.values, editor.values.clone());
         self.locations.extend(editor.locations.clone());
@@ -117,7 +127,7 @@ impl Settings {
         }
     }
 
-    /// Fills the typed settings from valid values.
+    /// Deserializes the typed settings from values that have already been validated.
     fn from_values(values: SettingsMap) -> Self {
         let settings = hcl::from_value(hcl::Value::Object(values.clone()));
         debug_assert!(settings.is_ok(), "{settings:?}");

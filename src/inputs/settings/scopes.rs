@@ -1,4 +1,9 @@
-//! The setting `scopes`: the account, project or subscription of each provider configuration.
+//! Resolves the `scopes` setting for a stack.
+//!
+//! Resources with the same name only conflict if they deploy to the same *scope*: an account,
+//! project or subscription. When a provider block doesn't reveal its scope, the user can set it, as
+//! in `scopes = { aws = "111122223333", "aws.dns" = "shared" }`. A value is either the real ID or a
+//! *label*, which is a user-chosen name that is only meaningful within its repository.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,41 +14,44 @@ use serde::{Deserialize, Serialize};
 
 use super::Settings;
 
-/// An id or a label for each key, such as `aws` or `aws.dns`. `None` turns the comparison off.
+/// Maps a provider configuration, such as `aws` or `aws.dns`, to a scope ID or label. `None` skips
+/// the comparisons that need that scope.
 pub type ScopeValues = BTreeMap<String, Option<String>>;
 
-/// The id that stacks show for a label, by provider and label.
+/// The real scope ID behind each label, as revealed by the stacks that use it. Keyed by provider
+/// and label.
 pub type LabelIds = BTreeMap<(Box<str>, Arc<str>), Arc<str>>;
 
-/// The scopes of one stack.
+/// The scope settings that apply to one stack, by provider configuration.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub struct StackScopes {
     by_key: BTreeMap<Box<str>, ScopeSetting>,
     label_ids: LabelIds,
 }
 
-/// The scope that the user sets for one provider configuration.
+/// The scope that is set for one provider configuration.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ScopeSetting {
     pub key: Box<str>,
-    /// An id or a label. `None` turns the comparison off.
+    /// A scope ID or label. `None` skips the comparisons that need this scope.
     pub value: Option<Arc<str>>,
     pub source: ScopeSource,
 }
 
-/// Where a scope comes from.
+/// Where a scope was set.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum ScopeSource {
     Workspace,
-    /// The `stack` block with this label.
+    /// The `stack` block with the given label.
     Block(Box<str>),
     CommandLine,
-    /// Nobody has set it. The review of a change assumes it, which proves nothing.
+    /// The scope wasn't set anywhere. It is assumed while reviewing a change, so it isn't evidence.
     Assumed,
 }
 
 impl Settings {
-    /// The scopes of a stack. Pass its most specific name last.
+    /// Merges all `scopes` settings that apply to a stack. `names` lists the stack's names, with
+    /// the most specific one last.
     pub(crate) fn scopes(&self, names: &[&str]) -> StackScopes {
         let mut scopes = StackScopes::default();
         for layer in self.layers().rev() {
@@ -67,8 +75,8 @@ impl Settings {
         scopes
     }
 
-    /// Adds the directory of a nested repository to a label. Two repositories can use one label for
-    /// different accounts.
+    /// Appends a nested repository's directory to a scope label, because two repositories may use
+    /// the same label for different accounts.
     pub fn qualify_label(&self, label: &str) -> String {
         match &self.stack.base {
             Some(base) => format!("{label} of {base}"),
@@ -84,7 +92,7 @@ impl Settings {
             .any(|(key, value)| is_label(key, value.as_deref()))
     }
 
-    /// All ids and labels in the file.
+    /// Iterates over all scope IDs and labels in this settings file.
     pub fn all_scopes(&self) -> impl Iterator<Item = &str> {
         let all = self.stack.all_scopes().chain([&self.scopes]);
         all.flat_map(|values| values.values().flatten().map(String::as_str))
@@ -92,7 +100,7 @@ impl Settings {
 }
 
 impl StackScopes {
-    /// Adds values, which win over the earlier ones.
+    /// Adds `values`, overriding any earlier settings for the same keys.
     pub(crate) fn add(&mut self, values: &ScopeValues, source: &ScopeSource) {
         for (key, value) in values {
             let setting = ScopeSetting {
@@ -112,14 +120,14 @@ impl StackScopes {
         self.by_key.get(key)
     }
 
-    /// Whether the user gives this stack a scope, and not just the whole workspace.
+    /// Whether any scope value comes from somewhere other than the workspace-wide `scopes` setting.
     pub(crate) fn has_own_scope(&self) -> bool {
         self.by_key
             .values()
             .any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
     }
 
-    /// The scopes that a review has assumed.
+    /// Iterates over the scopes that were assumed while reviewing a change.
     pub fn assumed(&self) -> impl Iterator<Item = &ScopeSetting> {
         self.by_key.values().filter(|setting| setting.is_assumed())
     }
@@ -128,7 +136,7 @@ impl StackScopes {
         self.assumed().next().is_some()
     }
 
-    /// Whether an ID contains a scope that is only assumed for this stack.
+    /// Whether a resource ID contains a scope that is merely assumed for this stack.
     pub fn is_assumed_in(&self, id: &str) -> bool {
         let mut values = self.assumed().flat_map(|setting| &setting.value);
         values.any(|value| {
@@ -148,7 +156,7 @@ impl StackScopes {
         self.label_ids.get(&(provider.into(), label.clone()))
     }
 
-    /// The same scopes with the ids of their labels.
+    /// Returns a copy that records the real IDs of the labels this stack uses, taken from `all`.
     pub fn with_label_ids(&self, all: &LabelIds) -> Self {
         let used = all.iter().filter(|((_, label), _)| self.has_label(label));
         Self {
@@ -176,7 +184,8 @@ impl ScopeSetting {
         is_label(&self.key, self.value.as_deref())
     }
 
-    /// The argument for [`Settings::location`].
+    /// Returns the setting's path for [`Settings::location`], or `None` if it doesn't come from a
+    /// file.
     pub fn path(&self) -> Option<String> {
         match &self.source {
             ScopeSource::Workspace => Some(format!("scopes.{}", self.key)),

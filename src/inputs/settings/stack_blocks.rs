@@ -1,4 +1,10 @@
-//! The `stack` blocks of `gantrycd.hcl`, and which of them applies to a stack.
+//! Decides which `stack` blocks in `gantrycd.hcl` apply to a stack.
+//!
+//! A block's label is either a stack name, as in `stack "live/web@prod"`, or a glob, as in
+//! `stack "live/*"`. For most keys a single block applies: the one with the exact name, or else the
+//! last matching glob. `scopes` and `backend_config` are instead merged across all matching blocks.
+//! A repository nested in the workspace has its own blocks, which are layered on top of the
+//! workspace's.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -14,52 +20,56 @@ use serde::Deserialize;
 use super::problem::Quotes;
 use super::{Globs, ScopeValues, SettingsProblem, Tool, compile_glob, is_environment_name};
 
-/// The names by which a label can select a stack.
+/// The two names by which a `stack` label can select a stack.
 #[derive(Clone, Copy)]
 pub struct StackName<'a> {
     pub full: &'a str,
-    /// The name without `@NAME`.
+    /// The stack's name without its `@NAME` suffix.
     pub directory: &'a str,
 }
 
-/// All `stack` blocks, in the order of the file.
+/// The `stack` blocks of one settings file, in file order.
 #[derive(Clone, PartialEq, Default, Debug, Deserialize)]
 #[serde(from = "hcl::Map<String, StackSettings>")]
 pub struct StackBlocks {
     blocks: Vec<StackSettings>,
-    /// The blocks with `scopes`. One without other keys is only here, so that it hides no block.
+    /// The blocks that set `scopes`. A block that sets nothing else is left out of `blocks`, so
+    /// that it doesn't shadow another block.
     with_scopes: Vec<StackSettings>,
-    /// The directory of a nested repository. The names of its stacks start with it, but no label does.
+    /// For a nested repository, its directory in the workspace. Stack names start with this prefix,
+    /// but labels omit it.
     pub(super) base: Option<Box<str>>,
-    /// The blocks of the workspace around a nested repository.
+    /// For a nested repository, the blocks of the enclosing workspace.
     pub(super) outer: Option<Box<Self>>,
 }
 
-/// The settings of one `stack` block. The values of its `variables` are in `FileVariables`.
+/// The settings in one `stack` block. The values of its `variables` are kept separately, in
+/// `FileVariables`.
 #[derive(Clone, PartialEq, Default, Debug, Deserialize)]
 #[serde(default)]
 pub struct StackSettings {
-    /// The name of a stack, or a glob.
+    /// The block's label, which is a stack name or a glob.
     #[serde(skip)]
     pub label: String,
-    /// The label, compiled.
+    /// The label compiled as a glob.
     #[serde(skip)]
     names: Globs,
-    /// The same without `@NAME`.
+    /// The label compiled as a glob, without its `@NAME` suffix.
     #[serde(skip)]
     directories: Globs,
     scopes: Option<ScopeValues>,
     variables: Option<hcl::Value>,
     pub tool: Option<Tool>,
     pub environment: BTreeMap<String, String>,
-    /// The files for `-backend-config`, relative to the stack's directory.
+    /// The files passed with `-backend-config`, relative to the stack's directory.
     pub backend_files: Option<Vec<String>>,
-    /// The texts for `-backend-config=NAME=VALUE`. `None` removes that of an earlier block.
+    /// The arguments passed with `-backend-config=NAME=VALUE`. `None` removes an argument set by a
+    /// block with lower precedence.
     pub(super) backend_config: BTreeMap<String, Option<String>>,
     pub(super) backend_environments: Option<Vec<String>>,
-    /// The Terraform workspaces of the directory.
+    /// The directory's Terraform workspaces.
     pub workspaces: Option<Vec<String>>,
-    /// The files for `-var-file`, relative to the stack's directory.
+    /// The files passed with `-var-file`, relative to the stack's directory.
     pub var_files: Option<Vec<String>>,
 }
 
@@ -101,19 +111,20 @@ impl StackSettings {
 }
 
 impl StackSettings {
-    /// Whether the label is a name, or a glob that matches it.
+    /// Whether the label equals `name` or matches it as a glob.
     pub fn matches(&self, name: &str) -> bool {
         self.label == name || self.names.is_match(name)
     }
 }
 
 impl StackBlocks {
-    /// The blocks of each of the [layers](super::Settings::layers) of the settings.
+    /// Iterates over the blocks of each [settings layer](super::Settings::layers), innermost first.
     pub(crate) fn layers(&self) -> impl Iterator<Item = &Self> {
         successors(Some(self), |layer| layer.outer.as_deref())
     }
 
-    /// The name that a stack or a directory of the workspace has in the labels.
+    /// Converts a workspace-relative stack name or directory to the form used in this file's
+    /// labels, by stripping a nested repository's directory.
     pub fn local_name<'a>(&self, name: &'a str) -> Cow<'a, str> {
         match self
             .base
@@ -131,7 +142,8 @@ impl StackBlocks {
         names.iter().map(|name| self.local_name(name)).collect()
     }
 
-    /// Whether a label starts with a directory, and so can only mean the stacks in it.
+    /// Whether any label starts with `directory`, and therefore specifically targets the stacks
+    /// under it.
     pub(crate) fn has_label_in(&self, directory: &str) -> bool {
         self.layers().any(|layer| {
             let directory = layer.local_name(directory);
@@ -143,12 +155,13 @@ impl StackBlocks {
         })
     }
 
-    /// All blocks, except for those with only `scopes`.
+    /// Iterates over the blocks, skipping those that only set `scopes`.
     pub fn iter(&self) -> impl Iterator<Item = &StackSettings> {
         self.blocks.iter()
     }
 
-    /// The setting `workspaces` of a directory. A block without this key does not hide it.
+    /// Returns the `workspaces` setting for a directory. A matching block that doesn't set it
+    /// doesn't shadow one that does.
     pub fn listed_workspaces(&self, directory: &str) -> Option<&[String]> {
         self.layers().find_map(|layer| {
             let directory = layer.local_name(directory);
@@ -157,13 +170,14 @@ impl StackBlocks {
         })
     }
 
-    /// All blocks, also those with only `scopes`.
+    /// Iterates over all blocks, including those that only set `scopes`.
     pub fn iter_with_scopes(&self) -> impl Iterator<Item = &StackSettings> {
         let with_only_scopes = self.with_scopes.iter().filter(|it| it.has_only_scopes());
         self.blocks.iter().chain(with_only_scopes)
     }
 
-    /// The `NAME` of each label `DIRECTORY@NAME` that names exactly one environment of a directory.
+    /// Returns the `NAME` of each label that is literally `DIRECTORY@NAME` for this directory.
+    /// Globs are ignored.
     pub(crate) fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
         self.layers().flat_map(move |layer| {
             let directory = layer.local_name(directory);
@@ -178,8 +192,10 @@ impl StackBlocks {
         })
     }
 
-    /// The block of this file for a stack. Pass the stack's most specific name first. An exact label
-    /// replaces all globs. Of several globs, the last one counts.
+    /// Finds the block in this file that applies to a stack. `names` lists the stack's names, with
+    /// the most specific one first.
+    ///
+    /// An exact label takes precedence over any glob. If several globs match, the last one wins.
     pub fn find(&self, names: &[&str]) -> Option<&StackSettings> {
         let names = self.local_names(names);
         let exact = |name: &Cow<str>| self.blocks.iter().find(|block| block.label == *name);
@@ -190,8 +206,8 @@ impl StackBlocks {
             .or_else(|| self.blocks.iter().rfind(matches))
     }
 
-    /// The label and the `scopes` of all blocks for a stack, from the weakest: the globs in the order
-    /// of the file, then the exact labels in the order of `names`.
+    /// Returns the label and `scopes` of every block that matches a stack, from lowest to highest
+    /// precedence: first the globs in file order, then the exact labels in the order of `names`.
     pub(super) fn matching_scopes(&self, names: &[&str]) -> Vec<(&str, &ScopeValues)> {
         let names = self.local_names(names);
         let rank = |block: &StackSettings| names.iter().position(|name| block.label == *name);
@@ -213,7 +229,7 @@ impl StackBlocks {
         self.with_scopes.iter().flat_map(|block| &block.scopes)
     }
 
-    /// Whether a block with `scopes` has exactly this label.
+    /// Whether a block with exactly this label sets `scopes`.
     pub fn has_scopes_for(&self, label: &str) -> bool {
         self.layers().any(|layer| {
             let label = layer.local_name(label);
@@ -221,7 +237,8 @@ impl StackBlocks {
         })
     }
 
-    /// The blocks for all stacks of a directory, which is relative to the workspace root.
+    /// Iterates over the blocks that may apply to any stack in `directory`, which is relative to
+    /// the workspace root.
     pub fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
         self.layers().flat_map(move |layer| {
             let directory = layer.local_name(directory);
@@ -234,7 +251,8 @@ impl StackBlocks {
     }
 }
 
-/// A label without `@NAME`. The `@` can also belong to a folder, so callers try the whole label too.
+/// Strips the `@NAME` suffix from a label. Since `@` can also be part of a directory's name,
+/// callers should try the whole label too.
 pub fn label_directory(name: &str) -> &str {
     match name.rsplit_once('@') {
         Some((directory, rest)) if !rest.contains('/') => directory,
@@ -242,15 +260,17 @@ pub fn label_directory(name: &str) -> &str {
     }
 }
 
-/// Reports a label that selects no stack. Any Terraform workspace of a known directory is valid,
-/// because not all of them have a stored state.
+/// Reports a label that doesn't match any stack.
+///
+/// Any `@NAME` suffix is accepted for a known directory, because a Terraform workspace may exist
+/// even if we have no cached state for it.
 pub(super) fn check_stack_label(
     source: &Source,
     label: &Name,
     stacks: &[StackName],
 ) -> Option<SettingsProblem> {
     let name = &*label.text;
-    // Each alternative can have its own name, as in `{a@dev,b@dev}`.
+    // Each alternative in a glob can have its own suffix, as in `{a@dev,b@dev}`.
     static NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new("@[^/,{}]*([,}])").expect("the pattern is valid"));
     let alternatives = NAME.replace_all(name, "$1");
@@ -269,7 +289,7 @@ pub(super) fn check_stack_label(
     let names = stacks.iter().map(|stack| stack.full);
     problem.suggest(source, name, names, Quotes::Present);
     if let Some(fix) = &mut problem.fix {
-        // Names of stacks can be similar.
+        // Stacks often have similar names, so the closest one may not be what the user meant.
         fix.is_safe = false;
     }
     Some(problem)

@@ -1,4 +1,8 @@
-//! The content of a settings file as one syntax tree.
+//! Prepares a parsed settings file for validation.
+//!
+//! `read_valid_items` drops the top-level items that contain syntax errors, so that the rest of
+//! `gantrycd.hcl` still applies. `read_tree` converts a file to one object expression, so that the
+//! GitHub settings can be read the same way from HCL and YAML.
 
 use std::sync::Arc;
 
@@ -10,7 +14,7 @@ use gantrycd_language::syntax::{
 
 use crate::config::ConfigFile;
 
-/// The attributes and blocks of an HCL file that have no syntax error.
+/// Returns the top-level attributes and blocks of an HCL file that are free of syntax errors.
 pub(super) fn read_valid_items(file: &ConfigFile) -> Body {
     let errors = file.syntax_errors();
     let chunks = file.syntax().into_iter().flat_map(HclFile::chunks);
@@ -25,8 +29,10 @@ pub(super) fn read_valid_items(file: &ConfigFile) -> Body {
     body
 }
 
-/// The content of a file as one object, which is the same for HCL and YAML. In HCL, a block is the
-/// same as an object, and a label is a key around it.
+/// Returns a file's content as a single object, with the same structure for HCL and YAML.
+///
+/// An HCL block becomes an object and each label adds a level, so `a "b" { c = 1 }` is read as
+/// `a = { b = { c = 1 } }`.
 pub fn read_tree(file: &ConfigFile) -> Expression {
     if let Some(yaml) = file.yaml() {
         return yaml.clone();
@@ -36,7 +42,7 @@ pub fn read_tree(file: &ConfigFile) -> Expression {
     object(root, Span::new(0, file.source().text().len()))
 }
 
-/// The blocks of an HCL file, each with its whole span.
+/// Iterates over the top-level blocks of an HCL file, each with the span of the entire block.
 fn top_level_blocks(file: &ConfigFile) -> impl Iterator<Item = (NestedBlock, Span)> {
     let source = file.source();
     let blocks = file.syntax().into_iter().flat_map(|syntax| {
@@ -55,7 +61,7 @@ fn top_level_blocks(file: &ConfigFile) -> impl Iterator<Item = (NestedBlock, Spa
     })
 }
 
-/// A word, or the decoded text between quotes.
+/// Reads a block's keyword or label, which is either a bare word or a quoted string to decode.
 fn read_name(source: &Source, span: Span) -> Name {
     let quoted = parse_expression(source, span);
     let (text, span) = quoted.literal().unwrap_or((source.slice(span), span));

@@ -1,5 +1,9 @@
-//! Checks settings against a table of keys: those of `gantrycd.hcl`, of an editor, and for GitHub.
-//! Reports the mistakes, and returns the valid values. This file checks keys and blocks.
+//! Validates `gantrycd.hcl`, the editor's settings or the GitHub settings file against a table of
+//! known keys.
+//!
+//! The validator reports each mistake and returns the values that are valid, so a typo in one
+//! setting doesn't discard the others. This file handles the structure: unknown, repeated and
+//! missing keys, and block labels. The submodules check individual values.
 
 mod backend;
 mod values;
@@ -16,23 +20,23 @@ use super::keys::SettingsValue::{Block, Objects};
 use super::keys::{CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsSource};
 use super::problem::{Quotes, SettingsFix, SettingsProblem};
 
-/// Valid settings, by key.
+/// Validated settings, by key.
 pub(crate) type SettingsMap = hcl::Map<String, Value>;
 
-/// Checks the settings of one file or editor.
+/// Validates the settings from one file or editor, collecting the mistakes as it goes.
 pub(crate) struct SettingsValidator<'a> {
     file: &'a ConfigFile,
     source: SettingsSource,
-    /// The keys and labels that lead to the current value.
+    /// The keys and labels leading to the value being read.
     path: Vec<&'a str>,
     pub problems: Vec<SettingsProblem>,
-    /// The span of each valid value, by its path, such as `checks.syntax.severity`.
+    /// The span of each valid value, keyed by a path such as `checks.syntax.severity`.
     pub(super) spans: HashMap<String, Span>,
-    /// The labels that must name a stack.
+    /// The labels of `stack` blocks, which the caller checks against the discovered stacks.
     pub(super) stack_labels: Vec<&'a Name>,
 }
 
-/// `name = value` or `name { … }`.
+/// An attribute (`name = value`) or a block (`name { … }`).
 #[derive(Clone, Copy)]
 struct SettingsItem<'a> {
     name: &'a str,
@@ -46,10 +50,10 @@ enum ItemContent<'a> {
     Block(&'a NestedBlock),
 }
 
-/// A block or an object.
+/// The block or object whose keys are being validated.
 #[derive(Clone, Copy)]
 struct KeyHolder<'a> {
-    /// Its key. It is empty for the top level.
+    /// The key of the block or object itself, or an empty string at the top level.
     name: &'a str,
     span: Span,
     keys: SettingsKeys,
@@ -67,13 +71,15 @@ impl<'a> SettingsValidator<'a> {
         }
     }
 
-    /// Returns the valid settings of a file with blocks.
+    /// Validates a file's top-level attributes and blocks, and returns the valid settings.
     pub(super) fn read_body(&mut self, keys: SettingsKeys, body: &'a Body) -> SettingsMap {
         self.read_items(KeyHolder::top_level(keys), &body_items(body))
     }
 
-    /// Returns the valid settings of a file that is one object. An invalid element of a list of
-    /// objects is null, so the others keep their index.
+    /// Validates a file that was read as a single object, and returns the valid settings.
+    ///
+    /// In a list of objects, an element that isn't an object becomes null so that the others keep
+    /// their indices.
     pub(crate) fn read_entries(
         &mut self,
         keys: SettingsKeys,
@@ -83,7 +89,7 @@ impl<'a> SettingsValidator<'a> {
         self.read_items(KeyHolder::top_level(keys), &items)
     }
 
-    /// The entries of an object. Reports keys that are not constant.
+    /// Converts an object's entries to items, reporting and skipping keys that aren't literals.
     fn object_items(
         &mut self,
         entries: impl IntoIterator<Item = &'a EntryExpression>,
@@ -126,7 +132,8 @@ impl<'a> SettingsValidator<'a> {
                 }
                 (ItemContent::Value(value), _) => self.read_value(item.name, key, keys, value),
                 (ItemContent::Block(block), Block(label, _)) => {
-                    // Blocks with one label add up, so that users can paste each advice as it is.
+                    // Blocks with the same label are merged, so that users can paste each suggested
+                    // snippet as is. They are only reported if they set the same key.
                     let mut has_repeated_key = false;
                     for inner in body_items(&block.body) {
                         has_repeated_key |=
@@ -150,7 +157,7 @@ impl<'a> SettingsValidator<'a> {
             merge_settings(&mut values, setting);
         }
         self.drop_equal_fixes(&unknown_keys);
-        // A missing key may be misspelt, or in the text that could not be read.
+        // A seemingly missing key may just be misspelled, or hidden by a syntax error.
         if unknown_keys.is_empty() && self.file.syntax_errors().is_empty() {
             self.report_missing_keys(holder, items);
         }
@@ -207,14 +214,16 @@ impl<'a> SettingsValidator<'a> {
             "" => format!("Unknown setting `{name}`"),
             section => format!("Unknown key `{name}` in `{section}`"),
         };
-        // An editor shows the mistakes in its settings in one short message.
+        // Mistakes in the editor's settings share one short message, with no room for a list of
+        // keys.
         let lists_keys = !is_check && self.source != SettingsSource::Editor;
         let source = self.file.source();
         let problem = self.report(item.span, &title);
         problem.help = lists_keys.then(|| format!("valid keys are {}", key_names(keys)));
         let known = keys.iter().map(|(name, _)| name);
         problem.suggest(source, name, known, Quotes::None);
-        // The new key must not be set yet, and must have the same form.
+        // Only offer the fix if the corrected key has the same form (block or attribute, and number
+        // of labels) and isn't already set. Labeled blocks may repeat.
         problem.fix = problem.fix.take().filter(|fix| {
             let labels = match keys.find(&fix.new_text).map(|key| &key.value) {
                 Some(Block(label, _)) => Some(usize::from(label.is_some())),
@@ -225,8 +234,8 @@ impl<'a> SettingsValidator<'a> {
         });
     }
 
-    /// Drops the fixes that would give two misspelt keys the same name. `indexes` are the positions
-    /// of the keys' problems.
+    /// Drops the fixes that would rename two misspelled keys to the same name. `indexes` are the
+    /// positions of the unknown-key problems in `self.problems`.
     fn drop_equal_fixes(&mut self, indexes: &[usize]) {
         let mut by_name = HashMap::new();
         for &index in indexes {
@@ -264,7 +273,7 @@ impl<'a> SettingsValidator<'a> {
         }
     }
 
-    /// Reports a block whose key takes a value.
+    /// Reports a key that was written as a block but must be an attribute.
     fn report_block(&mut self, key: &SettingsKey, block: &NestedBlock, items: &[SettingsItem]) {
         let name = &*block.keyword.text;
         let end = block.keyword.span.end;
@@ -279,7 +288,7 @@ impl<'a> SettingsValidator<'a> {
         });
     }
 
-    /// Adds a mistake, with the action that corrects it.
+    /// Records a mistake along with help text on how to correct it.
     pub(crate) fn report_with_help(
         &mut self,
         span: Span,
@@ -313,7 +322,7 @@ impl KeyHolder<'_> {
 }
 
 impl<'a> SettingsItem<'a> {
-    /// The labels of the block, or `None` if the item is no block.
+    /// Returns the block's labels, or `None` if the item is an attribute.
     fn labels(&self) -> Option<Vec<&'a str>> {
         match self.content {
             ItemContent::Value(_) => None,
@@ -322,7 +331,7 @@ impl<'a> SettingsItem<'a> {
     }
 }
 
-/// The attributes and blocks of a body, in the order of the file.
+/// Lists a body's attributes and blocks in source order.
 fn body_items(body: &Body) -> Vec<SettingsItem<'_>> {
     let attributes = body
         .attributes
@@ -351,7 +360,7 @@ fn key_names(keys: SettingsKeys) -> String {
         .join(", ")
 }
 
-/// Merges `new` into `settings`, key by key. If both have a value, the new one wins.
+/// Recursively merges `new` into `settings`. Where both set a key, the value in `new` wins.
 pub(super) fn merge_settings(
     settings: &mut SettingsMap,
     new: impl IntoIterator<Item = (String, Value)>,

@@ -1,5 +1,8 @@
-//! The values that `gantrycd.hcl` gives to input variables. They keep their locations, because
-//! findings point to them.
+//! Reads the `variables` settings in `gantrycd.hcl`, which supply input variables that are set
+//! outside the repository, for example by a pipeline.
+//!
+//! Unlike other settings, these values don't go through serde. They have to keep their source
+//! locations so that findings can point to them.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -10,8 +13,8 @@ use crate::config::ConfigFile;
 
 const KEY: &str = "variables";
 
-/// The value of each `variables = { … }`, in the order of the file. Text that may set variables but
-/// cannot be read is an unknown value.
+/// The value of each `variables = { … }` attribute, in file order. If unreadable text might set
+/// more variables, the list starts with an unknown value.
 #[derive(Clone, Default, PartialEq, Debug)]
 pub struct FileVariables {
     pub for_all_stacks: Vec<Value>,
@@ -35,12 +38,12 @@ impl FileVariables {
         variables
     }
 
-    /// The values in the `stack` blocks with this label.
+    /// Returns the `variables` maps of the `stack` blocks with this label.
     pub fn for_label(&self, label: &str) -> &[Value] {
         self.by_label.get(label).map_or(&[], Vec::as_slice)
     }
 
-    /// The variables that these values set.
+    /// Returns the names of the variables set by the `stack` blocks with this label.
     pub fn names_for_label(&self, label: &str) -> BTreeSet<&str> {
         let entries = self.for_label(label).iter().flat_map(Value::entries);
         entries.map(|entry| &*entry.key).collect()

@@ -1,4 +1,8 @@
-//! The `gantrycd.hcl` of a workspace, and those of its nested repositories.
+//! Holds a workspace's loaded `gantrycd.hcl`, together with those of any repositories nested inside
+//! it.
+//!
+//! A nested repository's settings take precedence within its directory, so use `WorkspaceFile::at`
+//! to find the settings for a particular path.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,26 +11,28 @@ use std::sync::Arc;
 use super::Settings;
 use crate::config::ConfigFile;
 
-/// One version of `gantrycd.hcl`. The default stands for a workspace without this file.
+/// One loaded version of `gantrycd.hcl`. The default value represents a workspace without that
+/// file.
 #[derive(Clone, Default)]
 pub struct WorkspaceFile {
     pub file: Option<Arc<ConfigFile>>,
     pub settings: Arc<Settings>,
-    /// The path of an unreadable file, and the reason.
+    /// If the file couldn't be read, its path and the reason.
     pub problem: Option<(Arc<Path>, String)>,
-    /// Whether git-crypt has locked the file.
+    /// Whether the file is encrypted by git-crypt.
     pub(crate) is_encrypted: bool,
-    /// The files of nested repositories, by their directory. Each wins there, key by key.
+    /// The settings files of nested repositories, by directory. Within its directory, each
+    /// overrides the outer settings key by key.
     pub nested: BTreeMap<Arc<Path>, Self>,
 }
 
 impl WorkspaceFile {
-    /// Whether the file exists, but its settings are unknown.
+    /// Whether the file exists but is unreadable or encrypted, which leaves its settings unknown.
     pub fn is_unread(&self) -> bool {
         self.problem.is_some() || self.is_encrypted
     }
 
-    /// The file that counts for a path.
+    /// Returns the file of the innermost nested repository that contains `path`, or else `self`.
     pub fn at(&self, path: &Path) -> &Self {
         let nested = self.nested.iter().rfind(|(root, _)| path.starts_with(root));
         nested.map_or(self, |(_, file)| file)
@@ -36,7 +42,8 @@ impl WorkspaceFile {
         [self].into_iter().chain(self.nested.values())
     }
 
-    /// Whether both have the same repositories, and each pair of their settings passes a test.
+    /// Whether both have the same nested repositories and the same unread files, and `test` accepts
+    /// each pair of corresponding settings.
     pub fn agrees_with(&self, other: &Self, test: impl Fn(&Settings, &Settings) -> bool) -> bool {
         let mut pairs = self.with_nested().zip(other.with_nested());
         self.nested.keys().eq(other.nested.keys())

@@ -1,5 +1,8 @@
-//! The compared arguments that the writer of an inventory knew. Its rows have only their digests, in
-//! the same order.
+//! Records which arguments the digests in an inventory (a cached state file) belong to.
+//!
+//! To detect edits that force replacement, each resource instance stores a list of argument
+//! digests, without their names. The compared arguments can change between releases, so the
+//! inventory also lists their paths once per resource type, in the same order as the digests.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::kept_attributes::block_name;
 
-/// The sorted paths, by `TYPE` or `data.TYPE`.
+/// The sorted paths of the compared arguments, keyed by `TYPE` or `data.TYPE`.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ArgumentPaths(BTreeMap<String, Vec<String>>);
 
@@ -28,7 +31,8 @@ impl ArgumentPaths {
         Self(paths)
     }
 
-    /// The digests of one row. An argument that the writer did not know is unknown.
+    /// Parses the stored digests of one resource instance. An argument that the inventory's writer
+    /// didn't compare is treated as unknown.
     pub(super) fn parse_row(&self, address: &Address, text: &str) -> Option<RecordedArguments> {
         let arguments = ComparedArgument::list(address.mode, &address.resource_type);
         RecordedArguments::parse(arguments, self.0.get(&block_name(address))?, text)

@@ -1,6 +1,14 @@
-//! Reads the few attributes that identities, keys and imports need. States contain secrets, so no other
-//! attribute and no other tag is kept. Only hashes remain: of the ids and names in them, of the properties that
-//! searches compare, and of the arguments that can replace an object.
+//! Extracts the few attributes that we need from a resource instance in the state: those used for
+//! its identity, its import ID, and its overlap keys (which detect conflicts such as two policies
+//! on one bucket).
+//!
+//! State contains secrets, so no other attribute or tag is kept. We only retain hashes of the IDs
+//! and names they mention, the properties that data source lookups compare, and the arguments that
+//! can force replacement.
+//!
+//! The JSON is streamed, and the resource type may not be known yet when its attributes arrive.
+//! `CandidateAttributes` therefore collects what any type might need, and `select` narrows that
+//! down afterward.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -30,10 +38,10 @@ use super::secret_copies::SecretCopies;
 use super::sensitive::{MarkedAttributes, hide, hide_names};
 use super::value_tap::TappedMap;
 
-/// Most resources have fewer texts, numbers and switches.
+/// The initial capacity for a resource's primitive values. Most resources have fewer.
 const USUAL_VALUES: usize = 64;
 
-/// Values by name. If a name is repeated, the last value counts.
+/// A small list of named values. If a name is repeated, the last value wins.
 type Candidates<T, const N: usize = 2> = SmallVec<[(&'static str, Field<T>); N]>;
 
 fn find<'a, T>(candidates: &'a [(&str, Field<T>)], wanted: &str) -> Option<&'a Field<T>> {
@@ -41,21 +49,21 @@ fn find<'a, T>(candidates: &'a [(&str, Field<T>)], wanted: &str) -> Option<&'a F
     Some(value)
 }
 
-/// The attributes that identity may need, while the type of the resource is not known yet.
+/// The attributes that some rule might need, collected before the resource type is known.
 #[derive(Default)]
 pub(super) struct CandidateAttributes {
     texts: Candidates<CompactString, 6>,
     tag_maps: Candidates<TagMap>,
     keys: Vec<(&'static str, Field<KeyAttribute>)>,
     filters: Json,
-    /// The ids in all attributes but `texts`.
+    /// The IDs and names found in all attributes other than `texts`.
     mentions: CandidateMentions,
-    /// Whether another attribute is null.
+    /// Whether any attribute outside `texts` and `tag_maps` is null.
     has_null: bool,
     survives_destroy: bool,
 }
 
-/// It is large, so it is filled in its box.
+/// Implemented on the box so that this large struct is filled in place instead of being moved.
 impl FromJson for Box<CandidateAttributes> {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let mut found = Self::default();
@@ -75,11 +83,12 @@ impl FromJson for Box<CandidateAttributes> {
     }
 }
 
-/// All attributes of a resource, as a state has them. An inventory has only a few.
+/// A resource's attributes as read from real state, which has all of them, unlike an inventory.
 #[derive(Default)]
 pub(super) struct StateAttributes {
     candidates: Box<CandidateAttributes>,
-    /// `None` for the attributes of Terraform 0.11.
+    /// The values from which argument digests are selected. `None` for the flat attributes of
+    /// Terraform 0.11.
     values: Option<Vec<FoundValue>>,
 }
 
@@ -104,8 +113,8 @@ impl From<FlatAttributes> for StateAttributes {
 }
 
 impl StateAttributes {
-    /// Selects the attributes that a row keeps, and hides the sensitive ones. See
-    /// [`CandidateAttributes::select`].
+    /// Selects the attributes to keep for a resource instance, and redacts those that its type is
+    /// known to treat as sensitive. See [`CandidateAttributes::select`].
     pub(super) fn select(
         &self,
         address: &Address,
@@ -131,7 +140,9 @@ impl StateAttributes {
         attributes
     }
 
-    /// Drops the hashes of the names that the state marks as sensitive, also of their copies.
+    /// Drops the hashes of names that the state marks as sensitive. For a type that manages no real
+    /// object, such as `terraform_data`, the secrets are also added to `copies` so that they can be
+    /// removed from other resources.
     pub(super) fn hide_names(
         &self,
         address: &Address,
@@ -186,7 +197,7 @@ impl CandidateAttributes {
 
     fn find_passed_value(&self, address: &Address) -> Option<ArcStr> {
         let known = ResourceType::find(&address.resource_type);
-        // Even a reference would show that a password equals a name.
+        // Storing even a reference would reveal that a password equals some resource's name.
         let is_secret = known
             .secret_if
             .is_some_and(|(argument, text)| self.key_texts(argument).eq([text]));
@@ -215,7 +226,8 @@ impl CandidateAttributes {
         sources.select(address)
     }
 
-    /// The attributes in the id and in the keys, except the ARN. Names of people become hashes.
+    /// Selects the attributes used in the ID and in overlap keys, other than the ARN. Values that
+    /// may identify a person are hashed.
     fn select_texts(
         &self,
         address: &Address,
@@ -225,7 +237,8 @@ impl CandidateAttributes {
         let mut texts = SmallVec::<[(&str, Cow<str>); 8]>::new();
         let is_new =
             |texts: &[(&str, _)], name| name != "arn" && texts.iter().all(|it| it.0 != name);
-        // The name shows whether the block still asks for the recorded object. Many ARNs lack it.
+        // A data source's name shows whether its block still asks for the object in the state. Many
+        // ARNs don't include the name.
         let needs_name = address.mode == Mode::Data && self.arn(address).is_some();
         for &name in source
             .attributes()
@@ -261,7 +274,7 @@ impl CandidateAttributes {
         })
     }
 
-    /// The values of an attribute that a key has.
+    /// Returns the strings at an attribute path, which may lead into nested blocks and lists.
     fn key_texts(&self, path: &'static str) -> impl Iterator<Item = &str> {
         let mut texts = SmallVec::<[&str; 4]>::from_slice(self.text(path).as_slice());
         for (name, nested_name) in std::iter::once((path, "")).chain(path.split_once('.')) {
@@ -297,7 +310,7 @@ impl CandidateAttributes {
         }
     }
 
-    /// Keeps only the values that the rules read for the resource at `address`.
+    /// Keeps just the values that the rules need for the resource at `address`.
     pub(crate) fn select(
         &self,
         address: &Address,
@@ -309,7 +322,7 @@ impl CandidateAttributes {
             .value()
             .and_then(|identity| source.select_identity(identity.iter()));
         let mut attributes = RowAttributes {
-            // `explain` finds a resource by its ARN, also if the ARN is not its id.
+            // `explain` can find a resource by its ARN, even if the ARN isn't its ID.
             arn: self.arn(address).map(ArcStr::from),
             others: self.select_texts(address, source, interner),
             terraform_identity: identity.map(|texts| interner.intern_texts(&texts)),
@@ -330,14 +343,14 @@ impl CandidateAttributes {
         } else {
             None
         };
-        // Tags are null if the type supports tags but the resource has none.
+        // Null tags mean that the type supports tags but this resource has none.
         let has_null_tags = [own, all]
             .iter()
             .any(|map| matches!(map, Some(Field::Absent)));
         [attributes.tags, attributes.tags_all] = [own, all].map(|map| match map? {
             Field::Value(map) => Some(interner.intern_tags(map.select(scheme))),
             Field::Absent if scheme.all.is_none() => Some(interner.intern_tags([None; 2])),
-            // Some types have a list with this name.
+            // In some types, the attribute with this name is a list instead of a map.
             Field::Absent | Field::Malformed => None,
         });
         attributes.survives_destroy = self.survives_destroy;
@@ -348,9 +361,9 @@ impl CandidateAttributes {
 
 #[derive(Default)]
 struct TagMap {
-    /// The gantrycd tags, in the spellings of all providers.
+    /// The gantrycd identity and realm tags, under any provider's spelling.
     declarations: Vec<(&'static str, Field<Scalar>)>,
-    /// The hashes of all tags.
+    /// The hashed tags, for matching against data source lookups.
     properties: SmallVec<[Property; 8]>,
 }
 
@@ -384,7 +397,7 @@ impl TagMap {
         Ok(())
     }
 
-    /// The identity and the realm.
+    /// Returns the values of the identity tag and the realm tag, in that order.
     fn select(&self, scheme: &TagScheme) -> [Option<&str>; 2] {
         scheme
             .keys()
@@ -392,7 +405,7 @@ impl TagMap {
     }
 }
 
-/// The value of a tag, which is hashed without a copy. The property has no name yet.
+/// A tag value that is hashed without being copied. The caller fills in the property's name.
 struct HashedTag(Property);
 
 impl FromJson for HashedTag {
@@ -401,7 +414,7 @@ impl FromJson for HashedTag {
     }
 }
 
-/// A text, or a number or a boolean as JSON writes it.
+/// A JSON string, number or boolean, converted to a string.
 #[derive(Default)]
 struct Scalar(CompactString);
 
@@ -419,10 +432,11 @@ impl FromJson for Scalar {
     }
 }
 
-/// The `identity` of a resource.
+/// The `identity` object that Terraform records next to a resource's attributes.
 pub(super) type TerraformIdentity = ScalarMap;
 
-/// An object of texts. A null value is empty. A list or an object makes it malformed.
+/// A JSON object of primitive values, converted to strings. Null becomes an empty string, and a
+/// nested list or object makes the whole map malformed.
 #[derive(Default)]
 pub(super) struct ScalarMap(BTreeMap<CompactString, CompactString>);
 
@@ -446,8 +460,8 @@ impl FromJson for ScalarMap {
     }
 }
 
-/// `attributes_flat`: the attributes of Terraform 0.11, all text and on one level. A state keeps
-/// them until the next apply.
+/// The `attributes_flat` object from Terraform 0.11, in which all attributes are strings on a
+/// single level. State keeps this form until the next apply.
 pub(super) struct FlatAttributes(CandidateAttributes);
 
 impl FromJson for FlatAttributes {
@@ -457,7 +471,7 @@ impl FromJson for FlatAttributes {
         let mut is_map = false;
         while let Some(Key(key)) = object.next_key()? {
             let tag = key.strip_prefix("tags.");
-            // Only a map has `%`, the number of its entries.
+            // `tags.%` holds the number of entries, and only exists if `tags` is a map.
             is_map |= tag == Some("%");
             match (KnownNames::current().find(tag.unwrap_or(&key)), tag) {
                 (Some((name, NameKind::Text)), None) => {

@@ -1,8 +1,9 @@
-//! A compact binary form of states, so that their rows need little memory, and a later start need not
-//! read them again. It has only the values of a [`State`], so no secrets.
+//! A compact binary encoding of a parsed [`State`], which saves memory and lets later runs skip
+//! parsing the JSON. It holds nothing beyond the values in `State`, so it contains no secrets.
 //!
-//! Only the build that wrote it can read it. The rows have checksums. For the header, the caller must
-//! compare one.
+//! A header is followed by the rows (resource instances) in small chunks that can be decoded
+//! independently. Each chunk has a checksum, but verifying the header is up to the caller. The
+//! encoding isn't stable, so only the build that wrote it can read it.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -24,10 +25,11 @@ use super::{
     InventoryFact, OutputShapes, RecordedRow, RowVerdict, State, StateFormat, StoredAddress,
 };
 
-/// A row can be decoded only together with the others of its chunk.
+/// The number of rows in a chunk, which is the smallest unit that can be decoded.
 pub const ROWS_PER_CHUNK: usize = 8;
 
-/// The [`RowChunks`] follow it, and then the rows.
+/// The fields of a [`State`] other than its rows. In the encoding, it is followed by [`RowChunks`]
+/// and then the rows.
 #[derive(Serialize, Deserialize)]
 struct BinaryHeader {
     format: StateFormat,
@@ -48,20 +50,20 @@ struct BinaryHeader {
     passed_values: OutputShapes,
 }
 
-/// The locations of the rows.
+/// An index of where each chunk of rows is in the encoded bytes.
 #[derive(Serialize, Deserialize)]
 pub(super) struct RowChunks {
     row_count: usize,
-    /// The end of each chunk, counted from the first row, and its checksum.
+    /// Each chunk's end offset, relative to `start`, and its checksum.
     chunks: Box<[(u32, u32)]>,
-    /// The position of the first row in the binary form.
+    /// The byte offset of the first row in the encoding.
     #[serde(skip)]
     start: usize,
 }
 
 #[derive(Serialize, Deserialize)]
 struct BinaryRow<'a> {
-    /// This and the provider are `None` if the previous row of the chunk has the same.
+    /// Both `module` and `provider` are `None` when unchanged from the previous row in the chunk.
     module: Option<ModulePath>,
     provider: Option<&'a str>,
     provider_block: Option<&'a str>,
@@ -101,10 +103,11 @@ type BinaryMention<'a> = (IdHash, &'a str, MentionKind, Option<TargetTypes>);
 type BinaryName<'a> = (IdHash, &'a str, NameForm, Option<IdHash>);
 type BinaryTexts<'a> = SmallVec<[(&'a str, &'a str); 4]>;
 
-/// Identity and realm.
+/// The values of the identity tag and the realm tag.
 type BinaryTags<'a> = [Option<&'a str>; 2];
 
-/// The binary form of a state. `None` for an inventory without attributes.
+/// Encodes a state. Returns `None` for an inventory that lists identities without attributes, which
+/// this encoding can't represent.
 pub fn encode(state: &State) -> Option<Vec<u8>> {
     let rows = state.rows.unpack_all();
     if rows
@@ -202,7 +205,7 @@ fn encode_tags(tags: &RowTags) -> BinaryTags<'_> {
     [tags.identity.as_deref(), tags.realm.as_deref()]
 }
 
-/// The state with this binary form.
+/// Decodes a state and all of its rows. Returns `None` if the bytes are corrupt.
 pub fn decode(bytes: &[u8]) -> Option<State> {
     let (state, chunks) = decode_header(bytes)?;
     let rows = chunks.decode_all(bytes.get(chunks.byte_range())?)?;
@@ -212,7 +215,7 @@ pub fn decode(bytes: &[u8]) -> Option<State> {
     })
 }
 
-/// The state without its rows, and their locations.
+/// Decodes a state without its rows, along with the index needed to decode them later.
 pub(super) fn decode_header(bytes: &[u8]) -> Option<(State, RowChunks)> {
     let ((header, mut chunks), rows): ((BinaryHeader, RowChunks), _) =
         postcard::take_from_bytes(bytes).ok()?;
@@ -226,7 +229,7 @@ impl RowChunks {
         self.row_count
     }
 
-    /// The bytes of all rows in the binary form.
+    /// Returns the byte range of all rows within the encoding.
     pub(super) fn byte_range(&self) -> Range<usize> {
         self.start..self.start + self.offset(self.chunks.len())
     }
@@ -235,14 +238,14 @@ impl RowChunks {
         self.start + self.offset(chunk)..self.start + self.offset(chunk + 1)
     }
 
-    /// The start of a chunk, counted from the first row.
+    /// Returns a chunk's start offset, relative to the first row.
     fn offset(&self, chunk: usize) -> usize {
         self.chunks[..chunk]
             .last()
             .map_or(0, |(end, _)| *end as usize)
     }
 
-    /// Takes the bytes in [`Self::byte_range`]. `None` if they are damaged.
+    /// Decodes all rows from the bytes in [`Self::byte_range`]. Returns `None` if they are corrupt.
     pub(super) fn decode_all(&self, bytes: &[u8]) -> Option<Vec<RecordedRow>> {
         let mut interner = Interner::for_state();
         let mut rows = Vec::with_capacity(self.row_count);
@@ -253,7 +256,7 @@ impl RowChunks {
         Some(rows)
     }
 
-    /// Adds the rows of one chunk. `None` if its bytes are damaged.
+    /// Decodes one chunk and appends its rows to `rows`. Returns `None` if the bytes are corrupt.
     pub(super) fn decode(
         &self,
         chunk: usize,

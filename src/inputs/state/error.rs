@@ -1,61 +1,65 @@
-//! Why a file cannot be read. Messages never quote the file, because any word in it may be a secret.
+//! The errors for a state file that can't be read, such as one that is encrypted, truncated or in
+//! an unsupported format.
+//!
+//! Messages never quote the file, because any part of it may be a secret.
 
 use std::io;
 
 use gantrycd_base::files::DocumentError;
 use serde_json::error::Category;
 
-/// Why [`read`](super::read) returns no state.
+/// Why [`read`](super::read) didn't return a state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ReadError {
-    /// The file is empty, which is not reported.
+    /// The input is empty. This is a separate case because it often just means that there is no
+    /// state.
     Empty,
-    /// The file has a problem to report.
+    /// The file has a problem that should be reported.
     FileFault(FileFault),
 }
 
-/// What is wrong with a file.
+/// What is wrong with a state file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum FileFault {
-    /// The error of the operating system.
+    /// An I/O error, with the operating system's message.
     #[error("{0}")]
     Unreadable(Box<str>),
-    /// A file that git-crypt has locked.
+    /// The file is encrypted by git-crypt.
     #[error("the file is encrypted by git-crypt: run `git-crypt unlock`")]
     GitCrypt,
-    /// A Git LFS pointer.
+    /// The file is a Git LFS pointer instead of the real content.
     #[error("the file is only a Git LFS pointer: run `git lfs pull`")]
     LfsPointer,
-    /// The syntax error of the JSON parser, with line and column.
+    /// The file isn't valid JSON. A message from the parser includes the line and column.
     #[error("invalid JSON: {0}")]
     NotJson(Box<str>),
-    /// The file ends too early.
+    /// The file ends in the middle of its JSON.
     #[error("the file is truncated, so its JSON is incomplete")]
     Truncated,
-    /// A state format before 4.
+    /// The state format is older than version 4.
     #[error("state format {0} is too old: run `terraform apply -refresh-only` once to upgrade it")]
     OldFormat(u64),
-    /// A state format after 4.
+    /// The state format is newer than version 4.
     #[error("state format {0} is too new for this version: update gantrycd-ls")]
     NewFormat(u64),
-    /// An inventory with a version after 1.
+    /// The file is an inventory (cached state) in a newer format than this release supports.
     #[error("cached state format {0} is too new for this version: update gantrycd-ls")]
     NewInventory(u64),
-    /// The output of `show -json` with a major version after 1.
+    /// The file is `show -json` output with a major version above 1.
     #[error("`show -json` format {0} is too new for this version: update gantrycd-ls")]
     NewShowFormat(u64),
-    /// A state that OpenTofu encrypted.
+    /// The state was encrypted by OpenTofu.
     #[error("the state is encrypted: use `tofu show -json > …` to write a readable copy")]
     Encrypted,
-    /// JSON in none of the formats.
+    /// The file is JSON, but not in any supported format.
     #[error(
         "not a state file: expected `\"version\": 4` and `resources`, or the output of `show -json`"
     )]
     NotAState,
-    /// The format is known, but its list of resources has the wrong type.
+    /// The format was recognized, but the list of resources has the wrong type.
     #[error("its list of resources is malformed: fetch or import the state again")]
     Malformed,
-    /// An inventory that has changed since it was stored.
+    /// The file is an inventory (cached state) that has been modified since it was written.
     #[error(
         "its `checksum` doesn't match, so it was corrupted or edited: fetch or import it again"
     )]
@@ -63,13 +67,14 @@ pub enum FileFault {
 }
 
 impl ReadError {
-    /// Converts an error of the JSON parser. `skipped_lines` is the number of lines before the
-    /// JSON.
+    /// Converts an error from the JSON parser. `skipped_lines` is the number of lines before the
+    /// JSON, which is added to the reported line number.
     pub(super) fn from_json(error: serde_json::Error, skipped_lines: usize) -> Self {
         match error.classify() {
             Category::Io => io::Error::from(error).into(),
             Category::Eof => FileFault::Truncated.into(),
-            // our types accept any value; if one did not, the message would quote the value
+            // Our types accept any value, so this shouldn't happen. If it did, serde's message
+            // would quote the value.
             Category::Data => FileFault::NotAState.into(),
             Category::Syntax => {
                 let [in_json, in_file] =

@@ -1,5 +1,5 @@
-//! Shares equal values between the rows of one state: thousands of rows have a handful of types,
-//! providers, modules and tags.
+//! Deduplicates repeated values while a state is being read, to save memory. Thousands of resource
+//! instances typically share a handful of types, providers, modules and tags.
 
 use std::sync::Arc;
 
@@ -10,19 +10,19 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::secret_copies::SecretCopies;
 
-/// The values of one state so far.
+/// The distinct values seen so far in one state.
 #[derive(Default)]
 pub(super) struct Interner {
     texts: FxHashSet<ArcStr>,
     tags: FxHashSet<Arc<RowTags>>,
-    /// Nearly all maps have no gantrycd tag.
+    /// The shared value for a tag map without gantrycd tags, which is by far the most common case.
     no_tags: Arc<RowTags>,
     modules: FxHashMap<CompactString, ModulePath>,
     pub(super) secrets: SecretCopies,
 }
 
 impl Interner {
-    /// Has room for the texts of a usual state.
+    /// Creates an interner with enough capacity for the strings in a typical state.
     pub(super) fn for_state() -> Self {
         const USUAL_TEXT_COUNT: usize = 400;
         let mut interner = Self::default();
@@ -39,7 +39,7 @@ impl Interner {
         shared
     }
 
-    /// Parses the address of a module instance. `None` if it is not valid.
+    /// Parses and interns a module instance's address. Returns `None` if it is invalid.
     pub(crate) fn intern_module(&mut self, address: &str) -> Option<ModulePath> {
         if let Some(shared) = self.modules.get(address) {
             return Some(shared.clone());
@@ -49,7 +49,7 @@ impl Interner {
         Some(module)
     }
 
-    /// The texts with their names. Each name must occur once.
+    /// Interns a list of name and value pairs. The names must be unique.
     pub(super) fn intern_texts(&mut self, texts: &[(&str, impl AsRef<str>)]) -> NamedTexts {
         texts
             .iter()
@@ -57,7 +57,7 @@ impl Interner {
             .collect()
     }
 
-    /// The tags with this identity and this realm.
+    /// Interns the values of the identity tag and the realm tag, given in that order.
     pub(super) fn intern_tags(&mut self, values: [Option<&str>; 2]) -> Arc<RowTags> {
         if values == [None; 2] {
             return self.no_tags.clone();

@@ -1,9 +1,10 @@
-//! An inventory: the resources of one stack as `gantrycd-ls refresh` caches them, or as another tool
-//! lists them.
+//! Parses an *inventory*: the JSON list of one stack's resources that `gantrycd-ls refresh` caches
+//! instead of the real state. Other tools can write one too.
 //!
-//! `refresh` also stores the attributes that decide the identity. For these resources, the identity is
-//! computed again, as for a state. Without attributes, the inventory's own verdict counts. Entries that
-//! contradict themselves, or that have values unknown to this version, count as malformed.
+//! `refresh` stores the attributes that determine each resource's identity, so the identity is
+//! recomputed just as it is for real state. For an entry without attributes, we trust the identity
+//! that the inventory records (its `RowVerdict`). An entry that contradicts itself, or has values
+//! that this release doesn't recognize, is counted as malformed.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -30,21 +31,22 @@ use super::rows::ReadRows;
 use super::v4::deposed_key;
 use super::{FileFault, RecordedRow, State, StateFormat, StoredAddress};
 
-/// The version of the format. A new [`InventoryFact`] does not change it.
+/// The inventory format version. Adding an [`InventoryFact`] doesn't change it.
 pub(super) const VERSION: u64 = 1;
 
-/// The version of an inventory with `no_state`. Older releases refuse it. With version 1, they
-/// would read it as the empty state of a destroyed stack.
+/// The format version for an inventory with `no_state`. It differs so that older releases reject
+/// the file instead of reading it as the empty state of a destroyed stack.
 pub(super) const NO_STATE_VERSION: u64 = 2;
 
-/// The identity that an inventory has for a row.
+/// The identity that an inventory records for a resource instance.
 #[derive(Clone, Debug)]
 pub struct RowVerdict {
-    /// The identity that the row claims, or why it claims none.
+    /// The instance's identity, or the reason it has none.
     pub identity: Result<Identity, NoIdentity>,
-    /// For a data source: the identity of the object that it reads.
+    /// For a data source, the identity of the object that it reads.
     pub looks_up: Option<Identity>,
-    /// Whether the inventory has the row's attributes, and only an ignore comment decided.
+    /// Whether this only records an opt-out by an ignore comment, for an entry that does have
+    /// attributes.
     pub is_by_comment: bool,
 }
 
@@ -76,7 +78,7 @@ json_object! {
         argument_tables: Field<u64> = "argument_tables",
         argument_paths: serde_json::Value = "argument_paths",
         facts: Field<Vec<Field<ArcStr>>> = "facts",
-        /// The rows that the writer could not read in the state.
+        /// The number of resource instances that the writer couldn't read in the original state.
         malformed_rows: Field<u64> = "malformed_resources",
     }
 }
@@ -113,7 +115,8 @@ json_object! {
         attributes: Field<Box<CandidateAttributes>> = "attributes",
         identity: Field<TerraformIdentity> = "identity",
         import_values: Field<ScalarMap> = "import_values",
-        /// Whether the provider wrote all attributes. The stored attributes do not show it.
+        /// Whether the provider wrote all attributes, which can't be inferred from the stored
+        /// subset.
         is_complete: Field<bool> = "complete",
         survives_destroy: Field<bool> = "survives_destroy",
         has_sensitive_name: Field<bool> = "sensitive_name",
@@ -179,7 +182,7 @@ impl FromJson for IdHash {
     }
 }
 
-/// Sorts the entries of a list. `None` if one of them is malformed.
+/// Sorts and deduplicates a list's entries. Returns `None` if any of them is malformed.
 fn sort_entries<T: Ord>(entries: impl Iterator<Item = Option<T>>) -> Option<Box<[T]>> {
     let mut sorted: Vec<T> = entries.collect::<Option<_>>()?;
     sorted.sort_unstable();
@@ -233,7 +236,7 @@ impl Inventory {
                 if missing_facts.contains(&InventoryFact::ProviderKeys) {
                     kept.hide_missing(row);
                 }
-                // The writer did not know the labels of such a type either.
+                // A writer that didn't store this type's ID didn't store its tags or labels either.
                 row.attributes.is_complete &= !missing.id;
             }
             rows.push(record);
@@ -278,8 +281,9 @@ impl Inventory {
         let resources = self.resources.value().into_iter().flatten();
         let mut resources = resources.filter_map(Field::value);
         match fact {
-            // Version 0.1 wrote no list. Its first build lacks these facts: it wrote `complete`, but
-            // not `tainted`. In a user's own inventory, a missing flag is false.
+            // Version 0.1 didn't write `facts`. Its first build lacks these two, and can be
+            // recognized because it wrote `complete` but not `tainted`. In a handwritten inventory,
+            // a missing flag simply means false.
             InventoryFact::Ids | InventoryFact::Lifecycle => !resources
                 .any(|row| row.is_complete.value().is_some() && row.is_tainted.value().is_none()),
             InventoryFact::Outputs => self.outputs.value().is_some(),
@@ -312,7 +316,8 @@ impl InventoryRow {
             attributes.survives_destroy = self.survives_destroy.or_default()?;
             attributes.has_sensitive_name = self.has_sensitive_name.or_default()?;
         }
-        // `select` takes each attribute that the writer left out for one that is not set.
+        // Use the stored import values, because `select` treats any attribute that the writer
+        // omitted as unset.
         let import_values = self.import_values.or_default()?;
         attributes.import_values = interner.intern_texts(&import_values.iter().collect::<Vec<_>>());
         let mentions = self
@@ -326,7 +331,7 @@ impl InventoryRow {
         let stored = self.further_ids.or_default()?.into_iter().map(Field::get);
         let shown = attributes.further_ids.iter().copied().map(Some);
         attributes.further_ids = sort_entries(stored.chain(shown))?;
-        // The stored attributes lack most tags.
+        // Use the stored properties too, because most tags are missing from the stored attributes.
         attributes.properties = match self.properties.optional()? {
             Some(stored) => Some(sort_entries(stored.into_iter().map(Field::get))?.into()),
             None => None,
@@ -386,8 +391,8 @@ impl InventoryRow {
     }
 }
 
-/// An id with its realm. The outer `None` means that they are not valid, such as a realm without an
-/// id.
+/// Parses an ID and its optional realm. Returns `Some(None)` if both are absent, and `None` if they
+/// are invalid, such as a realm without an ID.
 fn parse_identity(id: Field<ArcStr>, realm: Field<ArcStr>) -> Option<Option<Identity>> {
     let realm = match realm.optional()? {
         Some(text) => Some(Realm::parse(&text).ok()?),

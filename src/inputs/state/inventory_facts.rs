@@ -1,37 +1,44 @@
-//! The kinds of facts that an inventory can have. Each release may add one. A fact that the writer of
-//! an inventory did not know is unknown, not false.
+//! Tracks which kinds of information (*facts*) an inventory, or cached state file, contains.
+//!
+//! A release may store more than its predecessors, but must still read their files. Each inventory
+//! therefore lists its facts, and anything else is treated as unknown rather than false or empty.
+//! For example, without `Lifecycle` we can't conclude that a resource isn't tainted.
 
 use gantrycd_identity::{IdSource, MissingValues, StateRow};
 use serde::{Deserialize, Serialize};
 
-/// A kind of fact that not every inventory has.
+/// A kind of information that older inventories may lack.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum InventoryFact {
-    /// Ids other than ARNs: those of Google and Azure, and Terraform identities.
+    /// IDs other than ARNs: Google and Azure IDs, and Terraform identities.
     Ids,
-    /// Whether a row is tainted, and whether its object survives a destruction.
+    /// Whether a resource instance is tainted, and whether its object survives a destroy.
     Lifecycle,
-    /// The names of the outputs.
+    /// The output names.
     Outputs,
-    /// The name or the region that a data source found.
+    /// The name or region that a data source found.
     DataSources,
-    /// The attributes that replace a missing Terraform identity.
+    /// The attributes to fall back on when a Terraform identity is missing.
     FallbackIds,
-    /// The attributes in the keys of slots, lists and parents.
+    /// The attributes used in overlap keys, which detect conflicts over a shared setting, list or
+    /// parent.
     Overlaps,
-    /// The ids that a row mentions, and its further own ids.
+    /// The IDs that a resource instance refers to, and its own additional IDs.
     Mentions,
-    /// The shapes of the outputs.
+    /// The structure of each output's value.
     OutputShapes,
-    /// The attributes that today's provider files need.
+    /// The attributes needed by the current provider files.
     ProviderKeys,
-    /// The digests of the arguments that replace an object, by today's tables.
+    /// Digests of the arguments that force replacement, according to this release's tables.
     Arguments,
-    /// The unique names that rows own and mention, and the outputs with the address of a row.
+    /// The unique names that resource instances own and refer to, and the outputs that contain a
+    /// cluster's or server's address.
     Names,
-    /// The plain names that rows own and mention, and the states that data sources have read.
+    /// The plain names that resource instances own and refer to, and the state that each
+    /// `terraform_remote_state` read.
     PlainNames,
-    /// Each hashed text is known to name an object. Without it, a hash can be that of a password.
+    /// A guarantee that each hashed string is known to name an object. Without it, the file may
+    /// contain the hash of a password.
     VettedHashes,
 }
 
@@ -52,8 +59,8 @@ impl InventoryFact {
         Self::VettedHashes,
     ];
 
-    /// Whether `--require-states` and `index publish` refuse an inventory without it. A new fact is
-    /// not required, because an upgrade must not fail a pipeline.
+    /// Whether `--require-states` and `index publish` reject an inventory without this fact. New
+    /// facts aren't required, because an upgrade must not break a pipeline.
     pub(super) fn is_required(self) -> bool {
         matches!(
             self,
@@ -66,7 +73,7 @@ impl InventoryFact {
         )
     }
 
-    /// The stable name in inventories and JSON output.
+    /// Returns the stable name used in inventories and JSON output.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Ids => "ids",
@@ -86,7 +93,8 @@ impl InventoryFact {
     }
 }
 
-/// Finds the values of a row that are unknown because the inventory lacks the `missing` facts.
+/// Determines which of a resource instance's values are unknown because its inventory lacks the
+/// `missing` facts.
 pub(super) fn find_missing_values(row: &StateRow, missing: &[InventoryFact]) -> MissingValues {
     let lacks = |fact| missing.contains(&fact);
     let id = match IdSource::for_type(&row.address.resource_type, row.address.mode) {

@@ -1,15 +1,16 @@
-//! The first line of an inventory that `refresh` wrote. It has all fields except the rows, the paths
-//! of their arguments and the shapes of outputs, so `refresh` need not parse the rest.
+//! Reads and writes the *header*, which is the first line of an inventory (a cached state file)
+//! written by `refresh`. It holds everything except the resources, argument paths, output shapes
+//! and passed values, so `refresh` can recognize unchanged state without parsing the rest.
 //!
 //! ```text
 //! {"cached_at":1700000000,"outdated":false,"first_cached_at":1600000000,"checksum":"0a1b2c3d",…,
 //! "output_shapes":…,"resources":[…]}
 //! ```
 //!
-//! The date and the flag have fixed positions and widths, so `refresh` can change them even on a full
-//! disk. The flag and the first date can be absent. The checksum covers all bytes after its own field,
-//! so each checkout gets the same one for the same state. With other white space, the same JSON is a
-//! valid inventory too, but has no header.
+//! `cached_at` and `outdated` have fixed positions and widths, so `refresh` can update them in
+//! place even if the disk is full. `outdated` and `first_cached_at` may be absent. The checksum
+//! only covers the bytes after its own field, so every checkout computes the same one for the same
+//! state. If the JSON is reformatted, it is still a valid inventory but no longer has a header.
 
 use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
 use std::sync::Arc;
@@ -33,24 +34,26 @@ const CURRENT_FLAG: &[u8] = b",\"outdated\":false";
 
 const OUTDATED_FLAG: &[u8] = b",\"outdated\":true ";
 
-/// The fields that can change while the content of an inventory stays the same.
+/// The header fields that can change while an inventory's content stays the same.
 pub(crate) struct Freshness {
     pub cached_at: SystemTime,
     pub first_cached_at: Option<SystemTime>,
     pub is_outdated: bool,
 }
 
-/// The version of a state in its backend, when the inventory was made.
+/// Identifies the version of the state in its backend that an inventory was made from.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SourceVersion {
-    /// An ETag, a generation, or the id of a state version.
+    /// An ETag, an object generation or a state version ID, depending on the backend.
     pub id: String,
-    /// A digest of the program, the location and the settings.
+    /// A digest of everything else that affects the inventory, such as our own build, the state's
+    /// location and the settings.
     pub inputs: String,
 }
 
+/// The parsed first line of an inventory.
 pub struct InventoryHeader {
-    /// It has no rows.
+    /// The state's metadata, without any rows.
     pub state: State,
     pub row_count: usize,
     pub source_version: Option<SourceVersion>,
@@ -63,14 +66,15 @@ struct HeaderFields {
 }
 
 impl InventoryHeader {
-    /// Reads the header of an inventory. Returns `None` if an older release wrote the file, or if
-    /// it has changed since.
+    /// Reads an inventory's header and verifies the checksum. Returns `None` if the file was
+    /// written by a release that predates headers, or has been modified since.
     pub fn read(inventory: &[u8]) -> Option<Self> {
         Self::identify(inventory)?;
         Self::parse(inventory)
     }
 
-    /// Like [`Self::read`]. It reads only the first line if that has the `known` [`State::header_digest`].
+    /// Like [`Self::read`], but stops after the first line if its digest matches the `known`
+    /// [`State::header_digest`].
     pub fn read_again(mut inventory: impl BufRead, known: Option<Digest>) -> Option<Self> {
         let mut bytes = Vec::new();
         inventory.read_until(b'\n', &mut bytes).ok()?;
@@ -82,7 +86,7 @@ impl InventoryHeader {
         Some(header)
     }
 
-    /// Does not compare the checksum.
+    /// Parses the first line without verifying the checksum.
     fn parse(inventory: &[u8]) -> Option<Self> {
         let line = &inventory[..memchr::memchr(b'\n', inventory)?];
         let json = [line, b"\"resources\":[]}"].concat();
@@ -102,8 +106,10 @@ impl InventoryHeader {
         })
     }
 
-    /// The freshness of an inventory, and the rest of its first line. That rest has the checksum and
-    /// the version of the state, so it stands for the whole content. `None` as for [`Self::read`].
+    /// Verifies the checksum, and splits the first line into the [`Freshness`] fields and the rest.
+    /// The rest includes the checksum and the state's version, so it identifies the entire content.
+    ///
+    /// Returns `None` in the same cases as [`Self::read`].
     pub(crate) fn identify(inventory: &[u8]) -> Option<(Freshness, &[u8])> {
         let (cached_at, rest) = split_date(inventory, DATE_KEY)?;
         let is_outdated = rest.starts_with(OUTDATED_FLAG);
@@ -128,13 +134,15 @@ impl InventoryHeader {
         }
     }
 
-    /// Replaces the date and clears the flag, in an inventory that this build wrote.
+    /// Updates `cached_at` and clears `outdated` in place. The inventory must have been written by
+    /// this build.
     pub fn renew(mut inventory: impl Write + Seek, date: SystemTime) -> io::Result<()> {
         inventory.seek(SeekFrom::Start(DATE_KEY.len() as u64))?;
         inventory.write_all(&[format_date(date).as_bytes(), CURRENT_FLAG].concat())
     }
 
-    /// Sets the flag. Returns false if the inventory has none.
+    /// Sets `outdated` in place. Returns false if the file doesn't have a cleared flag at the
+    /// expected position.
     pub fn mark_outdated(mut inventory: impl Read + Write + Seek) -> io::Result<bool> {
         let position = SeekFrom::Start((DATE_KEY.len() + DATE_WIDTH) as u64);
         let mut flag = [0; CURRENT_FLAG.len()];
@@ -148,8 +156,8 @@ impl InventoryHeader {
     }
 }
 
-/// Whether the checksum fits if the white space is that of [`write_lines`]. Git can change the line
-/// ends of a committed inventory, and a formatter can indent it.
+/// Whether the checksum matches once the whitespace is restored to what [`write_lines`] produces.
+/// Git may change the line endings of a committed inventory, and a formatter may indent it.
 pub(super) fn is_only_reformatted(inventory: &[u8]) -> bool {
     let mut json = remove_white_space(inventory);
     let field = memmem::find(&json, b",\"checksum\":");
@@ -176,7 +184,8 @@ fn remove_white_space(json: &[u8]) -> Vec<u8> {
     compact
 }
 
-/// Joins two objects into an inventory: `fields` are in its first line, and `body` is in the second.
+/// Writes an inventory as one JSON object on two lines. The first has the dates, the checksum and
+/// the members of `fields`, and the second has the members of `body`.
 pub(super) fn write_lines(
     to: &mut Vec<u8>,
     date: SystemTime,
@@ -202,7 +211,8 @@ pub(super) fn write_lines(
     Ok(())
 }
 
-/// The date after a key at the start of a text, and the rest of the text.
+/// Parses `key` and a fixed-width timestamp from the start of `text`, and returns the time and the
+/// remaining bytes.
 fn split_date<'a>(text: &'a [u8], key: &[u8]) -> Option<(SystemTime, &'a [u8])> {
     let (date, rest) = text.strip_prefix(key)?.split_at_checked(DATE_WIDTH)?;
     let seconds = serde_json::from_slice(date).ok()?;

@@ -1,5 +1,8 @@
-//! One resource of an inventory, as it is written. It has all fields of
-//! [`resource_json`](super::resource_json).
+//! Serializes one resource instance for an inventory (a cached state file).
+//!
+//! An entry has all the fields of [`resource_json`](super::resource_json), plus the attributes and
+//! hashes that let the analysis run without the real state. Later releases must be able to read
+//! this format, which is documented in `docs/contributing/stored-files.md`.
 
 use std::collections::BTreeMap;
 use std::ops::Not;
@@ -12,7 +15,7 @@ use serde_json::Value;
 use super::{RowVerdict, identity_json, no_identity_json};
 
 pub(super) struct StoredRow<'a> {
-    /// The text of the row's address.
+    /// The instance's address, formatted as a string.
     pub address: String,
     pub row: &'a StateRow,
     pub verdict: &'a RowVerdict,
@@ -37,7 +40,7 @@ struct JsonRow<'a> {
     no_identity: Option<Value>,
     looks_up: Option<Value>,
     deposed: Option<&'a str>,
-    /// Null, because a state has no locations.
+    /// Always null, because state has no source locations.
     source: (),
     attributes: BTreeMap<&'a str, Value>,
     complete: bool,
@@ -52,7 +55,7 @@ struct JsonRow<'a> {
     sensitive_name: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     mentions: Vec<JsonMention<'a>>,
-    /// Older releases would take a name in `mentions` for an id.
+    /// Kept separate from `mentions`, where older releases would mistake a name for an ID.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     mentioned_names: Vec<JsonMention<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -113,8 +116,8 @@ fn to_texts(items: &[impl ToString]) -> Vec<String> {
     items.iter().map(ToString::to_string).collect()
 }
 
-/// Lists the attributes of a row by name, for its inventory. If two attributes have one name, the
-/// first counts.
+/// Collects the attributes to store for a resource instance. If a name occurs twice, the first
+/// value wins.
 fn list_attributes(row: &StateRow) -> BTreeMap<&str, Value> {
     let scheme = TagScheme::for_type(&row.address.resource_type);
     let attributes = &row.attributes;

@@ -1,5 +1,9 @@
-//! Writes inventories, which [`super::inventory`] reads: the identity of each row, and the attributes
-//! that decide it. They have only the values of a [`State`], so no secrets.
+//! Writes an *inventory*, the JSON file that `refresh` caches instead of a stack's real state.
+//! [`super::inventory`] reads it back.
+//!
+//! It lists each resource instance's identity and the attributes that determine it. Since it only
+//! holds values from a [`State`], it contains no secrets. The JSON helpers here are shared with the
+//! commands that print resources.
 
 use std::io;
 use std::time::SystemTime;
@@ -17,7 +21,7 @@ use super::{
     InventoryFact, RowVerdict, SourceVersion, State, StoredAddress, inventory, inventory_header,
 };
 
-/// Joins JSON objects. Other values are left out.
+/// Merges JSON objects into one, ignoring any part that isn't an object.
 pub fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
     let members = parts.into_iter().filter_map(|part| match part {
         Value::Object(members) => Some(members),
@@ -26,7 +30,7 @@ pub fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
     Value::Object(members.flatten().collect())
 }
 
-/// The id and the realm of an identity. Both are null without one.
+/// Formats an identity's ID and realm as JSON. Both are null if there is no identity.
 pub fn identity_json(identity: Option<&Identity>) -> Value {
     let realm = identity.and_then(|identity| identity.realm.as_ref());
     json!({
@@ -35,13 +39,13 @@ pub fn identity_json(identity: Option<&Identity>) -> Value {
     })
 }
 
-/// The reason for a missing identity.
+/// Formats the reason why a resource has no identity as JSON.
 pub fn no_identity_json(reason: &NoIdentity) -> Value {
     json!({ "reason": reason.name(), "detail": reason.detail() })
 }
 
-/// A row with its identity. `looks_up` is the identity of the object that a data source reads, and
-/// `source` the location of its block.
+/// Formats a resource instance and its identity as JSON. `looks_up` is the identity of the object
+/// that a data source reads, and `source` is the location of the block.
 pub fn resource_json(
     row: &StateRow,
     identity: Result<&Identity, &NoIdentity>,
@@ -61,36 +65,36 @@ pub fn resource_json(
     merge_objects([fields, identity_json(identity.ok())])
 }
 
-/// The order of resources in JSON documents.
+/// Returns the key by which resources are sorted in JSON documents.
 pub fn resource_order(row: &StateRow) -> (String, Option<ArcStr>) {
     (row.address.to_string(), row.deposed.clone())
 }
 
-/// An inventory to write.
+/// The data needed to write one stack's inventory.
 pub struct InventoryWriter<'a> {
-    /// The name of the stack.
+    /// The stack's name.
     pub name: &'a str,
-    /// The directory of the stack, relative to the workspace root.
+    /// The stack's directory, relative to the workspace root.
     pub directory: &'a str,
-    /// The Terraform workspace of the stack.
+    /// The stack's Terraform workspace.
     pub workspace: &'a str,
-    /// Where the backend stores the state, if that is known.
+    /// The state's address in its backend, if known.
     pub address: Option<StoredAddress>,
     /// When the state was fetched.
     pub cached_at: SystemTime,
-    /// The version of the state in its backend, if it was read directly.
+    /// The state's version in its backend, if it was downloaded directly.
     pub source_version: Option<SourceVersion>,
-    /// The state.
     pub state: &'a State,
-    /// The identity of each row of the state, in the same order.
+    /// The identity of each row in `state`, in the same order.
     pub verdicts: &'a [RowVerdict],
 }
 
 impl InventoryWriter<'_> {
-    /// Writes the inventory as JSON. The order of the rows does not matter.
+    /// Serializes the inventory as JSON. Resources are sorted, so the result doesn't depend on
+    /// their order in the state.
     ///
     /// # Errors
-    /// If writing fails.
+    /// Fails if serialization fails.
     pub fn write(&self) -> io::Result<Vec<u8>> {
         let rows = self
             .state
@@ -156,7 +160,7 @@ impl InventoryWriter<'_> {
     }
 }
 
-/// The fields after the first line of an inventory.
+/// The fields on an inventory's second line, after the header.
 #[derive(Serialize)]
 struct InventoryBody<'a> {
     output_shapes: &'a Value,

@@ -1,6 +1,9 @@
-//! Reads JSON leniently, with `serde_json`. A value of the wrong type invalidates only its own
-//! entry. If an object repeats a key, the last value counts. Values that are not needed are
-//! skipped: they are never built, because they may be secrets.
+//! Lenient JSON deserialization for state files, built on `serde_json`.
+//!
+//! With `derive(Deserialize)`, one value of the wrong type would fail the whole document. Here it
+//! becomes `Field::Malformed`, which only invalidates its own entry. If an object repeats a key,
+//! the last value wins. Values that we don't need are skipped without being constructed, because
+//! they may be secrets.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,25 +14,25 @@ use compact_str::CompactString;
 use serde::de::{Deserialize, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Number;
 
-/// The value of a key, or an entry of a list.
+/// An object member or list element that may be absent or have the wrong type.
 #[derive(Default)]
 pub(super) enum Field<T> {
     /// The key is missing, or its value is null.
     #[default]
     Absent,
-    /// A value of the expected type.
+    /// The value has the expected type.
     Value(T),
-    /// A value of another type.
+    /// The value is present, but isn't a valid `T`.
     Malformed,
 }
 
 impl<T> Field<T> {
-    /// The value. `None` if it is absent or malformed.
+    /// Returns the value, or `None` if it is absent or malformed.
     pub(crate) fn get(self) -> Option<T> {
         self.optional().flatten()
     }
 
-    /// Like [`Self::get`], by reference.
+    /// Like [`Self::get`], but borrows the value.
     pub(crate) fn value(&self) -> Option<&T> {
         match self {
             Field::Value(value) => Some(value),
@@ -37,7 +40,7 @@ impl<T> Field<T> {
         }
     }
 
-    /// The value of an optional key. The outer `None` means that it is malformed.
+    /// Returns `Some(None)` if the value is absent, and `None` if it is malformed.
     pub(crate) fn optional(self) -> Option<Option<T>> {
         match self {
             Field::Value(value) => Some(Some(value)),
@@ -46,7 +49,7 @@ impl<T> Field<T> {
         }
     }
 
-    /// The value, or the default if it is absent. `None` if it is malformed.
+    /// Returns the value, or the default if it is absent. Returns `None` if it is malformed.
     pub(crate) fn or_default(self) -> Option<T>
     where
         T: Default,
@@ -61,8 +64,8 @@ impl<T> From<Option<T>> for Field<T> {
     }
 }
 
-/// A type that can be read from JSON. Each method reads one kind of value, and returns `None` if the
-/// type does not accept it.
+/// A type that can be read leniently from JSON. Each method handles one kind of JSON value and
+/// returns `None` if the type doesn't accept it, which is the default.
 pub(super) trait FromJson: Sized {
     fn from_text(_: &str) -> Option<Self> {
         None
@@ -87,8 +90,8 @@ pub(super) trait FromJson: Sized {
     }
 }
 
-/// Declares a struct that is read from an object: each field has the name of its key. Other keys are
-/// skipped.
+/// Declares a struct that implements [`FromJson`] for a JSON object. Each field is written as
+/// `name: Type = "key"`, where the key is a match pattern. Other keys are skipped.
 macro_rules! json_object {
     (
         $(#[$attribute:meta])*
@@ -108,7 +111,7 @@ macro_rules! json_object {
             ) -> Result<Option<Self>, A::Error> {
                 let mut fields = Self::default();
                 while let Some($crate::state::json::Key(key)) = object.next_key()? {
-                    #[allow(unreachable_patterns)] // the last field may take all other keys
+                    #[allow(unreachable_patterns)] // the last field's pattern may be `_`
                     match &*key {
                         $($key => fields.$field = object.next_value()?,)+
                         _ => _ = object.next_value::<serde::de::IgnoredAny>()?,
@@ -121,7 +124,7 @@ macro_rules! json_object {
 }
 pub(super) use json_object;
 
-/// A key of an object, copied only if it has escapes.
+/// An object key that is borrowed from the input where possible.
 #[derive(serde::Deserialize)]
 #[serde(transparent)]
 pub(super) struct Key<'a>(#[serde(borrow)] pub Cow<'a, str>);
@@ -201,7 +204,8 @@ impl FromJson for bool {
 
 impl FromJson for i64 {
     fn from_number(number: &Number) -> Option<Self> {
-        // Some tools write integers as `3.0`. Above 2^53, a float stands for several integers.
+        // Some tools write integers as `3.0`. Above 2^53, a float no longer identifies a single
+        // integer.
         let is_exact = |float: &f64| float.fract() == 0.0 && float.abs() <= (1_u64 << 53) as f64;
         number
             .as_i64()
@@ -224,7 +228,7 @@ impl<T: FromJson> FromJson for Vec<Field<T>> {
     }
 }
 
-/// A large object is moved many times while its file is read. A pointer is faster.
+/// Boxing makes a large struct cheaper to move, which happens many times while a file is read.
 impl<T: FromJson> FromJson for Box<T> {
     fn from_object<'de, A: MapAccess<'de>>(object: A) -> Result<Option<Self>, A::Error> {
         Ok(T::from_object(object)?.map(Box::new))

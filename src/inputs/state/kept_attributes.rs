@@ -1,5 +1,8 @@
-//! The attributes that the writer of an inventory looked for. A new rule can need others. These are
-//! unknown, because a rule could give a default to an attribute that is only missing.
+//! Records which overlap attributes the writer of an inventory (a cached state file) tried to
+//! store. Overlap rules use these attributes to detect conflicts between different resources.
+//!
+//! A newer rule or provider file may need an attribute that wasn't stored. It has to be treated as
+//! unknown, because the rule could otherwise take it for unset and apply a default.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +13,8 @@ use serde::{Deserialize, Serialize};
 
 const DATA_PREFIX: &str = "data.";
 
-/// By `TYPE` or `data.TYPE`. A cloud's resource type is listed only if it needs an attribute.
+/// The attributes that the writer looked for, keyed by `TYPE` or `data.TYPE`. A type from a
+/// provider with identities is only listed if it needs an attribute.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct KeptAttributes(BTreeMap<String, Vec<String>>);
 
@@ -30,7 +34,8 @@ impl KeptAttributes {
         Self(kept)
     }
 
-    /// Whether today's rules need no further attribute.
+    /// Whether the writer looked for every attribute that the current rules need for the listed
+    /// types.
     pub(super) fn is_complete(&self) -> bool {
         self.0.iter().all(|(block, kept)| {
             let data_type = block.strip_prefix(DATA_PREFIX);
@@ -39,6 +44,8 @@ impl KeptAttributes {
         })
     }
 
+    /// Replaces each needed attribute that wasn't stored with the `SENSITIVE` marker, so that rules
+    /// treat it as unknown instead of unset.
     pub(super) fn hide_missing(&self, row: &mut StateRow) {
         for (name, storage) in list_needed(row.address.mode, &row.address.resource_type) {
             let is_kept = match self.0.get(&block_name(&row.address)) {
@@ -61,7 +68,8 @@ pub(super) fn block_name(address: &Address) -> String {
     format!("{prefix}{}", address.resource_type)
 }
 
-/// The attributes whose absence has a meaning, each with the way in which it is stored.
+/// Lists the attributes whose absence is meaningful to a type's rules, each with a description of
+/// how it is stored.
 fn list_needed(mode: Mode, resource_type: &str) -> impl Iterator<Item = (&'static str, String)> {
     OverlapType::find(resource_type)
         .into_iter()

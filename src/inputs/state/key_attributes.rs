@@ -1,5 +1,8 @@
-//! Reads the attributes in the keys of slots, lists and parents. Unlike an id, they can be numbers,
-//! lists, or attributes of nested blocks.
+//! Reads the state attributes that make up *overlap keys*, which detect different resources
+//! competing for the same thing, such as two policies on one bucket.
+//!
+//! Unlike an ID, these attributes can be numbers, lists or members of nested blocks. Each one is
+//! flattened into strings, keeping only the nested paths that some rule uses.
 
 use compact_str::{CompactString, ToCompactString as _};
 use gantrycd_identity::mention::{FoundId, IdFinder};
@@ -11,16 +14,17 @@ use smallvec::{SmallVec, smallvec};
 use super::json::{Field, FromJson, Key};
 use super::known_names::KnownNames;
 
-/// A state writes a value without a fixed type as an object with these two members.
+/// State encodes a dynamically typed value as an object with just `value` and `type`.
 const DYNAMIC_VALUE: &str = "value";
 const DYNAMIC_TYPE: &str = "type";
 
-/// One attribute that a key may have.
+/// The flattened value of a top-level attribute that an overlap key may use.
 #[derive(Default)]
 pub(super) struct KeyAttribute {
-    /// Each text has its path below the attribute, which can be empty.
+    /// The strings found, each with its path inside the attribute. The path is empty if the string
+    /// isn't in a nested block.
     texts: SmallVec<[(&'static str, CompactString); 1]>,
-    /// The ids in all of its texts, also in those that no key has.
+    /// The IDs found anywhere in the attribute, including in parts that no key uses.
     pub ids: Vec<FoundId>,
 }
 

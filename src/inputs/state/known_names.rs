@@ -1,4 +1,7 @@
-//! The names of the attributes and tags that the rules of any provider read.
+//! A lookup table of the attribute and tag names that any provider's rules need.
+//!
+//! The state reader streams a resource's attributes before it knows the resource type. It consults
+//! this table to decide how to parse each attribute, and whether the value is worth keeping at all.
 
 use std::cell::Cell;
 
@@ -14,26 +17,28 @@ pub(super) enum NameKind {
     Text,
     TagMap,
     TagKey,
-    /// An argument, with the value that keeps the object of a destroyed resource.
+    /// An argument that keeps the object when its resource is destroyed, if set to the given value.
     Keeps(&'static str),
-    /// An attribute that only a search, an import, or the key of a slot, a list or a parent has.
+    /// An attribute that is only needed for a data source lookup, an import ID or an overlap key.
     Key,
-    /// The `filter` blocks of a search.
+    /// The `filter` blocks of a data source lookup.
     Filters,
 }
 
 pub(super) const NAME: &str = "name";
 
 pub(super) struct KnownNames {
-    /// See [`UserFile::count`].
+    /// The value of [`UserFile::count`] when this table was built.
     user_files: usize,
     kinds: FxHashMap<&'static [u8], (&'static str, NameKind)>,
-    /// The ends of all nested paths, by their first step: `b.c` and `c` for `a.b.c`.
+    /// The proper suffixes of all nested paths, keyed by their first segment. For example, `a.b.c`
+    /// contributes `b.c` and `c`.
     nested_paths: FxHashMap<&'static str, Vec<&'static str>>,
 }
 
 impl KnownNames {
-    /// The names with those of all provider files so far.
+    /// Returns the table, rebuilding it if more provider files have been registered since it was
+    /// built. Old tables are leaked, and each thread caches a reference to avoid taking the lock.
     #[inline]
     pub(super) fn current() -> &'static Self {
         static NEWEST: Mutex<Option<&KnownNames>> = Mutex::new(None);
@@ -76,13 +81,14 @@ impl KnownNames {
         self.kinds.get(name.as_ref()).copied()
     }
 
-    /// The paths below an attribute that start with this step.
+    /// Returns the known paths inside an attribute whose first segment is `step`.
     pub(super) fn nested_paths(&self, step: &str) -> &[&'static str] {
         self.nested_paths.get(step).map_or(&[], |paths| paths)
     }
 }
 
-/// The attributes of keys, imports and unique names. They can be in nested blocks.
+/// Lists the attribute paths used by overlap keys, import IDs and unique names. They may lead into
+/// nested blocks.
 fn list_paths() -> Vec<&'static str> {
     let mut paths = TableSummary::built_in().paths.clone();
     paths.extend(OverlapType::stored_attributes_of_user_files());
@@ -103,7 +109,8 @@ fn list_kinds(paths: &[&'static str]) -> FxHashMap<&'static str, NameKind> {
     let keeping = CLOUDS.iter().flat_map(|it| it.keeping_arguments);
     names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
     for &path in paths {
-        // An inventory has the whole path as a name.
+        // Real state nests the value under the first segment, whereas an inventory uses the whole
+        // path as the attribute's name.
         for name in path.split('.').take(1).chain([path]) {
             names.entry(name).or_insert(NameKind::Key);
         }

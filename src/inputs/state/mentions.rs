@@ -1,5 +1,10 @@
-//! Collects the ids and names in the attributes of a resource, and keeps its mentions and its own
-//! names.
+//! Finds the *mentions* of a resource instance in the state: hashes of the IDs and names in its
+//! attributes that may refer to other objects, such as a `subnet_id`. They reveal that one stack
+//! depends on an object managed by another.
+//!
+//! Candidates are collected while the JSON is streamed. Once the resource type is known,
+//! `CandidateMentions::select` separates the real mentions from the resource's own IDs and names,
+//! and records both.
 
 use compact_str::CompactString;
 use gantrycd_identity::mention::{
@@ -14,16 +19,17 @@ use smallvec::SmallVec;
 
 use super::interner::Interner;
 
-/// The ids in the attributes of a resource, while its type is not known yet.
+/// The IDs and names found in a resource's attributes, collected before its type is known.
 #[derive(Default)]
 pub(super) struct CandidateMentions {
     ids: Vec<FoundId>,
-    /// The top-level attributes with ids, each with the position after its last id.
+    /// The top-level attributes that contributed to `ids`, each with the index just past its last
+    /// entry.
     attributes: SmallVec<[(CompactString, usize); 16]>,
 }
 
 impl CandidateMentions {
-    /// Reads the value of an attribute, and returns whether it is null.
+    /// Scans the next value in `object` for IDs and names, and returns whether it is null.
     #[inline]
     pub(super) fn read_value<'de, A: MapAccess<'de>>(
         &mut self,
@@ -36,7 +42,7 @@ impl CandidateMentions {
         Ok(is_null)
     }
 
-    /// Reads a value of `attributes_flat`, whose key is a path such as `rule.0.target`.
+    /// Scans a value in `attributes_flat`, where the key is a path such as `rule.0.target`.
     pub(super) fn read_flat_value<'de, A: MapAccess<'de>>(
         &mut self,
         path: &str,
@@ -66,7 +72,7 @@ impl CandidateMentions {
         }
     }
 
-    /// Each id or name after its top-level attribute.
+    /// Iterates over the IDs and names, each paired with its top-level attribute.
     fn list(&self) -> impl Iterator<Item = (&str, &FoundId)> {
         let mut start = 0;
         self.attributes.iter().flat_map(move |(attribute, end)| {
@@ -75,7 +81,8 @@ impl CandidateMentions {
         })
     }
 
-    /// The names in the attributes that `is_wanted` accepts, also those that are not kept.
+    /// Returns the hashes of all names in the attributes that `is_wanted` accepts, including names
+    /// that won't be stored.
     pub(super) fn names_in(
         &self,
         is_wanted: impl Fn(&str) -> bool,
@@ -86,8 +93,8 @@ impl CandidateMentions {
         names.map(|(_, found)| found.id)
     }
 
-    /// Sets the mentions and the names of the resource at `address`. `texts` are further attributes,
-    /// by name.
+    /// Fills in the mentions, own names and additional IDs of the resource at `address`. `texts`
+    /// holds the name and value of each string attribute that hasn't been scanned yet.
     pub(super) fn select(
         &self,
         address: &Address,
@@ -105,7 +112,7 @@ impl CandidateMentions {
             return;
         }
         let mut further = Self::default();
-        // The `arn` of a resource is its own id, and searching it is slow.
+        // A managed resource's `arn` is normally its own ID, and scanning it is slow.
         let is_searched =
             |name| name != "arn" || address.mode == Mode::Data || can_mention(resource_type, name);
         for (attribute, text) in texts.iter().filter(|(name, _)| is_searched(*name)) {
@@ -135,7 +142,8 @@ type MentionList = SmallVec<[Mention; 8]>;
 
 #[derive(Default)]
 struct Mentions {
-    /// They show which parts of the resource's id belong to other objects.
+    /// Every mention, including those that can't be stored. They show which parts of the resource's
+    /// ID belong to other objects.
     all: MentionList,
     stored: MentionList,
 }
@@ -177,10 +185,11 @@ fn list_mentions(
                 };
                 mentions.push(hint, true);
             }
-            // A data source repeats its whole object. Only a top-level name may be an argument of it.
+            // A data source copies all attributes of the object it found, and those aren't its own
+            // references. Only a top-level name could be one of its arguments.
             let is_copy = match address.mode {
                 Mode::Managed => false,
-                // The id of a list is its region.
+                // A lookup that returns a list has the region as its `id`.
                 Mode::Data if is_result => is_list && !found.is_id(),
                 Mode::Data => found.is_id() || !found.key.is_empty() || !can_mention("", attribute),
             };
@@ -210,8 +219,8 @@ fn add_further_ids(address: &Address, attributes: &mut RowAttributes, mut ids: V
     attributes.further_ids = ids.into();
 }
 
-/// Drops the mentions of the row's own object. Many attributes repeat an id or a name of their own
-/// resource.
+/// Drops the mentions that refer to the resource's own object, since many attributes repeat its ID
+/// or name.
 fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut MentionList) {
     if mentions.is_empty() {
         return;
@@ -222,13 +231,14 @@ fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut Me
         if it.is_bare_text() {
             return attributes.names.iter().all(|name| name.id != it.id);
         }
-        // A row that names its id in `subnet_id` carries the id of that subnet.
+        // If the resource's own ID appears in an attribute like `subnet_id`, it has borrowed the
+        // subnet's ID, so the mention is real.
         !own.contains(&it.id)
             || names_parent(address, &it.attribute) && !names.contains(&&*it.attribute)
     });
 }
 
-/// Whether an attribute names another kind of object than that of its resource.
+/// Whether an `*_id` attribute refers to a different object than the one its resource creates.
 fn names_parent(address: &Address, attribute: &str) -> bool {
     let resource_type = &address.resource_type;
     attribute.ends_with("_id")

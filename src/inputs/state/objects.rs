@@ -1,4 +1,8 @@
-//! Compares the objects of two states if no lineage shows that they are versions of one state.
+//! Compares two states by the cloud objects they manage.
+//!
+//! Terraform's lineage normally shows whether two files are versions of the same state, but it may
+//! be missing, as in `show -json`, or differ between copies. In that case we compare IDs and
+//! resource addresses instead.
 
 use arcstr::ArcStr;
 use gantrycd_identity::{Address, IdSource, Mode, StateRow};
@@ -6,10 +10,10 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::State;
 
-/// The objects that a state manages.
+/// The IDs and addresses of the resource instances that a state manages.
 pub struct ObjectSet<'a> {
     ids: FxHashSet<&'a str>,
-    /// For each address, whether its row has an id.
+    /// Maps each address to whether its resource instance has an ID.
     addresses: FxHashMap<&'a Address, bool>,
 }
 
@@ -24,7 +28,8 @@ impl<'a> ObjectSet<'a> {
         }
     }
 
-    /// Compares ids, because a resource can move. Without an id, the address decides.
+    /// Whether this state manages the same object as `row`. IDs are compared because a resource can
+    /// move to another address. If either side has no ID, the address decides.
     pub fn contains(&self, row: &StateRow) -> bool {
         let has_id_at_address = self.addresses.get(&row.address);
         match find_id(row) {
@@ -33,8 +38,8 @@ impl<'a> ObjectSet<'a> {
         }
     }
 
-    /// Whether other states together have all its addresses and ids. Addresses alone prove nothing,
-    /// because all environments of a module have them.
+    /// Whether `others` together contain all of this state's IDs and addresses. At least one ID is
+    /// required, because all environments of a module share the same addresses.
     pub(crate) fn is_covered_by(&self, others: &[Self]) -> bool {
         let mut addresses = self.addresses.keys();
         !self.ids.is_empty()
@@ -49,7 +54,8 @@ impl<'a> ObjectSet<'a> {
             })
     }
 
-    /// Whether the object of a row is proven to be missing, and no other has replaced it.
+    /// Whether the object of `row` is provably missing from this state, with no replacement at its
+    /// address.
     pub(crate) fn lacks_without_successor(&self, row: &StateRow) -> bool {
         find_id(row).is_some_and(|id| !self.ids.contains(id))
             && !self.addresses.contains_key(&row.address)
@@ -57,20 +63,20 @@ impl<'a> ObjectSet<'a> {
 }
 
 impl State {
-    /// The rows of managed resources, without deposed objects.
+    /// Iterates over the managed resource instances, excluding deposed objects.
     pub fn managed_rows(&self) -> impl Iterator<Item = &StateRow> + Clone {
         let rows = self.rows.unpack_all().iter().map(|record| &record.row);
         rows.filter(|row| row.address.mode == Mode::Managed && row.deposed.is_none())
     }
 
-    /// The ids of the objects that its data sources have read.
+    /// Returns the IDs of the objects that the state's data sources have read.
     pub fn read_ids(&self) -> FxHashSet<&str> {
         let rows = self.rows.unpack_all().iter().map(|record| &record.row);
         let readers = rows.filter(|row| row.address.mode == Mode::Data);
         readers.filter_map(find_id).collect()
     }
 
-    /// Whether it has a managed resource or an output.
+    /// Whether the state contains a managed resource or an output.
     pub fn has_content(&self) -> bool {
         self.managed_rows().next().is_some() || self.outputs.iter().flatten().next().is_some()
     }

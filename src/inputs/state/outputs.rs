@@ -1,4 +1,9 @@
-//! The outputs of a state or a plan. Their values may be secrets, so only names and shapes are kept.
+//! Reads the outputs in a state or plan, which other stacks may depend on through
+//! `terraform_remote_state`.
+//!
+//! Output values may be secrets, so we keep just each output's name and *shape*: its types, lengths
+//! and hashed keys. A string that is the ID or name of a row (a resource instance in the same
+//! state) is stored as a reference to that row.
 
 mod addresses;
 mod inventory_form;
@@ -25,16 +30,17 @@ use references::{RowPart, RowReferences};
 pub(crate) use shape::PlannedShape;
 pub use shape::{OutputShape, SequenceKind};
 
-/// The most values that the shapes of one state have together. Further outputs are unknown.
+/// The maximum total number of values in one state's output shapes. An output that doesn't fit is
+/// treated as unknown.
 const MAX_VALUES: usize = 10_000;
 
-/// The known shapes of the outputs of one state, sorted by name. Cheap to clone.
+/// The known shapes of one state's outputs, sorted by name. Cheap to clone.
 #[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
 pub struct OutputShapes(Arc<[(ArcStr, OutputShape)]>);
 
 impl OutputShapes {
-    /// Finds the shapes of the outputs, as far as they fit into `MAX_VALUES`. `outputs` has the
-    /// name, the value and the type of each output that is not sensitive.
+    /// Computes the shapes of the outputs that fit within `MAX_VALUES`. `outputs` yields each
+    /// output's name, value and type, and must already exclude those that have to stay hidden.
     pub(super) fn new<'a>(
         outputs: impl Iterator<Item = (&'a ArcStr, &'a RawValue, &'a RawValue)>,
         rows: &[RecordedRow],
@@ -56,8 +62,9 @@ impl OutputShapes {
         shapes.collect()
     }
 
-    /// Takes the passed values out of the rows. The result has those that name another row, each under the
-    /// id of its own row.
+    /// Removes each row's `passed_value`, such as a parameter's value. Those that are the ID or
+    /// name of another row are returned as references, keyed by the ID of the row that held the
+    /// value.
     pub(super) fn take_passed_values(rows: &mut [RecordedRow]) -> Self {
         let mut values = Vec::new();
         for (position, RecordedRow { row, .. }) in rows.iter_mut().enumerate() {
@@ -86,12 +93,13 @@ impl OutputShapes {
         self.0.is_empty()
     }
 
-    /// The positions of the rows whose ids or names an output has.
+    /// Returns the indices of the rows that an output refers to.
     pub fn named_rows(&self, output: &str) -> BTreeSet<usize> {
         list_references(self.get(output)).map(|it| it.row).collect()
     }
 
-    /// The ids of which their rows keep only a hash, each with the position of its row.
+    /// Iterates over the short IDs in the outputs, each with the index of its row. The rows
+    /// themselves only keep a hash of these IDs.
     pub fn short_ids(&self) -> impl Iterator<Item = (usize, &ArcStr)> {
         let references = list_references(self.iter().map(|(_, shape)| shape));
         references.filter_map(|reference| match &reference.part {
@@ -131,7 +139,7 @@ json_object! {
     }
 }
 
-/// The object `outputs` of a state, or the list of names `outputs` of an inventory.
+/// The `outputs` field, which is an object in a state and a list of names in an inventory.
 #[derive(Default)]
 pub(super) struct ListedOutputs(BTreeMap<ArcStr, ListedOutput>);
 
@@ -142,7 +150,8 @@ impl ListedOutputs {
 
     pub(super) fn to_shapes(&self, rows: &[RecordedRow]) -> OutputShapes {
         let addresses = addresses::RowAddresses::new(rows);
-        // A reference to the row reveals nothing of a sensitive address.
+        // A sensitive output is included if it is a cluster's or server's address, because a
+        // reference to the row doesn't reveal the address.
         let visible = self.0.iter().filter(|(_, output)| {
             matches!(output.is_sensitive, Field::Absent | Field::Value(false))
                 || (output.value.as_text()).is_some_and(|it| addresses.find_row(it).is_some())

@@ -1,4 +1,8 @@
-//! Keeps the rows of a state in their [binary form](binary), and unpacks them on demand.
+//! Keeps a state's rows (resource instances) in their [binary encoding](binary) and decodes them on
+//! demand, so that a large workspace doesn't need all of them in memory.
+//!
+//! The bytes may live in the on-disk cache. If they turn out to be corrupt, the rows are recovered
+//! by reading the original state file again.
 
 use std::sync::Arc;
 
@@ -10,18 +14,19 @@ use super::interner::Interner;
 use super::rows::{RecordedRows, RowSource};
 use super::{RecordedRow, State};
 
-/// Reads the file of a state once more.
+/// A callback that reads the original state file again.
 pub(crate) type StateReader = Box<dyn Fn() -> Option<State> + Send + Sync>;
 
 struct PackedRows {
     chunks: RowChunks,
     stored: StoredBytes,
-    /// Used if the stored bytes are damaged.
+    /// The fallback for when the stored bytes are corrupt.
     read_again: StateReader,
 }
 
 impl State {
-    /// The state with the binary form `bytes`. `store` gets them, and keeps them for the rows.
+    /// Creates a state whose rows are decoded on demand from the binary encoding in `bytes`.
+    /// `store` takes ownership of the bytes and returns a handle for reading them later.
     pub fn packed(
         bytes: Vec<u8>,
         store: impl FnOnce(Vec<u8>) -> StoredBytes,
@@ -48,7 +53,8 @@ impl RowSource for PackedRows {
         if let Some(rows) = stored.and_then(|bytes| self.chunks.decode_all(&bytes)) {
             return Some(rows);
         }
-        // The checksums show whether the file still has the same rows.
+        // Encode the original file again. Decoding it with the old checksums verifies that it still
+        // contains the same rows.
         let bytes = binary::encode(&(self.read_again)()?)?;
         let (_, chunks) = binary::decode_header(&bytes)?;
         self.chunks.decode_all(bytes.get(chunks.byte_range())?)

@@ -1,4 +1,9 @@
-//! Keeps the hashes of the tags, attributes and filters that searches compare.
+//! Selects the *properties* of a resource instance in the state: hashes of the tags, attributes and
+//! filters that data source lookups compare.
+//!
+//! A lookup such as `data "aws_vpc"` with `tags = { Name = "main" }` finds its object without an
+//! ID. Keeping properties for both sides lets us match it to another stack's resource without
+//! storing the values.
 
 use std::sync::Arc;
 
@@ -11,17 +16,17 @@ use serde_json::Value as Json;
 
 use super::json::FromJson;
 
-/// The parts of a resource that a search may compare.
+/// The parts of a resource that a data source lookup may compare.
 pub(super) struct PropertySources<'a> {
-    /// The tags in the map with a name, as a search would ask for them.
+    /// Returns the tags in the named map attribute, in the form that a lookup would ask for them.
     pub tags: &'a dyn Fn(&str) -> &'a [Property],
     pub attribute: &'a dyn Fn(&str) -> Option<&'a str>,
     pub filters: &'a Json,
 }
 
 impl PropertySources<'_> {
-    /// Selects the properties by which a data source searches, or can find the object. Returns
-    /// `None` for a type without searches.
+    /// Selects the properties that a data source searches by, or that a lookup could find this
+    /// object by. Returns `None` if the type has no lookups.
     pub(super) fn select(&self, address: &Address) -> Option<Arc<[Property]>> {
         let search = SearchType::find(&address.resource_type)?;
         let scheme = TagScheme::for_type(&address.resource_type);
@@ -35,11 +40,12 @@ impl PropertySources<'_> {
         });
         let mut properties: Vec<_> = attributes.into_iter().collect();
         if search.is_list {
-            // The id of a list is its region.
+            // A lookup that returns a list has the region as its `id`.
             properties.retain(|property| property.name != TextHash::new(GENERATED_ATTRIBUTE));
             properties.extend((self.tags)(search.tags_argument.unwrap_or(scheme.own)));
         } else {
-            // A data source for one object records the values of that object.
+            // A resource, or a data source for a single object, records that object's actual
+            // values.
             properties = properties
                 .iter()
                 .map(with_kind(PropertyKind::Attribute))
@@ -66,7 +72,8 @@ impl PropertySources<'_> {
     }
 }
 
-/// Drops the properties of a row if they may have the hash of a sensitive text. An id is no secret.
+/// Drops all of a resource instance's properties if any of them could be the hash of a sensitive
+/// value. Attributes whose names end in `id` aren't considered secret.
 pub(super) fn hide_properties(
     address: &Address,
     attributes: &mut RowAttributes,

@@ -1,4 +1,8 @@
-//! Tells the output of `show -json` from other JSON files, without parsing much of them.
+//! Cheaply distinguishes the output of `show -json` from other JSON files.
+//!
+//! State and plans can be saved under any file name, and a repository may contain large unrelated
+//! JSON files. We therefore stop parsing at the first characteristic key, or after a few unknown
+//! ones.
 
 use std::io::{BufRead as _, Read};
 
@@ -8,29 +12,30 @@ use serde::de::{Error as _, IgnoredAny, MapAccess};
 
 use super::json::{Field, FromJson, Key};
 
-/// Later versions of the tools may add keys. A file with more unknown keys than this is another
-/// kind of file.
+/// The number of unknown top-level keys to tolerate, since later versions of Terraform or OpenTofu
+/// may add some. A file with more is something else.
 const MAX_UNKNOWN_KEYS: usize = 4;
 
-/// Whether a file may be the output of `show -json`, or its beginning. The keys can have any order.
-/// Only [`read`](super::read) decides whether it is.
+/// Whether a file looks like the output of `show -json`, or the start of it, with its keys in any
+/// order. This is a heuristic, and [`read`](super::read) has the final say.
 pub fn may_be_show_output(file: impl Read) -> bool {
     let Ok(mut input) = files::decode_stream(file) else {
         return false;
     };
-    // Terragrunt can put a prefix before each line of the tool.
+    // Terragrunt may add a prefix to each line that Terraform or OpenTofu prints.
     let has_prefix = input
         .fill_buf()
         .is_ok_and(|head| memmem::find(head, b": {\"format_version\":\"").is_some());
     if files::skip_lines_before(&mut input).is_err() {
         return has_prefix;
     }
-    // Only an error stops `serde_json` early. A `Field` accepts each type, so an error about the data
-    // stands for a recognised key.
+    // An error is the only way to stop `serde_json` early. Since `Field` accepts any type, a data
+    // error must mean that we recognized a key.
     serde_json::from_reader::<_, Field<TopLevel>>(input).is_err_and(|error| error.is_data())
 }
 
-/// Fails at the first key that only `show -json` prints.
+/// Scans the top-level keys, and signals a match by failing at the first one that is characteristic
+/// of `show -json`.
 struct TopLevel;
 
 impl FromJson for TopLevel {
@@ -62,7 +67,7 @@ impl FromJson for TopLevel {
     }
 }
 
-/// Like [`TopLevel`], for the keys of `values` and `configuration`.
+/// Like [`TopLevel`], but for the keys inside `values` and `configuration`.
 struct Section;
 
 impl FromJson for Section {

@@ -1,7 +1,10 @@
-//! The rows of a state, while they are read and afterwards.
+//! Containers for a state's *rows* (its resource instances): `ReadRows` during parsing, and
+//! `RecordedRows` afterward.
 //!
-//! If the cache is damaged, the rows come from the state file again. If that has changed too, the
-//! checksums differ: a command then fails, and the server starts its analysis again.
+//! To save memory, rows are usually kept *packed* in a compact encoding and unpacked on demand. If
+//! the cached encoding is corrupt, they are read from the state file again. If that file has
+//! changed too, the analysis is aborted with `LostRows`: a command fails, and the language server
+//! starts over.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -11,7 +14,7 @@ use gantrycd_base::lazy_list::LazyList;
 
 use super::RecordedRow;
 
-/// The rows that were read, and the number of those that were not.
+/// The rows parsed so far, and the number of malformed entries that were skipped.
 #[derive(Default)]
 pub(super) struct ReadRows {
     pub(super) rows: Vec<RecordedRow>,
@@ -28,11 +31,12 @@ impl ReadRows {
     }
 }
 
-/// The rows of a state, in a form that needs little memory. `None` means that they are lost.
+/// Compact storage from which a state's rows can be unpacked. `read_all` returns `None` if they can
+/// no longer be read.
 pub trait RowSource: Send + Sync {
     fn read_all(&self) -> Option<Vec<RecordedRow>>;
 
-    /// Reads one row. Returns `None` if that fails, or if the source can only read all rows at
+    /// Reads a single row. Returns `None` on failure, or if the source can only read all rows at
     /// once.
     fn read_one(&self, _position: usize) -> Option<RecordedRow> {
         None
@@ -45,8 +49,10 @@ impl<F: Fn() -> Option<Vec<RecordedRow>> + Send + Sync> RowSource for F {
     }
 }
 
-/// Ends an analysis whose results refer to rows that are gone. Any access to a row can notice
-/// that, so it unwinds the stack. The server then starts again, and a command fails.
+/// Aborts an analysis whose results refer to rows that can no longer be read.
+///
+/// Any access to a row can run into this, so it unwinds the stack up to [`LostRows::catch`] instead
+/// of being returned. The language server then starts over, and a command fails.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "a state file changed or became unreadable during this run, so there are no results: try again"
@@ -62,14 +68,15 @@ impl LostRows {
     }
 }
 
-/// The rows of a state. Those of a workspace are packed, and stay unpacked from their first use on.
+/// The resource instances in a state. For state loaded from a workspace, they start out packed, and
+/// each stays in memory once it has been unpacked.
 ///
-/// [`Self::get`] unpacks one row.
+/// Use [`Self::get`] to unpack a single row.
 #[derive(Clone)]
 pub struct RecordedRows {
     count: usize,
     unpacked: Arc<LazyList<RecordedRow>>,
-    /// `None` if `unpacked` has had all rows from the start.
+    /// The packed rows, or `None` if `unpacked` was fully populated from the start.
     source: Option<Arc<dyn RowSource>>,
 }
 
@@ -82,7 +89,7 @@ impl RecordedRows {
         }
     }
 
-    /// Unpacks no row.
+    /// Returns the number of rows, without unpacking any.
     pub fn len(&self) -> usize {
         self.count
     }
@@ -100,7 +107,7 @@ impl RecordedRows {
         (position < self.count).then(|| self.unpacked.get(position, unpack))
     }
 
-    /// Unpacks all rows. They then stay in memory, so work on all rows should use a
+    /// Unpacks all rows. They stay in memory afterward, so a one-off pass should use a
     /// [temporary](Self::temporary) copy. Unwinds with [`LostRows`] if they can no longer be read.
     #[inline]
     pub fn unpack_all(&self) -> &[RecordedRow] {
@@ -112,7 +119,7 @@ impl RecordedRows {
         )
     }
 
-    /// A copy that frees the rows which it unpacks.
+    /// Returns a copy for short-term use. Any rows that it unpacks are freed when it is dropped.
     pub fn temporary(&self) -> Self {
         if self.unpacked.has_all() {
             self.clone()
@@ -121,7 +128,7 @@ impl RecordedRows {
         }
     }
 
-    /// A copy without unpacked rows, unless the state has no packed form.
+    /// Returns a copy with no rows unpacked, or a plain clone if the rows have no packed form.
     pub fn packed(&self) -> Self {
         match &self.source {
             Some(source) => Self::new(self.count, source.clone()),

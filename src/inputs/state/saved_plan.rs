@@ -1,9 +1,11 @@
-//! Reads the output of `show -json` for a saved plan.
+//! Reads the output of `show -json` for a saved plan, so that checks can use what Terraform or
+//! OpenTofu really plans to do instead of our prediction.
 //!
-//! A plan repeats each resource four times, and most resources do not change. So the reader parses
-//! only the prior state and the entries that change something.
+//! A plan repeats each resource four times, and most resources don't change, so only the prior
+//! state and the entries that change something are parsed in full.
 //!
-//! Unlike a state, a plan with a malformed entry is an error: that entry could be the harmful one.
+//! Unlike in a state file, a malformed entry is an error, because it could be the one with the
+//! breaking change.
 
 mod changes;
 mod configuration;
@@ -32,35 +34,35 @@ use gantrycd_identity::Address;
 
 use super::{PlannedShape, State};
 
-/// Decides by resource type and name whether a rule reads an argument.
+/// Given a resource type and an argument name, returns whether any rule needs that argument.
 pub type ArgumentFilter = fn(&str, &str) -> bool;
 
-/// The parts of a plan that rules need. It has secrets, so it is never stored.
+/// The parts of a saved plan that the rules need. It contains secrets, so it is never stored.
 #[derive(Debug)]
 pub struct SavedPlan {
-    /// When the plan was made. Terraform writes it since 1.5.
+    /// When the plan was created. Terraform includes this since version 1.5.
     pub(crate) made_at: Option<SystemTime>,
-    /// The managed resources that the apply changes or imports.
+    /// The managed resource instances that the apply changes or imports.
     pub changes: Vec<ResourceChange>,
-    /// The resources whose objects were deleted outside of this stack.
+    /// The resources whose objects were deleted outside this stack, according to `resource_drift`.
     pub vanished: FxHashSet<Address>,
     pub outputs: BTreeMap<ArcStr, ResourceAction>,
-    /// The shapes of the outputs that the apply changes.
+    /// The new shapes of the outputs that the apply changes.
     pub changed_outputs: BTreeMap<ArcStr, PlannedShape>,
-    /// The values of the root variables. Provider blocks and tags may need them.
+    /// The values of the root module's variables, which provider blocks and tags may depend on.
     pub variables: Vec<(Box<str>, serde_json::Value)>,
     pub provider_keys: ProviderKeys,
-    /// The sensitive values that are part of an id.
+    /// The sensitive values that also appear in an ID, in lowercase.
     pub sensitive_names: BTreeSet<String>,
 }
 
-/// Reads a plan in any encoding. Skips whole lines around its JSON.
+/// Reads a JSON plan in any supported encoding, skipping whole lines before and after the JSON.
 ///
-/// The state is the one before the apply, with moved addresses. It has an imported object only if the
-/// plan also replaces it.
+/// Also returns the state before the apply, with `moved` blocks already applied to its addresses.
+/// That state only includes an imported object if the plan also replaces it.
 ///
 /// # Errors
-/// The input is not one whole plan, or the plan failed.
+/// Fails if the input isn't exactly one complete plan, or if planning failed.
 pub fn read_plan(
     input: &mut dyn Read,
     is_needed: ArgumentFilter,
@@ -76,10 +78,10 @@ pub fn read_plan(
     reader::read_document(&json, is_needed)
 }
 
-/// Reads a plan with all of its arguments, for the fuzzer.
+/// Reads a plan and keeps all of its arguments. This is the entry point for the fuzzer.
 ///
 /// # Errors
-/// The input is not one whole plan, or the plan failed.
+/// Fails if the input isn't exactly one complete plan, or if planning failed.
 pub fn read_whole_plan(input: &mut dyn Read) -> Result<impl Debug + use<>, impl Error + use<>> {
     read_plan(input, |_, _| true)
 }

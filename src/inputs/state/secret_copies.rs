@@ -1,7 +1,8 @@
-//! Hides the copies of sensitive values that have lost their mark.
+//! Removes the hashes of secrets that were copied within a state and lost their sensitive mark.
 //!
-//! `terraform_data` marks a sensitive `input`, but not its `output`. Another resource that takes this
-//! output then has the secret without a mark.
+//! For example, `terraform_data` marks a sensitive `input` but not the identical `output`, so a
+//! resource that uses the output holds the secret unmarked. We collect such values while reading
+//! the state, then drop the matching hashes from every resource instance.
 
 use gantrycd_identity::IdHash;
 use gantrycd_identity::replacement::ValueDigest;
@@ -9,12 +10,14 @@ use rustc_hash::FxHashSet;
 
 use super::RecordedRow;
 
-/// A state writes these beside each value without a fixed type.
+/// The type names that state writes next to dynamically typed values. They aren't secrets, even
+/// inside a sensitive attribute.
 const TYPE_NAMES: [&str; 8] = [
     "bool", "list", "map", "number", "object", "set", "string", "tuple",
 ];
 
-/// The hashes of the sensitive values in the resources without objects, for one state.
+/// The hashes of one state's sensitive values in resources that manage no real object, such as
+/// `terraform_data`.
 #[derive(Default)]
 pub(super) struct SecretCopies {
     names: FxHashSet<IdHash>,

@@ -1,5 +1,9 @@
-//! Hides the values that a state marks as sensitive. A mark that cannot be understood covers
-//! everything that it could mean: a value hidden by mistake is better than a secret that is shown.
+//! Redacts the values that a state marks as sensitive, so that they never reach cached state or our
+//! output.
+//!
+//! A state file lists them as paths in `sensitive_attributes`, while `show -json` has a tree of
+//! flags in `sensitive_values`. A mark that we can't interpret covers everything it might refer to,
+//! because hiding a value by mistake is better than showing a secret.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,8 +23,8 @@ use super::json::{Field, FromJson, Key, json_object};
 use super::known_names::{KnownNames, NameKind};
 use super::properties::hide_properties;
 
-/// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
-/// attribute, and the tag or the nested attributes below it.
+/// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` receives each value's path: the
+/// attribute name, followed by the tag key or nested attribute names.
 pub(super) fn hide(
     address: &Address,
     attributes: &mut RowAttributes,
@@ -31,7 +35,7 @@ pub(super) fn hide(
             *value = Some(SENSITIVE.into());
         }
     };
-    // The hashes of a sensitive id stay, so that the users of its object are found.
+    // Keep the hashes of a sensitive ID, so that the object's consumers can still be found.
     if ID_ATTRIBUTES.iter().any(|name| is_sensitive(&[name])) {
         attributes.further_ids = find_own_ids(address, attributes).into_boxed_slice();
     }
@@ -41,7 +45,7 @@ pub(super) fn hide(
         arguments.redact_sensitive_paths(compared, &is_sensitive);
     }
     let known = ResourceType::find(&address.resource_type);
-    // A key of the Terraform identity is as sensitive as the attribute that it repeats.
+    // A key in the Terraform identity is sensitive if the attribute that it mirrors is.
     for (name, value) in attributes.named_texts_mut() {
         let path: SmallVec<[_; 3]> = known.attribute_of_key(name).split('.').collect();
         if !value.is_empty() && is_sensitive(&path) {
@@ -59,7 +63,8 @@ pub(super) fn hide(
             hide_value(&mut tags.realm, &[name, scheme.realm_key]);
         }
     }
-    // The provider copies the own tags into the map of all tags, without their marks.
+    // The provider copies the resource's own tags into `tags_all` or its equivalent without their
+    // marks.
     if let (Some(own), Some(all)) = (&attributes.tags, &mut attributes.tags_all) {
         let all = Arc::make_mut(all);
         for (own, copy) in [
@@ -73,7 +78,7 @@ pub(super) fn hide(
     }
 }
 
-/// The top-level attributes that are sensitive, or have a sensitive part.
+/// The top-level attributes that are wholly or partly sensitive.
 pub(crate) enum MarkedAttributes {
     All,
     Some(Vec<ArcStr>),
@@ -99,8 +104,9 @@ impl MarkedAttributes {
     }
 }
 
-/// Drops the hashes of sensitive names from a row. Unlike an id, a plain name can be guessed from
-/// its hash. `secrets` are the names in the marked attributes.
+/// Drops the hashes of sensitive names from a resource instance, because a plain name, unlike an
+/// ID, can be guessed from its hash. `secrets` are the hashes of the names in the marked
+/// attributes.
 pub(super) fn hide_names(
     attributes: &mut RowAttributes,
     marked: &MarkedAttributes,
@@ -111,7 +117,8 @@ pub(super) fn hide_names(
     attributes.mentions = mentions.into();
     let mut names = std::mem::take(&mut attributes.names).into_vec();
     names.retain(|name| {
-        // A parameter can have its own name as its value. That name is no secret.
+        // Only `id` is treated as a copy of a secret. A parameter's sensitive value may equal its
+        // name, but that doesn't make the name secret.
         let is_copy = name.path == "id" && secrets.contains(&name.id);
         !attributes.has_sensitive_name && !is_copy && !marked.contains(split_path(&name.path).0)
     });
@@ -121,7 +128,7 @@ pub(super) fn hide_names(
     attributes.names = names.into();
 }
 
-/// Whether the id of an object may contain one of the marked attributes.
+/// Whether the object's ID may contain one of the `marked` attributes.
 fn has_name<'a>(address: &Address, mut marked: impl Iterator<Item = &'a str>) -> bool {
     let resource_type = &*address.resource_type;
     let behavior = ProviderRules::for_type(resource_type).behavior;
@@ -132,7 +139,8 @@ fn has_name<'a>(address: &Address, mut marked: impl Iterator<Item = &'a str>) ->
     })
 }
 
-/// `sensitive_attributes` of state format 4: a list of paths, each a list of steps.
+/// The `sensitive_attributes` field in state format 4: a list of paths, each of which is a list of
+/// steps.
 pub(super) type SensitivePaths = Vec<Field<Vec<Field<PathStep>>>>;
 
 json_object! {
@@ -168,7 +176,8 @@ impl Field<SensitivePaths> {
             .collect();
         let marked = paths.iter().filter_map(|path| path.first());
         attributes.has_sensitive_name = has_name(address, marked.map(ArcStr::as_str));
-        // a path that ends early covers everything below it
+        // A shorter path covers everything below it, including a path truncated at an unreadable
+        // step.
         let covers = |path: &Vec<ArcStr>, value: &[&str]| {
             path.iter().zip(value).all(|(step, name)| **step == **name)
         };
@@ -181,14 +190,14 @@ impl Field<SensitivePaths> {
 }
 
 impl PathStep {
-    /// The attribute or the key that the step selects.
+    /// Returns the attribute name or map key that the step selects.
     fn name(self) -> Option<ArcStr> {
         let kind = self.kind.get()?;
         matches!(&*kind, "get_attr" | "index").then_some(self.value.get()?.0)
     }
 }
 
-/// A name, written as text or as `{"value": …, "type": …}`.
+/// The name in a path step, written either as a string or as `{"value": …, "type": …}`.
 pub(super) struct StepValue(ArcStr);
 
 json_object! {
@@ -208,11 +217,11 @@ impl FromJson for StepValue {
     }
 }
 
-/// `sensitive_values` of `show -json`: `true` for a sensitive value, or an object with the marks of
-/// its parts.
+/// The `sensitive_values` field in `show -json`: `true` for a sensitive value, or a list or object
+/// with the marks for its parts.
 pub(super) enum SensitivityMarks {
     Whole(bool),
-    /// Whether any element has a mark.
+    /// A list, reduced to whether any of its elements contains a mark.
     List(bool),
     Parts(BTreeMap<ArcStr, Field<SensitivityMarks>>),
 }
@@ -240,7 +249,8 @@ impl FromJson for SensitivityMarks {
 }
 
 impl SensitivityMarks {
-    /// Whether a part that `is_wanted` accepts is marked as a whole.
+    /// Whether the entire value is marked, or a top-level attribute accepted by `is_wanted` is. A
+    /// list is considered marked if any element is, but marks inside a map are ignored.
     pub(crate) fn marks_any(&self, is_wanted: fn(&str) -> bool) -> bool {
         match self {
             Self::Whole(is_sensitive) | Self::List(is_sensitive) => *is_sensitive,
@@ -292,7 +302,8 @@ impl Field<SensitivityMarks> {
             | (Field::Value(SensitivityMarks::List(is_sensitive)), []) => *is_sensitive,
             (Field::Value(SensitivityMarks::Parts(parts)), [name, rest @ ..]) => {
                 match parts.get(*name) {
-                    // Nested blocks are a list. For tags, a list is malformed.
+                    // An unmarked list is normal for nested blocks. For a tag map it is malformed,
+                    // so the tags are treated as sensitive.
                     Some(Field::Value(SensitivityMarks::List(false))) => {
                         matches!(
                             KnownNames::current().find(name),

@@ -1,4 +1,8 @@
-//! Checks the values of `backend_config` and `backend_environments`.
+//! Validates the `backend_config`, `backend_environments` and `workspaces` settings of a `stack`
+//! block.
+//!
+//! These determine where a stack's state is read from, so a mistake could select the wrong state.
+//! Backend arguments must have a known name, valid placeholders and no secrets.
 
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 use hcl::Value;
@@ -12,8 +16,8 @@ use crate::settings::problem::Quotes;
 use super::{SettingsItem, SettingsValidator};
 
 impl<'a> SettingsValidator<'a> {
-    /// Reads the object of `backend_config`. One mistake disables all arguments, because the others
-    /// could name the state of another stack.
+    /// Reads the `backend_config` map. A single mistake discards all of its arguments, because the
+    /// remaining ones could point to another stack's state.
     pub(super) fn read_backend_arguments(&mut self, object: &'a Expression) -> Option<Value> {
         let old_count = self.problems.len();
         let arguments = self.read_map(object, Self::read_argument);

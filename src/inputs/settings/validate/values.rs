@@ -1,4 +1,8 @@
-//! Checks one value against the type of its key.
+//! Validates a setting's value against the type that its key declares (`SettingsValue`), and
+//! converts it to an `hcl::Value`.
+//!
+//! An invalid value is reported and dropped. Most lists and maps only lose the invalid element. If
+//! the value already contains a syntax error, we avoid reporting it a second time.
 
 use gantrycd_language::eval::{ValueData, constant};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
@@ -16,7 +20,8 @@ use crate::settings::problem::{Quotes, SettingsFix};
 use super::{ItemContent, KeyHolder, SettingsItem, SettingsValidator, key_names};
 
 impl<'a> SettingsValidator<'a> {
-    /// Returns a value if it is valid and sets something. `keys` are the keys within `key`.
+    /// Validates and converts the value of `key`. Returns `None` if the value is invalid or leaves
+    /// the setting unset. `keys` are the keys nested inside `key`.
     pub(super) fn read_value(
         &mut self,
         name: &'a str,
@@ -28,7 +33,7 @@ impl<'a> SettingsValidator<'a> {
         let literal = value.literal().map(|(text, _)| text);
         let valid = match (&key.value, &value.kind) {
             (_, ExpressionKind::Null) => return self.read_null(key, value),
-            // Neovim writes an empty object as `[]`.
+            // Neovim serializes an empty object as `[]`.
             (expected, ExpressionKind::Tuple(elements))
                 if is_editor && elements.is_empty() && expected.takes_object() =>
             {
@@ -115,8 +120,10 @@ impl<'a> SettingsValidator<'a> {
         self.spans.insert(self.path.join("."), value.span);
     }
 
-    /// Reads a `null`, which sets nothing. For GitHub, a user could also mean "remove the value",
-    /// so it is a mistake there, except where it is one of several forms.
+    /// Reads a `null`, which normally leaves the setting unset.
+    ///
+    /// In the GitHub settings it could also mean "remove the value", so it is reported as a mistake
+    /// there. The exception is a `Word` setting, for which `null` is one of the accepted forms.
     fn read_null(&mut self, key: &SettingsKey, null: &Expression) -> Option<Value> {
         match (self.source, &key.value) {
             (SettingsSource::File | SettingsSource::Editor, _) => None,
@@ -147,7 +154,7 @@ impl<'a> SettingsValidator<'a> {
         }
     }
 
-    /// Whether a value is an object. Reports it if it is not.
+    /// Returns whether `value` is an object, and reports a mistake if it isn't.
     pub(crate) fn expect_object(
         &mut self,
         subject: &str,
@@ -162,8 +169,8 @@ impl<'a> SettingsValidator<'a> {
         is_object
     }
 
-    /// Reads an object whose keys the user chooses. `read` gets each entry with its value. As in
-    /// HCL, the last value of a repeated key counts.
+    /// Reads an object with user-chosen keys, calling `read` on each entry and its value. As in
+    /// HCL, the last value wins if a key is repeated.
     pub(super) fn read_map(
         &mut self,
         object: &'a Expression,
@@ -183,8 +190,8 @@ impl<'a> SettingsValidator<'a> {
         entries.into_iter().collect()
     }
 
-    /// Reads a constant text, and reports any other value. `expected` is the type of `name`, which
-    /// can be a list or an object around this text.
+    /// Reads a constant string, and reports any other value. `expected` is the type of setting
+    /// `name`, which may be a list or map that contains the string.
     pub(super) fn read_text(
         &mut self,
         name: &str,
@@ -213,7 +220,7 @@ impl<'a> SettingsValidator<'a> {
         None
     }
 
-    /// Reads a glob, and reports an invalid one. A glob in a list must match paths below the
+    /// Reads a glob, and reports it if it is invalid. A glob in a list must also stay inside the
     /// workspace root.
     fn read_glob(&mut self, glob: &Expression, is_in_list: bool) -> Option<Value> {
         let (title, label) = match glob.literal().map(|(text, _)| (text, parse_glob(text))) {
@@ -236,7 +243,7 @@ impl<'a> SettingsValidator<'a> {
         None
     }
 
-    /// Reads an element of `var_files` or `backend_files`.
+    /// Reads one path in `var_files`, `backend_files` or `provider_files`.
     fn read_stack_file(&mut self, path: &Expression) -> Option<Value> {
         let title = match path.literal().map(|(text, _)| text) {
             None => "A path must be in quotes".to_owned(),
@@ -259,7 +266,8 @@ impl<'a> SettingsValidator<'a> {
         }
     }
 
-    /// Reports variables that are not constant. `FileVariables` reads their values.
+    /// Reports variables whose values aren't constant. The values themselves are read by
+    /// `FileVariables`.
     fn check_variables(&mut self, variables: &'a Expression) {
         for item in self.object_items(variables.entries()) {
             if let (SettingsSource::File, ItemContent::Value(value)) = (self.source, item.content)
@@ -275,7 +283,7 @@ impl<'a> SettingsValidator<'a> {
         }
     }
 
-    /// Reports a value that its key does not take.
+    /// Reports a value that its key doesn't accept, suggesting a similar word if there is one.
     fn report_value(&mut self, name: &str, expected: &SettingsValue, value: &Expression) {
         if self.has_syntax_error(value) {
             return;
@@ -295,7 +303,7 @@ impl<'a> SettingsValidator<'a> {
         problem.suggest(source, word, words, quotes);
     }
 
-    /// Whether a syntax error already explains why a value is wrong.
+    /// Whether a syntax error already explains why `value` is invalid.
     fn has_syntax_error(&self, value: &Expression) -> bool {
         let is_unreadable = matches!(value.kind, ExpressionKind::Unreadable);
         self.file

@@ -1,7 +1,8 @@
-//! Finds the cluster or server whose address an output has.
+//! Matches an output that contains a network address, such as a Kubernetes cluster's endpoint, to
+//! the cluster or server resource in the same state.
 //!
-//! An address can be secret. So a row has only hashes of its addresses, and only until the outputs of
-//! its state are read.
+//! An address can be secret, so rows (resource instances) only hold hashes of their addresses, and
+//! even those are discarded once the state's outputs have been read.
 
 use gantrycd_identity::{EndpointObject, Mode};
 use rustc_hash::FxHashMap;
@@ -14,7 +15,8 @@ pub(in crate::state) fn forget_addresses(rows: &mut [RecordedRow]) {
     }
 }
 
-/// The position of the row with each address. `None` if two objects have it, as a private one can.
+/// Maps each address hash to the index of its row. The value is `None` if the row is deposed or
+/// several objects share the address, as can happen with a private one.
 pub(super) struct RowAddresses<'a>(FxHashMap<(Mode, &'a str), Option<usize>>);
 
 impl<'a> RowAddresses<'a> {
@@ -37,7 +39,8 @@ impl<'a> RowAddresses<'a> {
             return None;
         }
         let hash = EndpointObject::hash_address(text)?;
-        // A stack often reads its own cluster again with a data source.
+        // Prefer the managed resource, since a stack often reads its own cluster back with a data
+        // source.
         [Mode::Managed, Mode::Data]
             .into_iter()
             .find_map(|mode| self.0.get(&(mode, &*hash)).copied())?

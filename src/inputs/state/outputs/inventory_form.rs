@@ -1,4 +1,9 @@
-//! Writes and reads `output_shapes` of an inventory. `docs/contributing/stored-files.md` describes the form.
+//! Converts output shapes (the structure of an output without its values) to and from the
+//! `output_shapes` field of an inventory, or cached state file.
+//!
+//! For example, a list of two strings is stored as `{"list": ["string", "string"]}`. A reference to
+//! a resource instance is stored by address, because its index can differ when the file is read
+//! back. `docs/contributing/stored-files.md` describes the format.
 
 use std::cell::LazyCell;
 
@@ -18,7 +23,7 @@ impl OutputShapes {
             .collect()
     }
 
-    /// Reads the shapes of the outputs from an inventory. A part that this version cannot read is
+    /// Reads output shapes from an inventory. Any part that this release doesn't recognize becomes
     /// unknown.
     pub fn from_json<'a>(json: &Json, rows: impl Iterator<Item = &'a StateRow>) -> Self {
         let positions = LazyCell::new(|| {
@@ -35,7 +40,7 @@ impl OutputShapes {
     }
 }
 
-/// Finds the position of a row by its address.
+/// Looks up a row's index by its resource address.
 type RowFinder<'a> = &'a dyn Fn(&str) -> Option<usize>;
 
 impl OutputShape {

@@ -1,4 +1,9 @@
-//! The JSON of an output, its type or its marks, until the rows of its state are known.
+//! A temporary JSON tree for an output's value, its type, or a plan's unknown and sensitive
+//! markers.
+//!
+//! Outputs are eventually reduced to shapes, which describe their structure and the resources they
+//! refer to. That needs the state's resources, which may come later in the file, so the JSON is
+//! held here in the meantime.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,22 +16,23 @@ use serde::de::{
 
 use super::{PlannedShape, SequenceKind};
 
-/// Deeper values are unknown. An inventory has two levels for each, and `serde_json` reads 127.
+/// Values nested deeper than this are unknown. Each level takes two in an inventory, and
+/// `serde_json` reads at most 127.
 const MAX_DEPTH: usize = 32;
 
-/// A longer text is no id and no name.
+/// Strings longer than this are assumed not to be IDs or names.
 const MAX_TEXT_LENGTH: usize = 2048;
 
-/// Unlike `serde_json::Value`, it can be read from JSON of any depth.
+/// A simplified JSON value. Unlike `serde_json::Value`, it can be read from JSON of any depth.
 #[derive(Default, PartialEq)]
 pub(in crate::state) enum RawValue {
-    /// The value is missing or too deep.
+    /// The value is missing, nested too deeply or can't be represented.
     #[default]
     Unknown,
     Null,
     Bool(bool),
     Number,
-    /// Empty for a long text.
+    /// A string, which is left empty if it exceeds [`MAX_TEXT_LENGTH`].
     Text(CompactString),
     List(Vec<RawValue>),
     Object(BTreeMap<CompactString, RawValue>),
@@ -42,7 +48,7 @@ impl RawValue {
         }
     }
 
-    /// Whether it is neither missing nor null.
+    /// Whether the value is neither unknown nor null.
     pub(in crate::state) fn is_set(&self) -> bool {
         !matches!(self, Self::Unknown | Self::Null)
     }
@@ -71,7 +77,7 @@ impl RawValue {
             .flat_map(|it| it.keys().map(|key| &**key))
     }
 
-    /// The value and everything in it.
+    /// Iterates over the value and everything nested in it.
     pub(super) fn walk(&self) -> impl Iterator<Item = &Self> {
         let mut waiting = smallvec::SmallVec::<[&Self; 4]>::from_elem(self, 1);
         std::iter::from_fn(move || {
@@ -85,14 +91,16 @@ impl RawValue {
         })
     }
 
-    /// For a type such as `["set", "string"]`: its kind.
+    /// Interprets the value as a Terraform type, such as `["set", "string"]`, and returns its kind
+    /// of sequence.
     pub(super) fn sequence_kind(&self) -> SequenceKind {
         let name = self.element(0).as_text();
         name.and_then(SequenceKind::parse)
             .unwrap_or(SequenceKind::Unknown)
     }
 
-    /// For the type of a sequence: the type of one element.
+    /// Interprets the value as a list, set or tuple type, and returns the type of the element at
+    /// `index`.
     pub(super) fn element_type(&self, index: usize) -> &Self {
         match self.sequence_kind() {
             SequenceKind::Tuple => self.element(1).element(index),
@@ -100,7 +108,7 @@ impl RawValue {
         }
     }
 
-    /// For the type of an object or a map: the type of one entry.
+    /// Interprets the value as an object or map type, and returns the type of the entry for `key`.
     pub(super) fn member_type(&self, key: &str) -> &Self {
         match self.element(0).as_text() {
             Some("object") => self.element(1).member(key),
@@ -108,7 +116,8 @@ impl RawValue {
         }
     }
 
-    /// Converts a value of a plan to its shape. `unknown` is `after_unknown` of the plan.
+    /// Converts a planned value to its shape. `unknown` is the matching part of the plan's
+    /// `after_unknown`.
     pub(in crate::state) fn to_planned_shape(&self, ty: &Self, unknown: &Self) -> PlannedShape {
         match self {
             _ if *unknown == Self::Bool(true) => PlannedShape::Unknown,
@@ -124,7 +133,7 @@ impl RawValue {
                 PlannedShape::Sequence(ty.sequence_kind(), elements.collect())
             }
             Self::Object(_) => {
-                // A plan lists an unknown entry only among the marks.
+                // An unknown entry is missing from the value, and only appears in `after_unknown`.
                 let keys: BTreeSet<_> = self.keys().chain(unknown.keys()).collect();
                 let entries = keys.into_iter().map(|key| {
                     let value = self.member(key);
@@ -219,7 +228,7 @@ impl<'de> Visitor<'de> for RawValueReader {
     }
 }
 
-/// Reads a key. `None` if it is not UTF-8.
+/// Deserializes an object key, yielding `None` if it isn't valid UTF-8.
 struct KeyReader;
 
 impl<'de> DeserializeSeed<'de> for KeyReader {

@@ -1,7 +1,10 @@
-//! Finds the texts in outputs that are the id, the ARN or the name of a row.
+//! Recognizes strings in outputs that are the ID, ARN or name of a row (a resource instance in the
+//! same state). This tells us which object a downstream stack depends on when it reads the output.
 //!
-//! Such a text is a kept attribute of the row, or the end of one. So a reference adds no secret. The
-//! exception is a short id of a type without an ARN: the row has only its hash.
+//! Instead of the string, we store a reference to an attribute that the row already keeps, or to a
+//! suffix of one, so no additional secret can be stored. The exception is the short ID of a type
+//! without an ARN, such as `subnet-0a1b…`, which is stored in full because the row only has its
+//! hash.
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::find_ids;
@@ -13,31 +16,32 @@ use serde::{Deserialize, Serialize};
 use super::addresses::RowAddresses;
 use crate::state::{RecordedRow, RecordedRows};
 
-/// The attributes by which an output can name a row.
+/// The attributes through which an output can identify a resource instance.
 pub const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name", "url"];
 
+/// A string in an output, represented by the resource instance that it identifies.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RowReference {
-    /// The position in the state.
+    /// The row's index in the state.
     pub row: usize,
     pub(super) part: RowPart,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(super) enum RowPart {
-    /// One of [`NAMING_ATTRIBUTES`] by its position, from the byte `start` to its end.
+    /// The attribute at index `position` in [`NAMING_ATTRIBUTES`], from byte `start` onward.
     Attribute {
         position: u8,
         start: u16,
     },
     ShortId(ArcStr),
-    /// The address of a cluster or a server. No row keeps its text.
+    /// The network address of a cluster or server. The address itself isn't stored.
     Address,
 }
 
 impl RowReference {
-    /// Looks up the text that the reference stands for. Returns `None` for an address, and if a
-    /// damaged inventory refers to a text that its row lacks.
+    /// Returns the string that the reference represents. Returns `None` for a network address, or
+    /// if a corrupt inventory refers to a value that the row doesn't have.
     pub fn text<'a>(&'a self, rows: &'a RecordedRows) -> Option<&'a str> {
         match &self.part {
             RowPart::Attribute { position, start } => {
@@ -55,12 +59,13 @@ impl RowReference {
     }
 }
 
-/// The reference for each text of the outputs.
+/// Maps each string in the outputs to the row it identifies, if any.
 pub(super) struct RowReferences<'a>(FxHashMap<&'a str, Option<RowReference>>);
 
 impl<'a> RowReferences<'a> {
     pub(super) fn new(texts: impl Iterator<Item = &'a str>, rows: &[RecordedRow]) -> Self {
-        // A number at the end of an id is a revision, not a name.
+        // Skip plain numbers, because a number at the end of an ID is a revision rather than a
+        // name.
         let names = texts.filter(|text| !text.bytes().all(|byte| byte.is_ascii_digit()));
         let mut references = Self(names.map(|text| (text, None)).collect());
         if references.0.is_empty() {
@@ -91,7 +96,8 @@ impl<'a> RowReferences<'a> {
             let Some(text) = OverlapType::recorded_reference(attributes, name) else {
                 continue;
             };
-            // The name of a parameter starts with its separator.
+            // Try each suffix both with and without its separator, since a parameter's name starts
+            // with `/`.
             let separators = memchr::memchr2_iter(b':', b'/', text.as_bytes());
             for start in [0]
                 .into_iter()

@@ -1,4 +1,8 @@
-//! The shape of one output: its types, keys and lengths, and the rows that it names.
+//! The *shape* of an output: its types, keys and lengths, and the resource instances it refers to,
+//! but none of its values.
+//!
+//! Outputs may contain secrets, so state is reduced to shapes. That is still enough to tell whether
+//! a key that a downstream stack reads exists, and which object is behind it.
 
 use compact_str::CompactString;
 use gantrycd_base::text::KeyHash;
@@ -7,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::RawValue;
 use super::references::{RowReference, RowReferences};
 
-/// An output, or a part of it, without its values.
+/// The structure of an output or part of one, without its values. Keys are hashed by default.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub enum OutputShape<Key = KeyHash> {
     Unknown,
@@ -15,14 +19,15 @@ pub enum OutputShape<Key = KeyHash> {
     Bool,
     Number,
     Text,
-    /// A text that is the id, the ARN or the name of a row of the same state.
+    /// A string that identifies a resource instance in the same state, such as its ID, ARN or name.
     Reference(RowReference),
     Sequence(SequenceKind, Box<[Self]>),
-    /// An object or a map, sorted by key.
+    /// The entries of an object or map, sorted by key.
     Keyed(Box<[(Key, Self)]>),
 }
 
-/// The shape of an output after the apply of a real plan. It has its keys, so it is never stored.
+/// The shape that an output will have once a saved plan is applied. Its keys aren't hashed, so it
+/// is never stored.
 pub type PlannedShape = OutputShape<CompactString>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -30,7 +35,7 @@ pub enum SequenceKind {
     Tuple,
     List,
     Set,
-    /// The file has no type for it.
+    /// The file doesn't specify the sequence's type.
     Unknown,
 }
 
@@ -72,7 +77,8 @@ impl OutputShape {
         }
     }
 
-    /// Each reference after the keys that lead to it. The key of an element is its index as a text.
+    /// Lists every reference in the shape, each with the path of hashed keys leading to it. A
+    /// sequence element's key is its index as a string.
     pub fn list_references(&self) -> Vec<(Vec<KeyHash>, &RowReference)> {
         let mut references = Vec::new();
         let mut pending = vec![(Vec::new(), self)];
@@ -94,7 +100,7 @@ impl OutputShape {
         references
     }
 
-    /// An object or a map with entries in any order.
+    /// Creates the shape of an object or map from entries in any order.
     pub fn keyed(entries: impl IntoIterator<Item = (KeyHash, Self)>) -> Self {
         let mut entries: Box<[_]> = entries.into_iter().collect();
         entries.sort_unstable_by_key(|(hash, _)| *hash);

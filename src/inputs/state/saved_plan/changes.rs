@@ -1,4 +1,9 @@
-//! Reads the entries of `resource_changes` and `resource_drift`.
+//! Reads the `resource_changes` and `resource_drift` entries of a JSON plan, which say what the
+//! apply does to each resource instance and what has changed outside Terraform.
+//!
+//! Most entries are no-ops, so each is first parsed as a cheap `EntryOutline`. For a real change,
+//! we keep the action, the attributes that rules need before and after the apply, and the IDs that
+//! stop being valid, since other stacks may refer to them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +26,7 @@ use crate::state::interner::Interner;
 use crate::state::json::{Field, FromJson};
 use crate::state::sensitive::SensitivityMarks;
 
-/// The action that a plan lists for a resource or an output.
+/// The action that a plan takes on a resource or output.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ResourceAction {
     Keep,
@@ -30,7 +35,7 @@ pub enum ResourceAction {
     Delete,
     Replace,
     Forget,
-    /// A replacement that keeps the old object.
+    /// The resource is replaced, but its old object is forgotten instead of destroyed.
     ForgetAndCreate,
 }
 
@@ -50,31 +55,34 @@ impl ResourceAction {
     }
 }
 
-/// The change of one managed resource.
+/// The planned change to one managed resource instance.
 #[derive(Debug)]
 pub struct ResourceChange {
     pub address: Address,
     pub deposed: Option<ArcStr>,
-    /// The position in the prior state. `None` if the stack does not manage an object yet.
+    /// The instance's index in the prior state, or `None` if the stack doesn't manage the object
+    /// yet.
     pub row: Option<usize>,
     pub action: ResourceAction,
     pub is_import: bool,
-    /// `action_reason`, such as `replace_by_request`.
+    /// The plan's `action_reason`, such as `replace_by_request`.
     pub reason: Option<ArcStr>,
-    /// The top-level arguments that force a replacement, sorted.
+    /// The top-level arguments that force replacement, sorted.
     pub replacing_arguments: Vec<ArcStr>,
-    /// The top-level arguments that an update changes. For a replacement, those that force it.
+    /// The top-level arguments that an update changes. For a replacement, the same as
+    /// `replacing_arguments`.
     pub changed_arguments: Vec<ArcStr>,
     pub before: Option<ChangedObject>,
     pub after: Option<ChangedObject>,
-    /// The own ids of the object that the apply ends, sorted. A replacement with an unknown id ends
-    /// them, although the new object may get them again.
+    /// The object's own IDs that the apply invalidates, sorted. If a replacement's new ID is
+    /// unknown, the old IDs are included even though the new object may reuse them.
     pub lost_ids: Vec<IdHash>,
     pub(super) sensitive_names: Vec<String>,
 }
 
 impl ResourceChange {
-    /// The object that counts as recorded. An import that replaces its object destroys it too.
+    /// Returns the object to treat as being in the state before the apply. An imported object is
+    /// only included if the plan replaces it, since the apply then destroys it.
     pub(super) fn recorded(&self) -> Option<&ChangedObject> {
         if self.is_import && self.action != ResourceAction::Replace {
             return None;
@@ -83,22 +91,26 @@ impl ResourceChange {
     }
 }
 
-/// An object before or after the apply. Sensitive tags are hidden, sensitive names are not.
+/// An object as it is before or after the apply. Sensitive tags are redacted, but sensitive names
+/// aren't.
 #[derive(Debug)]
 pub struct ChangedObject {
-    /// It lacks the unknown attributes.
+    /// The object as a resource instance, without its unknown attributes.
     pub row: StateRow,
-    /// Whether a gantrycd tag may be among the unknown values.
+    /// Whether the gantrycd identity or realm tag may be unknown until the apply.
     pub has_unknown_tags: bool,
-    /// The top-level attributes that are unknown, or have an unknown part. Sorted.
+    /// The top-level attributes that are wholly or partly unknown, sorted.
     pub unknown_attributes: Vec<Box<str>>,
-    /// The arguments that the [`ArgumentFilter`] accepts. `None` for an unknown value.
+    /// The arguments accepted by the [`ArgumentFilter`]. A value is `None` if any part of it is
+    /// unknown.
     pub arguments: BTreeMap<Box<str>, Option<Json>>,
-    /// Those of the arguments that have a sensitive part.
+    /// The names in `arguments` whose values are wholly or partly sensitive.
     pub sensitive_arguments: Vec<Box<str>>,
-    /// The nested attributes of keys that are neither unknown nor sensitive. `row` has their values.
+    /// The nested attribute paths in overlap keys that are neither unknown nor sensitive. Their
+    /// values are in `row`.
     pub known_paths: Vec<&'static str>,
-    /// The tags that are neither unknown nor sensitive, if a search can find the object by a wildcard.
+    /// The values of the known, non-sensitive tags, by hashed key, for matching wildcards in data
+    /// source lookups. Empty if the type has no lookups.
     pub tag_texts: BTreeMap<TextHash, Arc<str>>,
 }
 
@@ -127,7 +139,7 @@ struct ChangeEntry {
     after_sensitive: Json,
 }
 
-/// An entry without its objects, which are slow to parse.
+/// An entry without its `before` and `after` objects, which are slow to parse.
 #[derive(Deserialize)]
 struct EntryOutline {
     address: Option<String>,
@@ -142,7 +154,7 @@ struct ChangeOutline {
     importing: Option<IgnoredAny>,
 }
 
-/// Reads an entry of `resource_drift`, and returns its address if its object no longer exists.
+/// Reads a `resource_drift` entry, and returns its address if the object no longer exists.
 pub(super) fn read_vanished(
     json: &[u8],
     text: &RawValue,
@@ -155,7 +167,7 @@ pub(super) fn read_vanished(
     Ok(Address::parse(&outline.address.ok_or_else(malformed)?))
 }
 
-/// Reads an entry of `resource_changes`. `None` if it has no effect on a managed resource.
+/// Reads a `resource_changes` entry. Returns `None` if it doesn't affect a managed resource.
 pub(super) fn read_change(
     json: &[u8],
     text: &RawValue,
@@ -178,8 +190,8 @@ pub(super) fn read_change(
 }
 
 impl ResourceEntry {
-    /// Converts an entry of the plan to the change of a resource. Returns `None` if the entry lacks
-    /// an object that its action needs.
+    /// Converts the entry to a [`ResourceChange`]. Returns `None` if it lacks a `before` or `after`
+    /// object that its action requires.
     fn into_change(
         self,
         address: Address,
@@ -196,7 +208,7 @@ impl ResourceEntry {
         let new = ObjectJson {
             values: &change.after,
             marks: &change.after_sensitive,
-            // For a replacement, `after_identity` repeats the identity of the old object.
+            // Ignore `after_identity`, which repeats the old object's identity for a replacement.
             identity: &Json::Null,
             unknown: &change.after_unknown,
         };
@@ -213,7 +225,7 @@ impl ResourceEntry {
                 is_needed(&address.resource_type, name)
             })
         });
-        // Only the first step is kept, because the key of a map may be a secret.
+        // Keep only the first segment of each path, because a map key may be a secret.
         let paths = change.replace_paths.iter().flatten();
         let mut replacing_arguments: Vec<ArcStr> = paths
             .filter_map(|path| Some(path[0].as_str()?.into()))
@@ -243,7 +255,7 @@ impl ResourceEntry {
 impl ChangeEntry {
     fn find_changed_arguments(&self) -> Vec<ArcStr> {
         let before = self.before.as_object().into_iter().flatten();
-        // An unknown value is missing in `after`.
+        // An unknown value is missing from `after`, so it is treated as changed.
         let changed = before.filter(|(name, old)| self.after.get(name) != Some(old));
         changed.map(|(name, _)| name.as_str().into()).collect()
     }
@@ -270,7 +282,7 @@ impl ChangeEntry {
     }
 }
 
-/// The parts of an entry that describe one object.
+/// The JSON fields of an entry that describe either the old or the new object.
 struct ObjectJson<'a> {
     values: &'a Json,
     marks: &'a Json,
@@ -341,7 +353,8 @@ impl ObjectJson<'_> {
             .filter_map(|map| self.values[map].as_object())
             .flatten()
         {
-            // The provider copies a sensitive tag into its map of all tags, without the mark.
+            // Check both maps, because the provider copies a sensitive tag into `tags_all` or its
+            // equivalent without the mark.
             let is_sensitive = |map: &&str| {
                 [self.marks, &self.marks[map], &self.marks[map][key]].contains(&&Json::Bool(true))
             };
@@ -364,7 +377,8 @@ impl ObjectJson<'_> {
     }
 }
 
-/// Whether a value or one of its parts is marked as unknown or sensitive.
+/// Whether any part of a value is flagged in `marks`, which is a plan's tree of unknown or
+/// sensitive flags.
 fn has_mark(marks: &Json) -> bool {
     match marks {
         Json::Array(elements) => elements.iter().any(has_mark),
@@ -373,8 +387,8 @@ fn has_mark(marks: &Json) -> bool {
     }
 }
 
-/// Whether a value at a path is marked as unknown or sensitive, in any element of the lists on the
-/// way.
+/// Like [`has_mark`], but for the value at a dotted path. If the path passes through a list, any
+/// element can match.
 fn has_mark_at(marks: &Json, path: &str) -> bool {
     let (name, rest) = split_path(path);
     match marks {

@@ -1,5 +1,8 @@
-//! Reads the blocks in `configuration`, and which provider configuration serves each resource
-//! block.
+//! Reads the `configuration` section of a JSON plan: which resources, outputs and module calls were
+//! declared, and which provider configuration each resource uses.
+//!
+//! The entries in `resource_changes` only name the provider. We need the specific configuration,
+//! such as `aws.europe`, to tell which account and region a resource deploys to.
 
 use arcstr::ArcStr;
 use gantrycd_identity::{Address, Mode};
@@ -7,10 +10,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// The keys of provider configurations, such as `aws.europe`, for a module and its calls.
+/// The provider configuration key, such as `aws.europe`, of each resource block in a module and in
+/// the modules it calls.
 #[derive(Debug, Default)]
 pub struct ProviderKeys {
-    /// By the address of the block in its module.
+    /// The provider configuration keys, by the block's address within its module.
     resources: FxHashMap<String, ArcStr>,
     calls: FxHashMap<String, ProviderKeys>,
     /// The names of the module's `output` blocks.
@@ -18,7 +22,8 @@ pub struct ProviderKeys {
 }
 
 impl ProviderKeys {
-    /// The key for a resource. `None` if the planned configuration has no block for it.
+    /// Returns a resource's provider configuration key, or `None` if the plan's configuration has
+    /// no block for it.
     pub fn get(&self, address: &Address) -> Option<&ArcStr> {
         let module = address
             .module
@@ -35,19 +40,19 @@ impl ProviderKeys {
             .get(&[prefix, &address.resource_type, ".", &address.name].concat())
     }
 
-    /// The addresses of the module's own resource blocks and module calls.
+    /// Iterates over the addresses of the resource blocks and module calls directly in this module.
     pub(crate) fn blocks(&self) -> impl Iterator<Item = String> {
         let calls = self.calls.keys().map(|name| format!("module.{name}"));
         self.resources.keys().cloned().chain(calls)
     }
 
-    /// The keys of a called module.
+    /// Returns the keys for the module call with the given name.
     pub(crate) fn call(&self, name: &str) -> Option<&Self> {
         self.calls.get(name)
     }
 }
 
-/// A module call, or the whole configuration.
+/// An entry in `module_calls`, or the top-level `configuration` object.
 #[derive(Default, Deserialize)]
 pub(super) struct CallEntry {
     #[serde(alias = "root_module")]

@@ -1,11 +1,14 @@
-//! The reasons why a file is no usable plan. They never quote the file.
+//! The errors for a file that isn't a usable JSON plan.
+//!
+//! Common mix-ups, such as passing a binary plan or the log from `plan -json`, have their own
+//! messages. Plans contain secrets, so messages give a byte offset instead of quoting values.
 
 use std::io;
 
 use gantrycd_base::files::DocumentError;
 use serde_json::value::RawValue;
 
-/// The reason why a file is no usable plan.
+/// Why a file can't be used as a plan.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanFileError {
     #[error("the file cannot be read: {0}")]
@@ -43,7 +46,7 @@ pub enum PlanFileError {
 }
 
 impl PlanFileError {
-    /// Keeps only the position of the error, because its message can quote a secret.
+    /// Converts a JSON error, keeping just its position because the message could quote a secret.
     pub(super) fn from_json(json: &[u8], error: &serde_json::Error) -> Self {
         if error.is_eof() {
             return Self::Truncated;
@@ -54,7 +57,7 @@ impl PlanFileError {
         Self::Unexpected(line_start + error.column().saturating_sub(1))
     }
 
-    /// Creates the error for a malformed part, with its offset. `part` must be borrowed from
+    /// Creates an error with the byte offset of a malformed `part`, which must be borrowed from
     /// `json`.
     pub(super) fn malformed(json: &[u8], part: &RawValue) -> Self {
         Self::Unexpected(part.get().as_ptr().addr() - json.as_ptr().addr())

@@ -1,4 +1,8 @@
-//! Reads the outputs of a plan: `output_changes`, and the types in `planned_values`.
+//! Reads what a JSON plan does to the stack's outputs, since removing or restructuring one can
+//! break downstream stacks.
+//!
+//! Actions and values come from `output_changes`, and types from `planned_values`. Values are
+//! reduced to *shapes*, which keep their structure but not their content.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +22,8 @@ pub(super) struct OutputReader {
 
 json_object! {
     pub(super) struct PlannedValues {
-        /// Only a wholly known value has a type.
+        /// The planned outputs. The plan only includes an output's type if its value is fully
+        /// known.
         outputs: RawValue = "outputs",
     }
 }
@@ -44,13 +49,14 @@ impl OutputEntry {
             && !self.after.is_set()
             && self.after_unknown != RawValue::Bool(true);
         match ResourceAction::parse(&self.actions)? {
-            // A state has no null outputs.
+            // Terraform doesn't store null outputs in state, so becoming null removes the output.
             ResourceAction::Update if becomes_null => Some(ResourceAction::Delete),
             action => Some(action),
         }
     }
 
-    /// Plans before Terraform 0.15 have no marks, so each of their outputs may be sensitive.
+    /// Whether the output is explicitly non-sensitive both before and after the apply. Plans from
+    /// before Terraform 0.15 have no such marks, so any of their outputs may be sensitive.
     fn is_visible(&self) -> bool {
         [&self.before_sensitive, &self.after_sensitive]
             .iter()
@@ -63,8 +69,8 @@ impl OutputEntry {
 }
 
 impl OutputReader {
-    /// Lists the action of the plan on each output. An output of the prior state is kept, unless
-    /// the plan has a change for it.
+    /// Returns the plan's action for each output. The outputs in `prior` default to `Keep` unless
+    /// the plan lists a change for them.
     pub(super) fn actions(
         &self,
         prior: Vec<ArcStr>,
@@ -79,7 +85,8 @@ impl OutputReader {
         Ok(actions)
     }
 
-    /// The shapes before the apply. The plan has their type only if they stay the same.
+    /// Returns the shapes of the outputs before the apply. The plan only reveals an old value's
+    /// type if the output is unchanged.
     pub(super) fn recorded_shapes(&self, rows: &[RecordedRow]) -> OutputShapes {
         let no_type = RawValue::Unknown;
         let recorded = self
@@ -93,7 +100,8 @@ impl OutputReader {
         OutputShapes::new(outputs, rows)
     }
 
-    /// The shapes of the outputs that the apply changes.
+    /// Returns the new shapes of the outputs that the apply changes. A sensitive output's shape is
+    /// unknown.
     pub(super) fn changed_shapes(&self) -> BTreeMap<ArcStr, PlannedShape> {
         let changed = self.changes.iter().filter(|(_, it)| !it.is_unchanged());
         let shapes = changed.map(|(name, entry)| {

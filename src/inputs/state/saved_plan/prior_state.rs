@@ -1,4 +1,8 @@
-//! Reads `prior_state`: the state that a plan was made from.
+//! Reads the `prior_state` section of a JSON plan, which is the state that the plan was made from.
+//!
+//! The module tree is flattened into a list of rows (resource instances), skipping ephemeral
+//! resources. Along the way we collect the sensitive values that appear in IDs, so that they can be
+//! redacted. A malformed resource fails the whole plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +36,7 @@ struct ModuleEntry<'a> {
     #[serde(borrow)]
     address: Option<&'a RawValue>,
     resources: Option<Vec<&'a RawValue>>,
-    /// `serde_json` limits how deep they can be nested.
+    /// The nested modules. Their depth is bounded by `serde_json`'s recursion limit.
     child_modules: Option<Vec<ModuleEntry<'a>>>,
 }
 
@@ -70,8 +74,7 @@ impl PriorState {
         Ok(())
     }
 
-    /// Adds the row and the sensitive names of a resource. Returns `None` if the resource is
-    /// malformed.
+    /// Adds a resource's row and sensitive names. Returns `None` if the resource is malformed.
     fn add_resource(&mut self, module: &ModulePath, text: &RawValue) -> Option<()> {
         let resource = Field::<ShowResource>::deserialize(text).ok()?.get()?;
         if resource.is_ephemeral() || resource.has_sensitive_attribute(secrets::may_be_name) {

@@ -1,4 +1,9 @@
-//! Reads the top level of a plan, and recognises the files that are no plan.
+//! Parses the top level of a JSON plan, and assembles the prior `State` and the `SavedPlan` from
+//! its sections.
+//!
+//! A first pass looks at the top-level keys to reject failed plans, and files that are easily
+//! mistaken for a plan, such as state or the log from `plan -json`. The second pass reads the
+//! content.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -26,7 +31,8 @@ pub(super) fn read_document(
     is_needed: ArgumentFilter,
 ) -> Result<(State, SavedPlan), PlanFileError> {
     let to_error = |error| PlanFileError::from_json(json, &error);
-    // The keys come first, because the values of another format can have other types.
+    // Check the keys first, because in another format their values could have different types and
+    // cause a confusing error.
     let mut documents = Deserializer::from_slice(json).into_iter::<Field<PlanKeys>>();
     let keys = documents.next().ok_or(PlanFileError::Empty)?;
     keys.map_err(to_error)?.get().unwrap_or_default().check()?;
@@ -37,7 +43,7 @@ pub(super) fn read_document(
 }
 
 json_object! {
-    /// The keys that tell a usable plan from other files.
+    /// The top-level keys that distinguish a usable plan from other files.
     struct PlanKeys {
         version: Option<String> = "format_version",
         is_errored: bool = "errored",
@@ -71,7 +77,7 @@ impl PlanKeys {
         let is_plan = self.planned_values.is_some() || self.resource_changes.is_some();
         match self.version {
             Some(_) if is_plan => Ok(()),
-            // For an empty state, `show -json` prints only the version.
+            // For an empty state, `show -json` prints nothing but the version.
             Some(_) if self.other.is_none() => Err(PlanFileError::State),
             _ => Err(PlanFileError::NotAPlan),
         }
@@ -94,7 +100,7 @@ struct PlanDocument<'a> {
 
 #[derive(Deserialize)]
 struct VariableEntry {
-    /// `None` for null, and for an ephemeral variable.
+    /// The variable's value, or `None` if it is null or the variable is ephemeral.
     value: Option<serde_json::Value>,
 }
 
@@ -126,7 +132,8 @@ impl PlanDocument<'_> {
         };
         let outputs = output_reader.actions(prior.outputs)?;
         let mut state = State::new(StateFormat::ShowPlan, prior.rows);
-        // The outputs of the prior state already follow the new configuration.
+        // The outputs in `prior_state` already reflect the new configuration, so derive the old
+        // names from the actions.
         let recorded = outputs
             .iter()
             .filter(|(_, action)| **action != ResourceAction::Create);
@@ -159,8 +166,10 @@ fn check_version(version: &str) -> Result<(), PlanFileError> {
     }
 }
 
-/// Gives each change of a recorded object its row. Removes the rows that the stack does not manage
-/// yet, and adds those that the prior state lacks.
+/// Points each change to an existing object at its row in the prior state.
+///
+/// Rows for objects that the stack doesn't manage yet, such as pending imports, are removed. If the
+/// prior state lacks a row, one is added from the change's `before` object.
 fn link_rows(rows: &mut Vec<RecordedRow>, changes: &mut [ResourceChange]) {
     let mut positions = FxHashMap::<Address, Vec<usize>>::default();
     for (position, change) in changes.iter().enumerate() {

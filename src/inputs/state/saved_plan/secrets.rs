@@ -1,11 +1,16 @@
-//! Finds the sensitive values that an id reveals. A plan marks a sensitive name, but not the ARN
-//! that contains it.
+//! Finds the sensitive values in a plan that an ID would reveal.
+//!
+//! If a bucket's name comes from a sensitive variable, the plan marks the name as sensitive but not
+//! the ARN that contains it. We collect these values so that they can be redacted wherever an ID is
+//! shown.
 
 use gantrycd_identity::mention::ID_ATTRIBUTES;
 use serde_json::Value as Json;
 
-/// Whether an attribute can be part of an id. Providers mark these others in every resource, and a
-/// parameter `/prod/stage` with the value `prod` has no secret name.
+/// Whether a sensitive attribute could be a name that is part of an ID.
+///
+/// The excluded attributes are always marked by their providers, and would only match by
+/// coincidence: a parameter `/prod/stage` with the value `prod` doesn't have a secret name.
 pub(super) fn may_be_name(attribute: &str) -> bool {
     !(matches!(
         attribute,
@@ -14,8 +19,8 @@ pub(super) fn may_be_name(attribute: &str) -> bool {
         || attribute.ends_with("_wo"))
 }
 
-/// The marked texts that are part of the id of an object, in lower case. `decides_id` tells the
-/// arguments from which the id of a new object is built.
+/// Returns the sensitive strings that are part of an object's ID, in lowercase. `decides_id`
+/// identifies the arguments that a new object's ID is built from.
 pub(super) fn find_names(
     values: &Json,
     marks: &Json,
@@ -35,7 +40,7 @@ pub(super) fn find_names(
     attributes
         .filter(|(name, _)| (*marks == true || marks[name] == true) && may_be_name(name))
         .filter_map(|(name, value)| {
-            // An ARN has the name `/a/b` as `parameter/a/b`, and `a/b` in the same way.
+            // Trim slashes, because both `/a/b` and `a/b` appear in an ARN as `parameter/a/b`.
             let text = value.as_str()?.trim_matches('/').to_lowercase();
             let is_revealed = decides_id(name) || ids.iter().any(|id| id.contains(&text));
             (is_revealed && !text.is_empty()).then_some(text)
