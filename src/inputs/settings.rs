@@ -1,8 +1,9 @@
-//! Settings from `gantrycd.hcl` and from an editor.
+//! Defines the settings that users provide in `gantrycd.hcl` or through their editor.
 //!
-//! [`keys`] is the table of all settings. The validator compares the syntax tree with it, and hcl-rs
-//! turns the valid values into [`Settings`]. A mistake is reported and ignored; the settings beside
-//! it count. The settings for GitHub have their own table, and use the same validator.
+//! [`keys`] is the table of all settings. The validator checks the syntax tree against it, and
+//! hcl-rs deserializes the valid values into [`Settings`]. An invalid setting is reported and
+//! ignored, while the others still apply. The GitHub settings file has its own table, but uses the
+//! same validator.
 
 mod backend_config;
 mod constants;
@@ -42,52 +43,54 @@ pub use tree::read_tree;
 pub(crate) use validate::{SettingsMap, SettingsValidator};
 pub use workspace_file::WorkspaceFile;
 
-/// Settings of one source, or of both merged.
+/// The settings from `gantrycd.hcl`, from the editor, or from both merged together.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(default)]
 pub struct Settings {
     checks: BTreeMap<String, CheckSettings>,
-    /// How states are fetched, and how old they may be.
+    /// How state is fetched, and when cached state becomes stale.
     pub states: StateSettings,
-    /// Folders that are not read.
+    /// The directories to skip.
     pub(crate) exclude: Globs,
     /// The `stack` blocks.
     pub stack: StackBlocks,
     environment: BTreeMap<String, String>,
     scopes: ScopeValues,
-    /// The labels of the hooks of Terragrunt that change neither files nor states.
+    /// The names of Terragrunt hooks that are safe to ignore, because they don't change files or
+    /// state.
     harmless_hooks: Option<Vec<String>>,
-    /// The patterns of the files with the rules of further providers.
+    /// Path patterns for the files that define rules for additional providers.
     pub(crate) provider_files: Vec<String>,
-    /// Which providers are turned off.
+    /// Which providers have their identity rules turned off.
     pub identity: IdentitySettings,
     pub index: IndexSettings,
-    /// The revision with which an editor compares. Empty for the default.
+    /// The base revision that the editor compares against. Empty to use the default.
     pub since: String,
     #[serde(rename = "codeLens")]
     code_lens: OptionalFeature,
     #[serde(rename = "inlayHints")]
     inlay_hints: OptionalFeature,
-    /// Values of input variables; only from an editor.
+    /// The values of input variables set in the editor's settings.
     #[serde(skip)]
     pub variables: Arc<[ValueEntry]>,
-    /// Values of input variables; only from the file.
+    /// The values of input variables set in `gantrycd.hcl`.
     #[serde(skip)]
     pub file_variables: variables::FileVariables,
-    /// The valid settings as they were read: the basis for merging.
+    /// The valid settings before deserialization, kept so that two sources can be merged.
     #[serde(skip)]
     values: SettingsMap,
-    /// By path, such as `checks.syntax.severity`. `None` for settings of an editor.
+    /// Where each setting is defined, keyed by a path such as `checks.syntax.severity`. The
+    /// location is `None` for editor settings.
     #[serde(skip)]
     locations: HashMap<String, Option<Location>>,
-    /// For a nested repository: the settings of the workspace around it.
+    /// The enclosing workspace's settings, if these belong to a nested repository.
     #[serde(skip)]
     pub(crate) outer: Option<Arc<Self>>,
 }
 
 impl Settings {
-    /// Lists these settings, and then the settings around them. The first that sets a key decides
-    /// it.
+    /// Iterates over these settings and then the enclosing ones, innermost first. The first layer
+    /// that sets a key takes precedence.
     pub(crate) fn layers(&self) -> impl DoubleEndedIterator<Item = &Self> {
         successors(Some(self), |layer| layer.outer.as_deref())
             .collect::<Vec<_>>()
@@ -101,27 +104,29 @@ impl Settings {
         hooks.unwrap_or_default()
     }
 
-    /// Whether stacks get the same inputs from both. The settings of checks do not reach them.
+    /// Whether both settings produce the same stack inputs. `checks` is ignored, because it doesn't
+    /// affect them.
     pub fn gives_same_inputs(&self, other: &Self) -> bool {
         let [own, others] =
             [self, other].map(|it| it.values.iter().filter(|(key, _)| *key != "checks"));
         own.eq(others) && self.stack == other.stack && self.file_variables == other.file_variables
     }
 
-    /// Where the file sets a key, such as `checks.syntax.severity` or `stack.LABEL.tool`. `None` if
-    /// an editor sets it.
+    /// Returns where `gantrycd.hcl` sets a key such as `checks.syntax.severity` or
+    /// `stack.LABEL.tool`. Returns `None` if the key is unset or comes from the editor.
     pub fn location(&self, path: &str) -> Option<&Location> {
         self.layers()
             .find_map(|layer| layer.locations.get(path))?
             .as_ref()
     }
 
-    /// What is set for a check.
+    /// Returns the settings for the check with this code, if there are any.
     pub fn check(&self, code: &str) -> Option<&CheckSettings> {
         self.checks.get(code)
     }
 
-    /// The environment variables of the Terragrunt unit with this name.
+    /// Returns the environment variables configured for the named Terragrunt unit. Its `stack`
+    /// block overrides the top-level `environment`.
     pub fn environment(&self, unit: &str) -> BTreeMap<&str, &str> {
         let variables = self.layers().rev().flat_map(|layer| {
             let own = layer.stack.find(&[unit]).into_iter();
@@ -133,7 +138,8 @@ impl Settings {
         variables.map(|(name, value)| (&**name, &**value)).collect()
     }
 
-    /// Whether both settings give each Terragrunt unit the same environment and hooks.
+    /// Whether both settings specify the same environment variables and `harmless_hooks` for every
+    /// Terragrunt unit.
     pub(crate) fn has_same_environment(&self, other: &Settings) -> bool {
         let has_none = |it: &Settings| it.stack.iter().all(|block| block.environment.is_empty());
         self.environment == other.environment
@@ -141,7 +147,8 @@ impl Settings {
             && (has_none(self) && has_none(other) || self.stack == other.stack)
     }
 
-    /// Whether both settings lead to the same findings.
+    /// Whether both settings configure the checks in `codes` identically and have the same
+    /// `max_age_days`.
     pub fn has_same_checks(&self, other: &Settings, codes: &[&str]) -> bool {
         let is_same = |code: &&str| self.written_check(code) == other.written_check(code);
         self.states.max_age_days == other.states.max_age_days && codes.iter().all(is_same)
@@ -151,18 +158,18 @@ impl Settings {
         self.values.get("checks")?.as_object()?.get(code)
     }
 
-    /// Whether editors show code lenses: lines above blocks.
+    /// Whether the editor shows code lenses above blocks.
     pub fn shows_code_lenses(&self) -> bool {
         self.code_lens.enable.unwrap_or(keys::CODE_LENS)
     }
 
-    /// Whether editors show inlay hints: identities after the headers of blocks.
+    /// Whether the editor shows identities as inlay hints after block headers.
     pub fn shows_inlay_hints(&self) -> bool {
         self.inlay_hints.enable.unwrap_or(keys::INLAY_HINTS)
     }
 }
 
-/// `"on"` or `"off"`, by the name of a provider.
+/// The `identity` setting, which maps provider names to `"on"` or `"off"`.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(transparent)]
 pub struct IdentitySettings(BTreeMap<String, String>);
@@ -172,14 +179,14 @@ impl IdentitySettings {
         self.0.keys().any(|provider| self.is_off(provider))
     }
 
-    /// Whether the identity rules of a provider are turned off.
+    /// Whether a provider's identity rules are turned off.
     pub fn is_off(&self, provider: &str) -> bool {
         self.0.get(provider).is_some_and(|value| value == "off")
     }
 }
 
-/// Describes the repository in the organization index. It has no server: the language server takes
-/// that out of the editor's settings first, because the URL can have a password.
+/// How this repository is published to the organization index. The server URL isn't included: it
+/// can contain a password, so the language server removes it from the editor's settings first.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(default)]
 pub struct IndexSettings {
@@ -190,20 +197,20 @@ pub struct IndexSettings {
     pub exclude: Globs,
 }
 
-/// Settings of one check.
+/// The settings for one check.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(default)]
 pub struct CheckSettings {
-    /// Replaces the check's own severity.
+    /// Overrides the check's default severity.
     pub severity: Option<SeveritySetting>,
-    /// Files in which findings are hidden.
+    /// The files in which this check's findings are suppressed.
     pub exclude: Option<Globs>,
 }
 
-/// The severity of a check.
+/// The severity configured for a check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(missing_docs)] // `keys` explains them
+#[allow(missing_docs)] // The variants are described in `keys`.
 pub enum SeveritySetting {
     Off,
     Hint,
@@ -218,7 +225,7 @@ struct OptionalFeature {
     enable: Option<bool>,
 }
 
-/// A tool that applies stacks.
+/// The program that applies a stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Tool {
@@ -229,7 +236,7 @@ pub enum Tool {
 }
 
 impl Tool {
-    /// The name of its program.
+    /// Returns the name of the executable.
     pub fn as_str(self) -> &'static str {
         match self {
             Tool::Tofu => "tofu",
@@ -238,27 +245,29 @@ impl Tool {
     }
 }
 
-/// Settings for stored states.
+/// The `states` settings, which control how state is fetched and cached.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default)]
 pub struct StateSettings {
     tool: Option<Tool>,
     #[serde(skip)]
     stack_blocks: StackBlocks,
-    /// How many stacks are fetched at the same time.
+    /// How many stacks to fetch state for concurrently.
     pub parallelism: usize,
     timeout_seconds: u64,
-    /// Whether all Terraform workspaces of a directory are fetched if the command names none.
+    /// Whether to fetch all of a directory's Terraform workspaces when the command doesn't name
+    /// one.
     pub all_workspaces: bool,
-    /// Findings that depend on a state older than this mention its age.
+    /// The age in days after which cached state is stale. Findings that rely on stale state mention
+    /// its age.
     pub max_age_days: Option<u64>,
-    /// Whether saving a file fetches the states of its stacks.
+    /// Whether saving a file fetches state for the stacks that use it.
     pub refresh_on_save: bool,
     refresh_interval_minutes: u64,
     external: hcl::Map<String, ExternalSettings>,
 }
 
-/// The settings of one `external` block.
+/// The settings in one `external` block, which includes state from outside the workspace.
 #[derive(Clone, Debug, Deserialize)]
 struct ExternalSettings {
     path: Option<String>,
@@ -283,7 +292,8 @@ impl Default for StateSettings {
 }
 
 impl StateSettings {
-    /// The tool that is set for a stack, for its directory, or for all stacks.
+    /// Returns the configured program for a stack, preferring its own setting, then its
+    /// directory's, then the one for all stacks.
     pub fn tool(&self, stack: StackName) -> Option<Tool> {
         let StackName { full, directory } = stack;
         let tool = |names: &[&str]| self.stack_blocks.find(names)?.tool;
@@ -291,19 +301,20 @@ impl StateSettings {
         own.or(self.tool)
     }
 
-    /// The label and the `path` of each `external` block.
+    /// Lists the label and `path` of each `external` block.
     pub(crate) fn external_paths(&self) -> impl Iterator<Item = (&str, &str)> {
         self.external
             .iter()
             .filter_map(|(label, block)| Some((label.as_str(), block.path.as_deref()?)))
     }
 
-    /// Time limit for fetching one stack. An `Instant` cannot hold any number of years.
+    /// Returns the time limit for fetching one stack's state. It is capped at a year, because
+    /// adding an arbitrarily long duration to an `Instant` could overflow.
     pub fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout_seconds).min(YEAR)
     }
 
-    /// Interval at which all states are fetched.
+    /// Returns how often to fetch all state, or `None` if periodic fetching is turned off.
     pub fn refresh_interval(&self) -> Option<Duration> {
         let minutes = Some(self.refresh_interval_minutes).filter(|minutes| *minutes > 0)?;
         Some(Duration::from_secs(minutes.saturating_mul(60)))

@@ -1,4 +1,8 @@
-//! Assigns states to stacks: local files, inventories, given plans and published rows.
+//! Works out which state belongs to each stack, and where that state is stored.
+//!
+//! A stack's state can come from a local state file, an inventory (state cached by `refresh`), a
+//! saved plan passed with `--plan`, or the records published to the organization index. If none is
+//! available, a comparison with the base revision can substitute an assumed state.
 
 pub(super) mod address_outputs;
 pub(super) mod assumptions;

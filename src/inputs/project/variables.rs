@@ -1,4 +1,9 @@
-//! Collects the values that reach the root variables of a stack.
+//! Collects the values of a stack's root variables from `.tfvars` files, Terragrunt inputs, GitHub
+//! workflows and our own settings.
+//!
+//! Resource names often depend on variables, so predicting an apply requires knowing each value, or
+//! knowing that it is uncertain. Every source contributes *layers*, which are merged in order of
+//! precedence. `input_sources` defines that order.
 
 pub(super) mod input_sources;
 pub(super) mod layers;

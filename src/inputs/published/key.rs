@@ -1,4 +1,8 @@
-//! The hashes by which repositories meet in the index. They are a stored format.
+//! Computes the keys that identify cloud objects, stacks and states in the organization index, the
+//! database that repositories publish to.
+//!
+//! Two repositories that refer to the same object compute the same key, which is how they find each
+//! other's records. The keys are a stored format, so the way they are computed must not change.
 
 use std::fmt;
 
@@ -7,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-/// The first 16 bytes of SHA-256 over some texts, with a zero byte between them.
+/// The first 16 bytes of the SHA-256 hash of some strings, separated by zero bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct IndexKey(pub Uuid);
 
@@ -25,14 +29,14 @@ impl IndexKey {
         Self(Uuid::from_bytes(bytes))
     }
 
-    /// The key of a cloud object.
+    /// Computes the key of a cloud object from its type and identity.
     pub fn for_object(resource_type: &str, realm: Option<&str>, id: &str) -> Self {
         let realm = realm.map(|realm| format!("={realm}"));
         Self::new([resource_type, &realm.unwrap_or_default(), id])
     }
 
-    /// The text that is published in place of an id with a sensitive name. It has the key of the
-    /// object, so that a fresh clone can still ask for it.
+    /// Returns the placeholder to publish instead of an ID that contains a sensitive name. It
+    /// embeds the object's key, so that a fresh clone can still look the object up.
     pub fn to_hidden_id(self) -> String {
         format!("{SENSITIVE} {self}")
     }
@@ -42,17 +46,18 @@ impl IndexKey {
         Uuid::try_parse(key).ok().map(Self)
     }
 
-    /// The key of a stack. `name` is relative to the root of the repository.
+    /// Computes the key of a stack. `name` is relative to the repository root.
     pub fn for_stack(repository: &str, name: &str) -> Self {
         Self::new([repository, name])
     }
 
-    /// The key of a state with a lineage.
+    /// Computes the key of a state from its lineage.
     pub fn for_lineage(lineage: &str) -> Self {
         Self::new([lineage])
     }
 
-    /// The key of a state without a lineage.
+    /// Computes the key of a state that has no lineage, from the stack and instance that it is
+    /// published under.
     pub fn for_instance(repository: &str, name: &str, instance: &str) -> Self {
         Self::new([repository, name, instance])
     }

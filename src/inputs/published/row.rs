@@ -1,4 +1,9 @@
-//! The rows that a reader gets. Any publisher can write their texts, so none of them is trusted.
+//! Represents the rows read from the organization index, the database where repositories publish
+//! what their stacks manage and use, and formats them for output.
+//!
+//! Any publisher can write arbitrary strings to the index, so they are untrusted and must be
+//! sanitized before display. A repository can also be *hidden*, in which case its rows omit names,
+//! addresses and paths.
 
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -12,26 +17,29 @@ use serde_json::{Value, json};
 
 use super::{IndexKey, IndexUsage, RowDetails, links};
 
-/// A text from the index is cut after this many characters.
+/// Strings from the index are truncated to this many characters.
 const MAX_CHARACTERS: usize = 300;
 
-/// One use of a key by a published stack. The optional fields are `None` in a hidden repository.
+/// One use of a key (an object or state, for example) by a published stack. The optional fields are
+/// `None` for a hidden repository.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IndexRow {
     pub key: IndexKey,
     pub stack: Arc<IndexStack>,
     pub details: RowDetails,
-    /// As it was published. To print it, use [`Self::shown_address`].
+    /// The address exactly as it was published, without sanitizing. Use [`Self::shown_address`] to
+    /// display it.
     pub address: Option<Box<str>>,
     pub object: Option<PublishedObject>,
-    /// Whether the publisher has hidden the id. Only the rows that stand in for a state show it.
+    /// Whether the publisher hid the object's ID because it contains a sensitive name. Only set on
+    /// rows that substitute for a stack's missing state.
     pub has_sensitive_name: bool,
-    /// Relative to the root of the repository.
+    /// The source file, relative to the repository root.
     pub path: Option<Box<str>>,
     pub line: Option<u32>,
 }
 
-/// The type and the identity behind the key of an object.
+/// The resource type and identity from which an object's key was computed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct PublishedObject {
     pub id: Box<str>,
@@ -39,24 +47,26 @@ pub struct PublishedObject {
     pub resource_type: Box<str>,
 }
 
-/// Stands for the attribute of a user in a hidden repository.
+/// The placeholder for an attribute's name when the consumer is in a hidden repository.
 const HIDDEN_ATTRIBUTE: &str = "(hidden)";
 
 impl PublishedObject {
-    /// Whether [`IndexKey::to_hidden_id`] has made its id.
+    /// Whether the ID is a placeholder created by [`IndexKey::to_hidden_id`].
     pub fn is_hidden(&self) -> bool {
         IndexKey::from_hidden_id(&self.id).is_some()
     }
 }
 
-/// A published stack. Of a hidden repository, it has only the keys, the date and the contact.
+/// A stack in the organization index. For a hidden repository, only the keys, `published_at` and
+/// `contact` are set.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IndexStack {
     pub stack_key: IndexKey,
     pub state_key: IndexKey,
-    /// The key of its backend address. `None` if that is unknown, and in version 1 of the index.
+    /// The key of the stack's backend address. `None` if the address is unknown, or if the index
+    /// uses format version 1.
     pub backend_key: Option<IndexKey>,
-    /// When the publisher read the state from its backend.
+    /// When the publisher fetched the state from its backend.
     pub published_at: SystemTime,
     pub contact: Option<Box<str>>,
     pub repository: Option<Box<str>>,
@@ -71,12 +81,13 @@ impl IndexStack {
         self.repository.is_none()
     }
 
-    /// The keys that distinguish this stack from all other published stacks.
+    /// Returns the pair of keys that uniquely identifies this stack in the index.
     pub fn keys(&self) -> [IndexKey; 2] {
         [self.stack_key, self.state_key]
     }
 
-    /// Whether its state was published without a lineage. A hidden stack does not show this.
+    /// Whether the stack's state was published without a lineage. Returns `false` for a hidden
+    /// stack, where we can't tell.
     pub fn lacks_lineage(&self) -> bool {
         let (Some(repository), Some(name)) = (&self.repository, &self.name) else {
             return false;
@@ -85,19 +96,20 @@ impl IndexStack {
         self.state_key == IndexKey::for_instance(repository, name, instance)
     }
 
-    /// Computes a key that is equal only for stacks that certainly have one state. A copy of a
-    /// state keeps the lineage.
+    /// Computes a key that is only equal for stacks that definitely share a state. It includes the
+    /// state's location, because a copy of a state keeps the same lineage.
     pub fn located_state_key(&self) -> IndexKey {
         let location = self.backend_key.unwrap_or(self.stack_key);
         IndexKey::new([&*self.state_key.to_string(), &location.to_string()])
     }
 
-    /// The stack within a sentence.
+    /// Formats the stack's name for use in a sentence.
     pub fn describe(&self) -> String {
         describe_stack(&self.full_name())
     }
 
-    /// `live/orders in github.com/acme/payments`.
+    /// Returns a name like `live/orders in github.com/acme/payments`, or a placeholder for a hidden
+    /// stack.
     pub fn full_name(&self) -> String {
         let (Some(name), Some(repository)) = (&self.name, &self.repository) else {
             return HIDDEN_STACK.to_owned();
@@ -108,7 +120,8 @@ impl IndexStack {
         }
     }
 
-    /// Whom to ask about the stack. `None` if it is visible and has no contact.
+    /// Returns who to contact about the stack. For a hidden stack without a contact, this is the
+    /// index administrator.
     pub fn person_to_ask(&self) -> Option<&str> {
         let fallback = self.is_hidden().then_some("the index administrator");
         self.contact.as_deref().or(fallback)
@@ -116,7 +129,8 @@ impl IndexStack {
 }
 
 impl IndexRow {
-    /// The key of its stack's backend address. In version 1 of the index, only one row shows it.
+    /// Returns the key of the stack's backend address. In version 1 of the index, it is only
+    /// available from the `WritesState` row.
     pub fn backend_key(&self) -> Option<IndexKey> {
         let is_backend = matches!(self.details.usage, IndexUsage::WritesState { .. });
         self.stack.backend_key.or(is_backend.then_some(self.key))
@@ -126,18 +140,21 @@ impl IndexRow {
         self.resource_address().map(sanitize)
     }
 
-    /// The address without the attribute of a mention.
+    /// Returns the resource's address, without the attribute that is appended for mentions and
+    /// owned names.
     pub fn resource_address(&self) -> Option<&str> {
         let resource = self.split_mention().map(|(resource, _)| resource);
         resource.or(self.address.as_deref())
     }
 
-    /// The attribute of a mention. `None` in a hidden repository.
+    /// Returns the attribute that contains the mention or owned name. Returns `None` for other rows
+    /// and for hidden repositories.
     pub fn attribute(&self) -> Option<ArcStr> {
         Some(sanitize(self.split_mention()?.1).into())
     }
 
-    /// The id or the name in an attribute.
+    /// Returns the mention (another object's ID or name, found in an attribute) that this row
+    /// records, if any.
     pub fn mention(&self) -> Option<Mention> {
         let (id, kind, target_types) = match self.details.usage {
             IndexUsage::MentionsId {
@@ -191,19 +208,20 @@ impl IndexRow {
         self.address.as_ref()?.rsplit_once('.')
     }
 
-    /// `` `aws_sqs_queue.this` in stack `live/orders in github.com/acme/payments` ``.
+    /// Describes the resource for a message, as in `` `aws_sqs_queue.this` in stack `live/orders in
+    /// github.com/acme/payments` ``.
     pub fn describe(&self) -> String {
         let address = self.shown_address().map(quote);
         let stack = self.stack.describe();
         format!("{} in {stack}", address.as_deref().unwrap_or("a resource"))
     }
 
-    /// `live/orders/queues.tf:41`.
+    /// Returns the file and line, as in `live/orders/queues.tf:41`.
     pub fn position(&self) -> Option<String> {
         Some(format!("{}:{}", self.path.as_ref()?, self.line?))
     }
 
-    /// The link to its line in the published commit.
+    /// Builds a web link to the row's source line at the published commit.
     pub fn url(&self) -> Option<String> {
         let stack = &self.stack;
         let template = match &stack.links {
@@ -215,7 +233,7 @@ impl IndexRow {
         links::fill(&template, commit, path, self.line?)
     }
 
-    /// Its form in all JSON output.
+    /// Returns the representation of the row used in all JSON output.
     pub fn to_json(&self) -> Value {
         let published_at = self.stack.published_at.duration_since(UNIX_EPOCH);
         json!({
@@ -232,7 +250,8 @@ impl IndexRow {
     }
 }
 
-/// Removes control characters, and cuts a long text.
+/// Makes an untrusted string safe to display by removing control characters and truncating it to
+/// `MAX_CHARACTERS`.
 pub fn sanitize(text: &str) -> Box<str> {
     let characters = text.chars().filter(|it| !is_control_character(*it));
     characters.take(MAX_CHARACTERS).collect()

@@ -1,6 +1,9 @@
-//! The column `details`: how a row uses its key. It is a stored format.
+//! Defines the JSON `details` column of the organization index, the database that repositories
+//! publish to. Each row links a stack to a key, such as the hash of a bucket's identity, and this
+//! column says how: the stack manages the bucket, reads it, mentions its name, and so on.
 //!
-//! Readers also see it for hidden repositories, so it has only flags and hashes.
+//! This is a stored format, so changes must stay compatible. The column is visible even for hidden
+//! repositories, so it only contains flags and hashes.
 
 use std::ops::Not;
 
@@ -11,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::IndexKey;
 
-/// Everything about a row that has no column of its own.
+/// The facts about an index row that don't have a column of their own.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RowDetails {
     #[serde(flatten)]
@@ -20,12 +23,12 @@ pub struct RowDetails {
     pub lifecycle: PublishedLifecycle,
 }
 
-/// The way in which a published stack uses a key.
+/// How a published stack uses a key.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum IndexUsage {
     Manages {
-        /// Whether the id is not the provider's, but from a tag or an inventory.
+        /// Whether the ID comes from a tag or an inventory instead of from the provider.
         #[serde(default, skip_serializing_if = "Not::not")]
         is_declared: bool,
     },
@@ -33,7 +36,7 @@ pub enum IndexUsage {
         by: ReadBy,
     },
     WritesState {
-        /// Whether the state certainly has no other outputs than the published ones.
+        /// Whether the published outputs are known to be all of the state's outputs.
         has_all_outputs: bool,
     },
     ReadsState,
@@ -42,13 +45,14 @@ pub enum IndexUsage {
         is_required: bool,
     },
     Overlaps(PublishedOverlap),
-    /// Other resources can mention the object by this id.
+    /// The resource's object has this ID, which other resources can refer to.
     OwnsId {
         #[serde(with = "hexadecimal")]
         id: IdHash,
     },
-    /// An attribute has the id of another stack's object. Its name ends the address of the row,
-    /// because it would reveal the type of a hidden resource.
+    /// An attribute contains the ID of another stack's object. The attribute's name is appended to
+    /// the row's address instead of being stored here, because it would reveal the type of a hidden
+    /// resource.
     MentionsId {
         #[serde(with = "hexadecimal")]
         id: IdHash,
@@ -60,8 +64,8 @@ pub enum IndexUsage {
         #[serde(default, skip_serializing_if = "Not::not")]
         is_ignored: bool,
     },
-    /// Other resources can mention the object by this name. Its path ends the address of the row,
-    /// with a slash for each dot.
+    /// The resource's object has this name, which other resources can refer to. The name's
+    /// attribute path is appended to the row's address, with slashes instead of dots.
     OwnsName {
         #[serde(with = "hexadecimal")]
         id: IdHash,
@@ -70,7 +74,7 @@ pub enum IndexUsage {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         parent: Option<NameHash>,
     },
-    /// Like [`Self::MentionsId`], for a name.
+    /// Like [`Self::MentionsId`], but the attribute contains a name instead of an ID.
     MentionsName {
         #[serde(with = "hexadecimal")]
         id: IdHash,
@@ -80,12 +84,13 @@ pub enum IndexUsage {
         #[serde(default, skip_serializing_if = "Not::not")]
         is_ignored: bool,
     },
-    /// A backend file in Git defines the stack, so deleting that file removes the stack. The row
-    /// has the key of the stack.
+    /// The stack is defined by a backend file in Git, so deleting that file removes the stack. The
+    /// row's key is the stack's key.
     HasBackendFile,
 }
 
-/// The hash of a name as text, because many readers of JSON would round a number.
+/// The hash of a name, serialized as a hexadecimal string because many JSON parsers would round a
+/// 64-bit number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NameHash(#[serde(with = "hexadecimal")] pub IdHash);
 
@@ -119,34 +124,36 @@ impl IndexUsage {
     }
 }
 
-/// How a data source asks for its object.
+/// How a data source identifies the object it reads.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadBy {
-    /// It may find another object, for example with a filter.
+    /// By a lookup that might find a different object next time, such as a filter.
     Search,
-    /// By the id, or by the name at the end of the id.
+    /// By the ID, or by the name at the end of the ID.
     Id,
-    /// By a name that the id does not show. Has the hash of the name.
+    /// By a name that isn't part of the ID. Holds the hash of the name.
     Name(Box<str>),
 }
 
-/// The use of a slot, a list or a parent.
+/// A resource's use of something that different resources can conflict over: a slot (a bucket's
+/// only policy), a list (a zone's networks) or a parent (the zone that contains a record).
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PublishedOverlap {
     #[serde(with = "hexadecimal")]
     pub key: OverlapKey,
-    /// See [`RuleId::stable_id`](gantrycd_identity::overlap::RuleId::stable_id).
+    /// Identifies the overlap rule. See
+    /// [`RuleId::stable_id`](gantrycd_identity::overlap::RuleId::stable_id).
     pub rule: u32,
     pub effect: OverlapEffect,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub entries: Vec<ListEntry>,
-    /// The key of the object that the same resource manages.
+    /// The key of the object that this resource manages.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object: Option<IndexKey>,
 }
 
-/// The recorded facts that decide whether an apply destroys the object of a resource.
+/// The facts from the state that determine whether an apply destroys a resource's object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PublishedLifecycle {
@@ -158,13 +165,13 @@ pub struct PublishedLifecycle {
     pub skip_destroy: bool,
     #[serde(skip_serializing_if = "Not::not")]
     pub survives_destroy: bool,
-    /// Whether the publisher did not know the last three.
+    /// Whether the publisher didn't know `is_tainted`, `skip_destroy` and `survives_destroy`.
     #[serde(skip_serializing_if = "Not::not")]
     pub is_unknown: bool,
 }
 
 impl RowDetails {
-    /// The details that a null in the column stands for.
+    /// Returns the default details, which are stored as `NULL` in the column.
     pub fn plain(is_lookup: bool) -> Self {
         let usage = if is_lookup {
             IndexUsage::Reads { by: ReadBy::Search }
@@ -174,8 +181,8 @@ impl RowDetails {
         usage.into()
     }
 
-    /// Parses the column `details` of a row. Returns `None` for a use that only a later version
-    /// knows.
+    /// Parses a row's `details` column. Returns `None` if it can't be parsed, as with a kind of
+    /// usage added by a later release.
     pub fn from_column(text: Option<&str>, is_lookup: bool) -> Option<Self> {
         text.map_or(Some(Self::plain(is_lookup)), |text| {
             serde_json::from_str(text).ok()
@@ -195,7 +202,8 @@ impl From<IndexUsage> for RowDetails {
     }
 }
 
-/// Other programs lose digits of a JSON number with 64 bits.
+/// Serializes 64-bit hashes as hexadecimal strings, because other programs lose precision on JSON
+/// numbers that large.
 mod hexadecimal {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};

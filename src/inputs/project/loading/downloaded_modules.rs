@@ -1,5 +1,7 @@
-//! Reads the modules that a downloaded root module calls. They lie in Terragrunt's copy, which
-//! the workspace does not list.
+//! Reads the child modules of a root module that Terragrunt has downloaded for a unit.
+//!
+//! Terragrunt keeps the download in its cache directory, which the workspace's file listing skips.
+//! The modules it calls therefore have to be read on demand to build the unit's module tree.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -15,7 +17,9 @@ use super::manifest::Manifest;
 use crate::project::TrackedConfigFile;
 use crate::project::discovery::module_sources::local_directories;
 
-/// The called modules by directory, and the list of those that `init` has installed.
+/// Reads the modules that `root` calls through local paths or that `init` installed for it,
+/// recursively and up to `Limit::ModuleCalls`. Returns them by directory, along with the manifest
+/// of installed modules.
 pub(crate) fn read_called_modules(root: &Module) -> (HashMap<Arc<Path>, Arc<Module>>, Manifest) {
     let manifest = Manifest::read(&root.directory.join(".terraform/modules/modules.json"));
     let mut pending: Vec<_> = local_directories(root).into_values().collect();

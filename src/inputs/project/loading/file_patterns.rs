@@ -1,4 +1,8 @@
-//! Finds the files for a pattern of `backend_files` or `var_files`, in which `*` stands for a name.
+//! Expands the path patterns in the `backend_files`, `var_files` and `provider_files` settings.
+//!
+//! A pattern can contain one `*`, which matches all or part of a single file or directory name. The
+//! matched string is returned too, because it can name a stack: for `envs/*.tfbackend`, the file
+//! `envs/prod.tfbackend` yields `prod`.
 
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
@@ -7,11 +11,12 @@ use std::rc::Rc;
 use gantrycd_base::files::{Overlay, is_companion, normalize};
 use rustc_hash::FxHashMap;
 
-/// Lists each directory once, because the patterns of all stacks can lead to the same one.
+/// Finds the files that match a pattern. Directory listings are cached, because the patterns of
+/// many stacks can point at the same directory.
 pub struct PatternMatcher<'a> {
     root: &'a Path,
     overlay: Overlay,
-    /// The sorted names in each directory.
+    /// The sorted entry names of each directory listed so far.
     listings: RefCell<FxHashMap<PathBuf, Rc<[String]>>>,
 }
 
@@ -24,8 +29,9 @@ impl<'a> PatternMatcher<'a> {
         }
     }
 
-    /// The files of the workspace that match a pattern, each with the text that `*` matches. Without
-    /// `*`, that text is empty.
+    /// Finds the files under the workspace root that match `pattern`, which is relative to
+    /// `directory`. Each path is paired with the string that `*` matched, which is empty if the
+    /// pattern has no `*`.
     pub fn find(&self, directory: &Path, pattern: &str) -> impl Iterator<Item = (String, PathBuf)> {
         let parts = pattern.split_once('*');
         let names = parts
@@ -35,13 +41,15 @@ impl<'a> PatternMatcher<'a> {
             .chain(parts.is_none().then(String::new))
             .filter_map(|name| {
                 let path = resolve_pattern(directory, pattern, &name);
-                // A broken link counts as a file that cannot be read.
+                // Include broken symlinks, so that they are treated as unreadable files.
                 let is_file = || self.overlay.is_file(&path) || self.overlay.is_broken_link(&path);
                 (path.starts_with(self.root) && is_file()).then_some((name, path))
             })
     }
 
-    /// The texts that can stand between two parts of a path, by the entries of one directory.
+    /// Lists the candidates for `*` in a pattern that was split into `before` and `after`. Only the
+    /// path component containing the `*` is matched, so the caller must check that the full path
+    /// exists.
     fn find_names(
         &self,
         directory: &Path,
@@ -80,7 +88,7 @@ impl<'a> PatternMatcher<'a> {
     }
 }
 
-/// The absolute path of a pattern, with a name in place of `*`.
+/// Substitutes `name` for the `*` in a pattern, and resolves the result against `directory`.
 pub(super) fn resolve_pattern(directory: &Path, pattern: &str, name: &str) -> PathBuf {
     normalize(&directory.join(pattern.replace('*', name)))
 }

@@ -1,4 +1,7 @@
-//! Loads the states of a few stacks before all others, so that an editor gets their findings at once.
+//! Loads the state of one directory's stacks ahead of the rest.
+//!
+//! Reading every state file in a large workspace takes a while. The language server uses this at
+//! startup so that it can show findings for an open file without waiting for all of them.
 
 use std::path::Path;
 
@@ -7,8 +10,8 @@ use gantrycd_base::files::relative;
 use crate::project::{INVENTORY_DIRECTORY, Workspace, local_state_path};
 
 impl Workspace {
-    /// Loads the states whose paths show that they belong to the stacks of a directory. The others
-    /// wait for [`Self::load_all`].
+    /// Loads the state files that, judging by their paths, belong to the stacks in `directory`. The
+    /// rest are left for [`Self::load_all`].
     pub fn load_states_of(&mut self, directory: &Path) {
         if self.is_loaded() {
             return;
@@ -38,7 +41,8 @@ impl Workspace {
         self.load_states(own);
     }
 
-    /// Whether a file is a stored state of a directory, as `live/app@prod.json` is for `live/app`.
+    /// Whether `path` is the cached state of a stack in `directory`. For example,
+    /// `.gantrycd/state/live/app@prod.json` belongs to `live/app`.
     fn is_inventory_of(&self, path: &Path, directory: &Path) -> bool {
         let root = self.repositories().store_root_of(&self.root, path);
         let store = root.join(INVENTORY_DIRECTORY);
@@ -46,7 +50,7 @@ impl Workspace {
             return false;
         }
         let name = relative(&store, &path.with_extension(""));
-        // The store escapes a dot at the start, as in the name of the root's stack.
+        // A leading dot is escaped in these file names, as for the root stack, whose name is `.`.
         let name = name.replace("%2E", ".");
         let of_directory = name.rsplit_once('@').map_or(&*name, |(start, _)| start);
         root.join(of_directory) == directory

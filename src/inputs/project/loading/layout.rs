@@ -1,5 +1,10 @@
-//! The settings that decide which files are read: `exclude`, `backend_files`, `var_files` and
-//! `provider_files`.
+//! Applies the settings that decide which files are read: `exclude`, `backend_files`, `var_files`
+//! and `provider_files`.
+//!
+//! Terraform configuration doesn't say which files are passed with `-backend-config` or
+//! `-var-file`, so users list them in `gantrycd.hcl`. These files can also define stacks: with
+//! `backend_files = ["envs/*.hcl"]`, the file `live/app/envs/prod.hcl` creates the stack
+//! `live/app@prod`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,32 +21,32 @@ use crate::project::discovery::stack_origin::StackOrigin;
 use crate::project::{WORKSPACE_FILE, Workspace, is_variables_file};
 use crate::settings::{Globs, PassedArguments, Settings, StackBlocks, WorkspaceFile};
 
-/// The backend files of a directory without the setting `backend_files`.
+/// The pattern used for directories that have no `backend_files` setting.
 const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
 
-/// The part of `gantrycd.hcl` that decides which files are read, and which stacks exist.
+/// The subset of `gantrycd.hcl` that determines which files are read and which stacks exist.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct WorkspaceLayout {
     exclude: Globs,
     stack_blocks: StackBlocks,
     provider_files: Vec<String>,
-    /// The layouts of the repositories with their own settings, by their root.
+    /// The layouts of nested repositories that have their own settings, keyed by root directory.
     nested: BTreeMap<Arc<Path>, Self>,
     pub repositories: Repositories,
 }
 
-/// The files that the user passes with `-backend-config` or `-var-file`, and the provider files. They
-/// can have any name.
+/// The files passed with `-backend-config` or `-var-file`, plus the provider files (user-defined
+/// provider rules). They can have any name, so they are found through the patterns in the settings.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct PassedFiles {
     pub paths: BTreeSet<PathBuf>,
-    /// Those of the paths that are provider files.
+    /// The subset of `paths` that are provider files.
     pub(crate) provider_files: BTreeSet<PathBuf>,
-    /// The patterns of `provider_files` without a match.
+    /// The `provider_files` patterns that match no file.
     pub(crate) missing_provider_files: Vec<String>,
-    /// The texts that `*` matches in the backend files of each directory.
+    /// For each directory, the strings that `*` matched in its backend file patterns.
     backend_names: BTreeMap<PathBuf, BTreeSet<String>>,
-    /// Whether each pattern matches a file in any directory.
+    /// Whether each backend or variable file pattern matched a file in at least one directory.
     has_match: BTreeMap<String, bool>,
 }
 
@@ -55,7 +60,7 @@ impl WorkspaceLayout {
         }
     }
 
-    /// The same repositories with other settings.
+    /// Builds the layout for new settings, keeping the repositories that were already found.
     pub(super) fn with_settings(&self, file: &WorkspaceFile) -> Self {
         let nested = file.nested.iter();
         Self {
@@ -74,7 +79,8 @@ impl WorkspaceLayout {
         own
     }
 
-    /// The `stack` blocks that count in a directory.
+    /// Returns the `stack` blocks that apply in `directory`: those of the innermost nested
+    /// repository with its own settings, or else the workspace's.
     pub(crate) fn blocks_at(&self, directory: &Path) -> &StackBlocks {
         let nested = self
             .nested
@@ -83,8 +89,8 @@ impl WorkspaceLayout {
         &nested.map_or(self, |(_, layout)| layout).stack_blocks
     }
 
-    /// Whether a file is read as configuration, by its name: a module file, a variables file, a
-    /// test file, the settings of a repository, or a file for GitHub.
+    /// Whether the path identifies a file that is read as configuration: a module file, a variable
+    /// file, a test file, a repository's `gantrycd.hcl`, or a GitHub workflow or settings file.
     pub(crate) fn is_config_path(&self, root: &Path, path: &Path) -> bool {
         let name = file_name(path);
         let is_root = |it: &Path| it == root || self.repositories.nested_roots.contains(it);
@@ -96,7 +102,8 @@ impl WorkspaceLayout {
         has_known_name && !is_companion(path)
     }
 
-    /// Whether the files of a directory are not read.
+    /// Whether a directory is skipped, because it is outside the workspace's extent, in a second
+    /// checkout of a repository, or matched by `exclude`.
     pub fn is_excluded(&self, root: &Path, directory: &Path) -> bool {
         self.repositories.leaves_out(root, directory)
             || self
@@ -109,20 +116,21 @@ impl WorkspaceLayout {
         [(root, self)].into_iter().chain(nested)
     }
 
-    /// Whether `exclude` matches a directory, or one above it. It never matches single files: a
-    /// module without one of its files would seem to destroy resources.
+    /// Whether `exclude` matches `directory` or one of its ancestors below `root`. Individual files
+    /// can't be excluded, because a module with a file missing would appear to destroy resources.
     fn matches_exclude(&self, root: &Path, directory: &Path) -> bool {
         let is_below_root = |path: &&Path| *path != root && path.starts_with(root);
         let matches = |path: &Path| {
             let name = relative(root, path);
-            // `tests/**` matches only `tests/`
+            // The glob `tests/**` matches `tests/`, but not `tests`.
             self.exclude.is_match(&name) || self.exclude.is_match(&format!("{name}/"))
         };
         !self.exclude.texts.is_empty()
             && directory.ancestors().take_while(is_below_root).any(matches)
     }
 
-    /// Whether a new file may be passed to a stack, by the end of its name.
+    /// Whether a file could match a backend, variable or provider file pattern, judging only by how
+    /// its name ends.
     pub(super) fn may_be_passed(&self, file_name: &str) -> bool {
         let blocks = self.stack_blocks.iter();
         let patterns =
@@ -144,7 +152,9 @@ impl WorkspaceLayout {
         }
     }
 
-    /// The `var_files` of a stack, also the missing ones.
+    /// Resolves a stack's `var_files` setting to paths, including files that don't exist. `*` is
+    /// replaced with the stack's `@NAME` suffix, or else its Terraform workspace. Returns `None` if
+    /// the setting doesn't apply to the stack.
     pub(crate) fn var_files(
         &self,
         origin: &StackOrigin,
@@ -165,8 +175,10 @@ impl WorkspaceLayout {
 }
 
 impl PassedFiles {
-    /// Finds the files of all directories with configuration. Only `with_default_files` have a
-    /// `.tfbackend` file, so the others need not be listed again.
+    /// Finds the provider files, and the backend and variable files for each of `directories`.
+    ///
+    /// The default `*.tfbackend` pattern is only tried in `with_default_files`, the directories
+    /// that may contain such a file. This avoids listing all the others again.
     pub(crate) fn find(
         (root, overlay): (&Path, &Overlay),
         layout: &WorkspaceLayout,
@@ -205,7 +217,7 @@ impl PassedFiles {
         files
     }
 
-    /// Adds the files of the workspace that match a pattern. Returns the texts that `*` matches.
+    /// Adds the files that match `pattern`, and returns the strings that `*` matched.
     fn add_matches(
         &mut self,
         matcher: &PatternMatcher,
@@ -221,7 +233,8 @@ impl PassedFiles {
             .collect()
     }
 
-    /// The patterns of `backend_files` and `var_files` that match no file.
+    /// Lists the configured `backend_files` and `var_files` patterns that match no file in any
+    /// directory.
     pub(super) fn unmatched_patterns(&self) -> impl Iterator<Item = &str> {
         let unmatched = self.has_match.iter().filter(|(_, has_match)| !**has_match);
         unmatched
@@ -230,21 +243,23 @@ impl PassedFiles {
     }
 }
 
-/// The backend files of a root module.
+/// The `-backend-config` files for each stack of one root module.
 #[derive(Default)]
 pub(crate) struct BackendFiles {
-    /// Whether `init` accepts `-backend-config` for the module.
+    /// Whether `-backend-config` applies to this module. It doesn't for a Terragrunt unit, a
+    /// `local` backend or a `cloud` block, or without a backend.
     is_accepted: bool,
-    /// The files without `*`, for the directory's own stack and its Terraform workspaces.
+    /// The files from patterns without `*`, used by the directory's own stack and its Terraform
+    /// workspaces.
     common: Box<[Arc<Path>]>,
-    /// All files of each stack `DIRECTORY@NAME`, by name.
+    /// The complete list of files for each stack `DIRECTORY@NAME`, keyed by `NAME`.
     pub by_name: BTreeMap<String, Box<[Arc<Path>]>>,
 }
 
 impl BackendFiles {
     pub(crate) fn new(workspace: &Workspace, directory: &Path, module: &Module) -> Self {
         let passed = &workspace.listing.passed_files;
-        // Terragrunt passes the backend of a unit itself.
+        // Terragrunt configures a unit's backend itself.
         let is_plain = workspace.unit(directory).is_none();
         let backend = if is_plain {
             module.backend().map(|it| &it.config)
@@ -264,6 +279,8 @@ impl BackendFiles {
             });
             paths.collect()
         };
+        // Terraform's naming convention includes the backend type, as in `prod.s3.tfbackend`. Drop
+        // it from the stack's name, unless another file already yields the shorter name.
         let type_suffix = format!(".{}", backend.kind);
         let no_names = BTreeSet::new();
         let names = passed.backend_names.get(directory).unwrap_or(&no_names);
@@ -290,7 +307,8 @@ impl BackendFiles {
         own.unwrap_or(&self.common).clone()
     }
 
-    /// The arguments that a stack gets after its files.
+    /// Returns the `-backend-config=NAME=VALUE` arguments that the settings define for a stack.
+    /// They are applied after its backend files.
     pub(crate) fn arguments(&self, blocks: &StackBlocks, origin: &StackOrigin) -> PassedArguments {
         if !self.is_accepted {
             return PassedArguments::new();

@@ -1,5 +1,7 @@
-//! Reads one file of a workspace. A file that cannot be read leaves a message and does not affect
-//! others.
+//! Reads and parses a single configuration or state file.
+//!
+//! A failure is recorded as that file's `problem` instead of being propagated, so one unreadable
+//! file doesn't prevent the rest of the workspace from being analyzed.
 
 use std::io;
 use std::path::Path;
@@ -13,7 +15,8 @@ use crate::github::paths::owning_directory;
 use crate::project::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
 use crate::state::{self, ReadError, State};
 
-/// Does not parse a text again that `old` already has.
+/// Reads and parses a configuration file, reusing the parse result from `old` if the contents are
+/// the same.
 pub(super) fn load_config_file(
     path: &Arc<Path>,
     stamp: Option<FileStamp>,
@@ -62,8 +65,8 @@ fn describe_failure(path: &Path, error: &io::Error) -> String {
     }
 }
 
-/// Decodes the bytes of a file. Terraform refuses UTF-16, so this encoding is accepted only for
-/// files that Terraform does not read.
+/// Decodes a file's bytes. Terraform rejects UTF-16, so that encoding is only accepted for files
+/// that Terraform doesn't read: `gantrycd.hcl`, workflows and the GitHub settings file.
 fn decode(path: &Path, bytes: &[u8]) -> Result<Source, DecodeError> {
     if path.ends_with(WORKSPACE_FILE) || owning_directory(path).is_some() {
         Source::from_any_encoding(bytes)
@@ -76,8 +79,9 @@ pub(crate) fn read_state(path: &Path) -> Result<State, ReadError> {
     state::read(&files::read(path)?)
 }
 
-/// Turns the result of a read into a state and its problem. A state that became unreadable keeps
-/// its `old` rows.
+/// Converts the result of reading a state file into a `LoadedState`. If the file has become
+/// unreadable, the `old` state is kept alongside the error. An empty file means that there is no
+/// state.
 pub fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedState {
     match read {
         Ok(state) => LoadedState {

@@ -1,5 +1,9 @@
-//! Reads `.terraform/modules/modules.json`, where `terraform init` records the installed modules
-//! and the source and version that each call had.
+//! Reads `.terraform/modules/modules.json`, where `terraform init` records the directory, source
+//! and version of each module it installed.
+//!
+//! The manifest lets us follow calls to remote modules without downloading them. If a call's
+//! `source` or `version` has changed since `init`, the installed copy is the wrong code, so this
+//! file also compares sources and checks version constraints.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -10,7 +14,7 @@ use serde::Deserialize;
 
 use crate::packages::RemoteSource;
 
-/// The installed modules of one stack, by call path (`a.b`).
+/// The modules installed for one stack, keyed by call path (`a.b` for `module.a.module.b`).
 #[derive(Debug, Default)]
 pub(crate) struct Manifest {
     installed: HashMap<String, InstalledModule>,
@@ -20,16 +24,16 @@ pub(crate) struct Manifest {
 #[derive(Debug)]
 pub struct InstalledModule {
     pub directory: PathBuf,
-    /// `None` unless the directory is a download.
+    /// When the module was downloaded, or `None` if its directory isn't a download.
     pub installed_at: Option<SystemTime>,
-    /// The source of the call, as `terraform init` writes it.
+    /// The call's `source`, in the normalized form that `terraform init` records.
     pub source: Option<String>,
-    /// Only modules from a registry have one.
+    /// The installed version. Only registry modules have one.
     pub version: Option<String>,
 }
 
 impl Manifest {
-    /// Reads a manifest. A damaged one contains no modules.
+    /// Reads a manifest. A missing or corrupt file is treated as empty.
     pub(crate) fn read(path: &Path) -> Self {
         #[derive(Deserialize)]
         #[serde(rename_all = "PascalCase")]
@@ -68,21 +72,22 @@ impl Manifest {
         }
     }
 
-    /// The directories of all installed modules.
     pub(crate) fn directories(&self) -> impl Iterator<Item = &PathBuf> {
         self.installed.values().map(|it| &it.directory)
     }
 
-    /// The installed module of a call path.
+    /// Finds the module installed for a call path such as `a.b`.
     pub(crate) fn find(&self, path: &str) -> Option<&InstalledModule> {
         self.installed.get(path)
     }
 }
 
-/// Finds the time at which `init` downloaded a module. Each `init` writes the manifest again, but
-/// only a download creates the directory. An archive can set its time of modification.
+/// Returns when `init` downloaded a module, based on the directory's creation time.
+///
+/// The manifest's timestamp won't do, because every `init` rewrites it. The directory's
+/// modification time is only a fallback, because extracting an archive can set it.
 fn find_download_time(directory: &Path) -> Option<SystemTime> {
-    // Any other directory is the source itself, which is never out of date.
+    // A directory outside `.terraform` is the module's actual source, so it can't be out of date.
     if !directory.iter().any(|step| step == ".terraform") {
         return None;
     }
@@ -91,11 +96,12 @@ fn find_download_time(directory: &Path) -> Option<SystemTime> {
 }
 
 impl InstalledModule {
-    /// Whether a call with this source and version certainly does not match the installed module.
-    /// Terraform then refuses to plan before the next `init`. `None` stands for a missing or unknown
-    /// argument.
+    /// Whether a call with this `source` and `version` definitely doesn't match the installed
+    /// module, in which case Terraform refuses to plan until `init` is run again. Pass `None` for
+    /// an argument that is missing or unknown.
     pub fn is_outdated_for(&self, source: Option<&str>, version: Option<&str>) -> bool {
-        // The bucket's name moves from the host into the path.
+        // Normalizing an S3 or GCS source can move the bucket name from the host into the path, so
+        // only the last path segment can be compared.
         let is_bucket = |source: &str| source.starts_with("s3::") || source.starts_with("gcs::");
         let compared = match (&self.version, self.source.as_deref()) {
             (Some(_), _) => 3,
@@ -110,12 +116,14 @@ impl InstalledModule {
     }
 }
 
-/// Whether a source may be the one that `terraform init` recorded in another form. Terraform adds
-/// the host of a registry, the scheme, and the form that the host needs:
-/// <https://developer.hashicorp.com/terraform/language/modules/sources>. Therefore only the
-/// revision and the last `compared` steps of the path count.
+/// Whether the `written` source could be the same as the `installed` one that `terraform init`
+/// recorded.
+///
+/// Terraform normalizes sources by adding the registry host or URL scheme and expanding
+/// host-specific shorthands, so only the revision and the last `compared` path segments are
+/// compared. See <https://developer.hashicorp.com/terraform/language/modules/sources>.
 fn may_match(written: &str, installed: &str, compared: usize) -> bool {
-    // Escaped characters can be written in several ways.
+    // Percent-encoding can spell the same source in several ways, so assume that it matches.
     if written == installed || written.contains('%') || installed.contains('%') {
         return true;
     }
@@ -125,8 +133,8 @@ fn may_match(written: &str, installed: &str, compared: usize) -> bool {
         && written.steps().rchunks(compared).next() == installed.steps().rchunks(compared).next()
 }
 
-/// Whether a version satisfies a constraint. `None` if the constraint cannot be read or a
-/// pre-release is involved:
+/// Whether a version satisfies a constraint such as `>= 1.2, < 2.0`. Returns `None` if either can't
+/// be parsed, which includes pre-release versions. See
 /// <https://developer.hashicorp.com/terraform/language/expressions/version-constraints>.
 pub fn satisfies(constraint: &str, version: &str) -> Option<bool> {
     let version = version_numbers(version)?;
@@ -149,7 +157,7 @@ pub fn satisfies(constraint: &str, version: &str) -> Option<bool> {
             ">=" => order.is_ge(),
             "<" => order.is_lt(),
             "<=" => order.is_le(),
-            // Only the last number may grow.
+            // Only the rightmost component may increase.
             "~>" => {
                 let fixed = required.len() - 1;
                 order.is_ge() && padded(&version)[..fixed] == required[..fixed]
@@ -160,7 +168,7 @@ pub fn satisfies(constraint: &str, version: &str) -> Option<bool> {
     Some(is_satisfied)
 }
 
-/// Whether a constraint excludes a version and all later ones.
+/// Whether a constraint rules out `version` and all later versions.
 pub(crate) fn allows_only_older(constraint: &str, version: &str) -> bool {
     constraint.split(',').any(|part| {
         let bound = version_numbers(part.trim_start_matches([' ', '<', '=', '~', '>']));

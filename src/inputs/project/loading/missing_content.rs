@@ -1,5 +1,9 @@
-//! The content of a repository that its checkout lacks or hides. It reads the files of git, and
-//! starts no program.
+//! Detects parts of a repository that the analysis can't see: files locked by git-crypt, submodules
+//! that aren't checked out, directories omitted by a sparse checkout, and formats that we don't
+//! support.
+//!
+//! Any of these can hide whole stacks, so the user needs to know that they weren't checked. Git's
+//! metadata is read directly, without running `git`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -11,11 +15,13 @@ use ignore::gitignore::GitignoreBuilder;
 use crate::github::paths::find_repository_root;
 use crate::project::Workspace;
 
-/// Files of other tools that define stacks, or dependencies between them.
+/// Another tool's file format that defines stacks or dependencies between them, and that we don't
+/// parse.
 struct UnreadFormat {
     name: &'static str,
     endings: &'static [&'static str],
-    /// If it is set, a file counts only if one of its lines starts like this.
+    /// If set, a file only matches when one of its lines starts with this prefix, ignoring
+    /// indentation.
     line_start: Option<&'static str>,
 }
 
@@ -42,7 +48,8 @@ pub(super) fn may_have_unread_format(name: &str) -> bool {
     find_format_by_name(name).is_some()
 }
 
-/// The name of the format of a file, if the analysis misses something because it does not read it.
+/// Returns the name of the file's format if it is one of the `UNREAD_FORMATS`, meaning that the
+/// analysis is missing something.
 pub(super) fn find_unread_format(name: &str, path: &Path) -> Option<&'static str> {
     let format = find_format_by_name(name)?;
     let Some(start) = format.line_start else {
@@ -53,15 +60,15 @@ pub(super) fn find_unread_format(name: &str, path: &Path) -> Option<&'static str
     has_line.then_some(format.name)
 }
 
-/// The content that a checkout lacks or hides. Each kind can hide whole stacks.
+/// The content that is absent from a checkout or can't be read. Each kind can hide whole stacks.
 #[derive(Default, Debug)]
 pub struct MissingContent {
-    /// The configuration files that git-crypt has locked.
+    /// The configuration files that are still encrypted by git-crypt.
     pub encrypted_files: Vec<Arc<Path>>,
     pub empty_submodules: Vec<PathBuf>,
-    /// Whether a sparse checkout leaves out directories of the workspace.
+    /// Whether a sparse checkout may omit directories of the workspace.
     pub is_sparse: bool,
-    /// The names of the formats of other tools that the workspace uses.
+    /// The names of the unsupported formats found in the workspace, such as Terraform Stacks.
     pub unread_formats: BTreeSet<&'static str>,
 }
 
@@ -98,7 +105,8 @@ fn find_empty_submodules(repository: &Path, root: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Whether the patterns of a sparse checkout would leave out a new stack below `root`.
+/// Whether the sparse checkout patterns would omit a hypothetical new stack under `root`. Returns
+/// `None` if there are no patterns or they can't be parsed.
 fn is_sparse(repository: &Path, root: &Path) -> Option<bool> {
     let patterns = GitDirectory::find(repository).sparse_patterns()?;
     let mut included = GitignoreBuilder::new(repository);

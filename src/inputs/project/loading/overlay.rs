@@ -1,4 +1,9 @@
-//! Switches a workspace to other versions of some files, and back. No other file is read again.
+//! Switches a workspace to different versions of some files and back, without rereading the others.
+//!
+//! To find out what a change does, we also analyze the base revision by shadowing the changed files
+//! with an *overlay* of their older versions. A branch that is behind its base uses the same
+//! mechanism: the *merged files* show what the checkout would contain after a merge, and the
+//! overlay goes on top of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,15 +21,17 @@ use super::layout::PassedFiles;
 use super::load::parse_config_file;
 use super::paths::{is_editable, is_module_file};
 
-/// Other versions of some files, by their absolute paths.
+/// Alternative versions of files, keyed by absolute path.
 pub type FileVersions = BTreeMap<PathBuf, FileVersion>;
 
 impl Workspace {
-    /// Builds the overlay with the older versions of the user's files.
+    /// Builds an overlay from older file versions, dropping those that shouldn't replace the
+    /// current files.
     pub fn build_overlay(&self, files: FileVersions) -> Overlay {
         let mut files = self.select_versions(files);
-        // New settings only reveal more of both versions. But they may no longer name a directory
-        // that was moved.
+        // Prefer the current settings for both revisions, because new settings only reveal more
+        // about each. The exception is when a directory was moved or deleted, since the current
+        // settings may no longer mention it.
         for top in self.tops() {
             let settings = top.join(WORKSPACE_FILE);
             let is_gone = |path: &PathBuf| {
@@ -37,8 +44,9 @@ impl Workspace {
         Overlay::new(files)
     }
 
-    /// Selects the versions that may replace files of the workspace. States, installed modules and
-    /// `.gantrycd` stay as they are. A link follows its target.
+    /// Keeps only the versions that may replace workspace files. State, installed modules,
+    /// `.gantrycd` and nested `gantrycd.hcl` files are left as they are. Symlinks to a replaced
+    /// file are added, so that they follow their target.
     pub fn select_versions(&self, mut files: FileVersions) -> FileVersions {
         files.retain(|path, _| {
             let below = path.strip_prefix(self.top_of(path)).unwrap_or(path);
@@ -66,14 +74,15 @@ impl Workspace {
         files
     }
 
-    /// Makes these versions take the place of the disk and of open documents.
+    /// Sets the merged files, which take precedence over both the disk and open documents. Any
+    /// overlay of older files is removed.
     pub fn use_merged_files(&mut self, files: FileVersions) {
         self.merged_files = files.into();
         self.use_overlay(&Overlay::default());
     }
 
-    /// Takes the open documents of the workspace that this one is a copy of. Returns `false` for other
-    /// settings, because these would reload the disk.
+    /// Brings this copy's open documents in line with those of `original`. Stops and returns
+    /// `false` if a `gantrycd.hcl` differs, because new settings can trigger a reload from disk.
     pub fn follow_documents(&mut self, original: &Self) -> bool {
         let paths = self.documents.keys().chain(original.documents.keys());
         for path in paths.cloned().collect::<BTreeSet<_>>() {
@@ -87,7 +96,7 @@ impl Workspace {
         true
     }
 
-    /// Reads the files of an overlay in place of today's. An empty one returns to these.
+    /// Shadows the current files with those in `overlay`. Pass an empty overlay to switch back.
     pub fn use_overlay(&mut self, overlay: &Overlay) {
         self.shows_older_files = !overlay.is_empty();
         let overlay = overlay.with_versions(FileVersions::clone(&self.merged_files));
@@ -98,7 +107,7 @@ impl Workspace {
             Some(FileVersion::Link(target)) if !previous.agrees_with(&self.overlay, target) => true,
             _ => !previous.agrees_with(&self.overlay, path),
         });
-        // A plan describes only the files on disk.
+        // A saved plan doesn't describe older files, so it has to be detached or reattached.
         self.pending_changes.states_or_listing |= !self.plans.is_empty();
         self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
         let settings: BTreeSet<_> = self
@@ -124,7 +133,8 @@ impl Workspace {
         }
     }
 
-    /// Adds the saved text of each unsaved document that has no older version yet.
+    /// Adds the on-disk version of each document with unsaved edits, unless `files` already
+    /// contains a version of it.
     pub fn add_saved_versions(&self, files: &mut FileVersions) {
         for path in self.documents.keys().filter(|it| self.has_unsaved_edit(it)) {
             let saved = match &self.config_files[path].on_disk {
@@ -135,7 +145,8 @@ impl Workspace {
         }
     }
 
-    /// The configuration files of an overlay. `None` stands for one that it removes.
+    /// Parses the configuration files in an overlay. A file that the overlay removes, or that can't
+    /// be read, is paired with `None`.
     pub fn parse_versions(&self, overlay: &Overlay) -> Vec<(Arc<Path>, Option<Arc<ConfigFile>>)> {
         let paths = overlay.paths().filter(|path| self.is_config_file(path));
         let versions = paths.map(Arc::from).map(|path| {
@@ -174,7 +185,7 @@ impl Workspace {
                 }
                 None => self.config_files.remove(&path).is_some(),
             };
-            // An open document may count again.
+            // If the overlay no longer shadows this file, its open document takes effect again.
             self.choose_text(path.clone());
             if is_changed {
                 self.pending_changes.files.insert(path);
@@ -182,7 +193,8 @@ impl Workspace {
         }
     }
 
-    /// Finds the backend files and `var_files` again. `changed` are the paths with another version.
+    /// Searches for backend files and `var_files` again after the overlay has changed. `changed`
+    /// holds the paths whose version was switched.
     fn update_passed_files(&mut self, changed: &BTreeSet<PathBuf>) {
         let modules = self.config_files.keys().filter(|it| is_module_file(it));
         let mut directories: Vec<_> = modules.filter_map(|it| it.parent()).collect();
@@ -211,7 +223,7 @@ impl Workspace {
         if let Some(units) = &mut self.units {
             units.use_overlay(&self.overlay);
         }
-        // Only an update shows whether a unit has read one of the files.
+        // We won't know whether a unit read one of these files until the units are updated.
         self.pending_changes.overlay = true;
     }
 }

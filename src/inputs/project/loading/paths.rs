@@ -1,4 +1,5 @@
-//! The role of a file, by its path.
+//! Classifies files by their path: whether they are part of a Terraform module, and whether they
+//! are the user's own code or a downloaded copy that shouldn't be edited.
 
 use std::path::Path;
 
@@ -7,10 +8,11 @@ use gantrycd_base::files::file_name;
 use crate::packages::package_root;
 use crate::terragrunt::{CACHE_DIRECTORY, is_in_download};
 
-/// Whether the user may edit a file. Terraform, Terragrunt and `refresh` download modules into
-/// directories of their own.
+/// Whether a file is the user's to edit, as opposed to being in one of the directories where
+/// Terraform, Terragrunt or `refresh` download modules.
 pub fn is_editable(path: &Path) -> bool {
-    // Most paths have only the dot of their extension, and components are slow.
+    // Iterating over path components is slow, so first scan the dots for a likely directory name.
+    // In most paths, the only dot is in the extension.
     let bytes = path.as_os_str().as_encoded_bytes();
     let mut from_dots = memchr::memchr_iter(b'.', bytes).map(|dot| &bytes[dot..]);
     let is_tool_directory = |name| name == ".terraform" || name == CACHE_DIRECTORY;
@@ -19,7 +21,7 @@ pub fn is_editable(path: &Path) -> bool {
     !is_in_cache && !is_in_download(path)
 }
 
-/// Whether a file belongs to a module, by its name.
+/// Whether the file's name makes it part of a module's configuration, like `main.tf`.
 pub fn is_module_file(path: &Path) -> bool {
     crate::config::is_configuration(file_name(path))
 }

@@ -1,4 +1,7 @@
-//! The changes of a workspace that the analysis has not seen yet.
+//! Tracks which inputs have changed since the workspace was last analyzed.
+//!
+//! Edits and reloads record their changes here. The analysis uses them to build its next snapshot,
+//! recomputing only what they affect.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,34 +10,36 @@ use std::sync::Arc;
 use crate::config::ConfigFile;
 use crate::project::{StackId, is_same_arc};
 
-/// The inputs that changed since the last snapshot.
+/// The inputs that have changed since the last snapshot.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct PendingChanges {
     /// Configuration files that were added, changed or removed.
     pub files: BTreeSet<Arc<Path>>,
-    /// A state changed, or a file of another kind was added or removed.
+    /// Some state has changed, or a file other than configuration was added or removed.
     pub states_or_listing: bool,
-    /// A stored state has a new content. `states_or_listing` is then set too.
+    /// A state file has new contents that can be cached. This implies `states_or_listing`.
     pub stored_states: bool,
-    /// The cache of GitHub, a settings file for GitHub or a workflow changed.
+    /// The cached GitHub data, a GitHub settings file or a workflow has changed.
     pub github: bool,
-    /// `exclude` or a `stack` block changed, or the set of backend files and `var_files`.
+    /// Something that determines which files are read has changed, such as `exclude`, a `stack`
+    /// block, or the set of backend files and `var_files`. Changes to provider files also set this.
     pub layout: bool,
-    /// The list of installed modules or of stored packages changed.
+    /// The modules installed by `init` or the packages downloaded by `refresh` have changed.
     pub manifests: bool,
-    /// Any Terragrunt unit may have a new version.
+    /// Any number of Terragrunt units may have changed.
     pub units: bool,
-    /// The directories of single units with a new version.
+    /// The directories of individual Terragrunt units that have changed.
     pub edited_units: Vec<Arc<Path>>,
     /// Files that expressions read, for example with `file()`, may have changed.
     pub file_dependencies: bool,
-    /// The editor's settings give variables other values.
+    /// The variable values in the editor's settings have changed.
     pub editor_variables: bool,
-    /// The organization index has other stacks.
+    /// The stacks that other repositories published to the organization index have changed.
     pub other_stacks: bool,
-    /// Units may have read a file that an overlay hides or reveals.
+    /// The overlay of older file versions has changed, which may affect files that Terragrunt units
+    /// read.
     pub(crate) overlay: bool,
-    /// Stacks that must be planned again, even if their inputs seem equal.
+    /// Stacks that must be planned again, even if their inputs appear unchanged.
     pub stacks: BTreeSet<StackId>,
 }
 
@@ -43,7 +48,7 @@ impl PendingChanges {
         *self == Self::default()
     }
 
-    /// Records a file if its parsed version was replaced.
+    /// Marks `path` as changed unless `before` and `after` are the same parse result.
     pub(crate) fn add_if_changed(
         &mut self,
         path: &Arc<Path>,

@@ -1,15 +1,16 @@
-//! Counts and times the reading of a workspace.
+//! Counts the files read and times each phase of loading a workspace, for progress reporting and
+//! statistics. The counters are atomic because files are read in parallel.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-/// Counts files while they are read. The number of states is only known after the configuration was
-/// read.
+/// Progress counters for loading a workspace. The total grows along the way, because the number of
+/// state files isn't known until the configuration has been read.
 #[derive(Default, Debug)]
 pub struct Progress {
     files_found: AtomicUsize,
     files_read: AtomicUsize,
-    /// In nanoseconds, by [`Phase`].
+    /// The time spent in each phase, indexed by [`Phase`].
     nanoseconds: [AtomicU64; 3],
 }
 
@@ -25,7 +26,7 @@ pub enum Phase {
 }
 
 impl Progress {
-    /// The number of files read, and of files found so far.
+    /// Returns the number of files read and the number found so far, in that order.
     pub fn counts(&self) -> (usize, usize) {
         (
             self.files_read.load(Relaxed),
@@ -45,7 +46,7 @@ impl Progress {
         self.files_read.fetch_add(1, Relaxed);
     }
 
-    /// Adds the time since `since` to a phase.
+    /// Adds the time elapsed since `since` to the total for `phase`.
     pub(super) fn add_time(&self, phase: Phase, since: Instant) {
         let nanos = u64::try_from(since.elapsed().as_nanos()).unwrap_or(u64::MAX);
         self.nanoseconds[phase as usize].fetch_add(nanos, Relaxed);

@@ -1,5 +1,8 @@
-//! Loads the files of the setting `provider_files`. Only their saved text counts, because each new
-//! version makes the workspace read all states again.
+//! Loads the files listed in the `provider_files` setting, which are JSON rules for providers that
+//! aren't built in.
+//!
+//! Unsaved edits to these files are ignored, because every change to the rules forces all state
+//! files to be read again.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -15,7 +18,8 @@ use super::layout::{PassedFiles, WorkspaceLayout};
 use super::load::load_config_file;
 
 impl Workspace {
-    /// Loads the provider files before a workspace exists. The reader of plans needs their rules.
+    /// Loads the provider files before a `Workspace` has been created, because their rules are
+    /// needed to read saved plans.
     pub fn preload_provider_files(root: &Path) {
         if let Some(file) = read(&root.join(WORKSPACE_FILE)) {
             let layout = WorkspaceLayout::new(&Settings::read_file(&file));
@@ -39,8 +43,8 @@ impl Workspace {
     }
 }
 
-/// Loads the user's provider files, and returns their digests. The checks report a file that cannot
-/// be read, or has a mistake.
+/// Registers the provider files at `paths` and returns their digests. Unreadable or invalid files
+/// are reported by the checks, not here.
 fn add_files(paths: &BTreeSet<PathBuf>) -> Vec<u64> {
     let files: Vec<_> = paths.iter().filter_map(|path| read(path)).collect();
     UserFile::add_all(files.iter().map(|file| file.source().text()))

@@ -1,4 +1,8 @@
-//! Reads changed files of a workspace again.
+//! Loads a workspace's configuration and state files, and keeps them in sync with the disk.
+//!
+//! A file is only read again if its *stamp* (metadata such as size and modification time) has
+//! changed. Each change is recorded in `pending_changes` for the analysis to pick up. State files
+//! are listed first and loaded in a separate step, so that callers can defer the expensive part.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -33,14 +37,16 @@ use crate::project::{
 };
 
 impl Workspace {
-    /// Reads the configuration and lists the states.
+    /// Reads the configuration, evaluates Terragrunt units, and lists the state files without
+    /// loading them.
     pub fn read_configuration(&mut self) {
         self.reload_config_files();
         self.evaluate_units();
         self.list_states();
     }
 
-    /// Reads all files whose stamp changed. A state that became unreadable keeps its last rows.
+    /// Lists the workspace again and rereads every file whose stamp has changed. If a state file
+    /// has become unreadable, its last readable contents are kept.
     pub fn reload(&mut self) {
         self.pending_changes.file_dependencies = true;
         self.reload_listing();
@@ -49,8 +55,8 @@ impl Workspace {
         self.load_all();
     }
 
-    /// Reads these paths again. Walks the whole workspace if a new path may be relevant, and
-    /// returns whether it did.
+    /// Rereads the given paths. Falls back to a full reload if, for example, a relevant file was
+    /// created or deleted, and returns whether it did so.
     pub fn reload_paths(&mut self, paths: &BTreeSet<PathBuf>) -> bool {
         self.pending_changes.file_dependencies |= !paths.is_empty();
         let paths = paths
@@ -101,8 +107,8 @@ impl Workspace {
         false
     }
 
-    /// Whether a change at a path may matter: it is or was a directory, or a file with a relevant
-    /// name.
+    /// Whether a change at `path` could affect the workspace, because the path is or was a
+    /// directory, or names a file that we might read.
     fn is_relevant(&self, path: &Path) -> bool {
         if self.states.contains_key(path)
             || self.is_external_file(path)
@@ -216,14 +222,15 @@ impl Workspace {
                 ((path, file), touched.files)
             })
             .unzip();
-        // Comparing paths is slow. Collecting sorted ones needs far fewer comparisons than inserting.
+        // Comparing paths is slow, and collecting already sorted entries takes far fewer
+        // comparisons than inserting them one by one.
         self.config_files = read.into_iter().collect();
         self.pending_changes
             .files
             .append(&mut changed.into_iter().flatten().collect());
         for (path, old) in old_entries {
             match old.in_editor {
-                // The file is open in an editor.
+                // The file is no longer listed, but it is still open in the editor.
                 Some(open) => {
                     let only_open = TrackedConfigFile {
                         in_editor: Some(open),
@@ -234,7 +241,8 @@ impl Workspace {
                 None => _ = self.pending_changes.files.insert(path),
             }
         }
-        // The layout or the links may have changed.
+        // The layout or symlinks may have changed, so decide again which files take their text from
+        // an open document.
         let open = self
             .documents
             .keys()
@@ -253,7 +261,8 @@ impl Workspace {
         self.update_settings();
     }
 
-    /// Lists the states. New and changed ones are loaded later.
+    /// Lists the state files, and queues the new or changed ones in `unread_states` to be loaded
+    /// later.
     pub(super) fn list_states(&mut self) {
         let start = Instant::now();
         let mut old_entries = std::mem::take(&mut self.states);
@@ -269,7 +278,7 @@ impl Workspace {
         wanted.extend(self.listing.inventories.iter().cloned());
         let links = &self.listing.state_links;
         wanted.extend(links.iter().map(|(_, target)| target.to_owned()));
-        // A `local` backend may name any file.
+        // A `local` backend's `path` can point at any file.
         let named = self.local_backend_files.iter();
         wanted.extend(named.map(|path| links.resolve(path).to_owned()));
         wanted.extend(self.external_files.files.keys().cloned());
@@ -292,12 +301,12 @@ impl Workspace {
         self.progress.add_time(Phase::Listing, start);
     }
 
-    /// Whether all states are loaded.
+    /// Whether every listed state file has been loaded.
     pub fn is_loaded(&self) -> bool {
         self.unread_states.is_empty()
     }
 
-    /// Loads all remaining states.
+    /// Loads the state files that have been listed but not yet read.
     pub fn load_all(&mut self) {
         let states = std::mem::take(&mut self.unread_states);
         self.load_states(states);
@@ -325,6 +334,8 @@ impl Workspace {
         self.states.insert(path, file);
     }
 
+    /// Collects the state files that `local` backends name with `path`, in both modules and
+    /// Terragrunt units.
     pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
         let files = self.config_files.values().filter_map(|it| it.file());
         let files = files.filter(|file| file.may_have_backend());
@@ -341,7 +352,8 @@ impl Workspace {
         let of_modules = settings.filter_map(|block| {
             let directory = block.file.path.parent()?;
             let backend = Backend::from_settings(&block).filter(|it| it.config.has_local_path())?;
-            // The path can use a local of another file.
+            // The path may refer to a local value from another file, so fall back to reading the
+            // whole module.
             local_state_path(directory, &backend.config).or_else(|| {
                 local_state_path(directory, &self.read_module(directory).backend()?.config)
             })
@@ -363,13 +375,14 @@ impl Workspace {
     }
 }
 
-/// Whether a file may name a state: in a backend or its locals, or in the `states` block of the workspace file.
+/// Whether a file could affect where state is found: through a backend, the local values that a
+/// backend uses, or the `states` block in `gantrycd.hcl`.
 fn may_name_state(file: &Arc<ConfigFile>) -> bool {
     file.blocks()
         .any(|block| matches!(block.keyword, "terraform" | "locals" | "states"))
 }
 
-/// Reads a configuration file again if its stamp changed.
+/// Rereads a configuration file if its stamp has changed, and records any change in `touched`.
 fn reload_config_file(
     path: &Arc<Path>,
     old: Option<TrackedConfigFile>,
@@ -393,13 +406,14 @@ fn reload_config_file(
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum StateChange {
     None,
-    /// The state has a new content, whose results can be cached.
+    /// The state has new contents and a digest, so results derived from it can be cached.
     NewDigest,
-    /// Its date or its problem has changed, or it has no digest.
+    /// Something else has changed, such as the fetch time or the read error, or the state has no
+    /// digest to compare.
     Other,
 }
 
-/// Reads a state file again if its stamp changed.
+/// Rereads a state file if its stamp has changed.
 pub fn reload_state(
     path: &Path,
     old: Option<StateFile>,
@@ -416,7 +430,8 @@ pub fn reload_state_with(
     old: Option<StateFile>,
     load: impl FnOnce(Option<FileStamp>, &LoadedState) -> LoadedState,
 ) -> (StateFile, StateChange) {
-    // The stamp is taken first, so a file that is replaced during the read is read again.
+    // Take the stamp first, so that a file replaced during the read is picked up by the next
+    // reload.
     let stamp = FileStamp::from_path(path);
     let is_first = old.is_none();
     let previous = match old {

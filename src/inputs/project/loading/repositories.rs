@@ -1,5 +1,8 @@
-//! The repositories of a workspace. Each keeps its own settings and stored states, and a second
-//! checkout of one is skipped.
+//! Finds the root of a workspace and the Git repositories inside it.
+//!
+//! A workspace can span several repositories, each with its own `gantrycd.hcl` and its own cached
+//! state in `.gantrycd`. A second checkout of the same repository, such as a linked worktree, is
+//! skipped, because it would repeat every stack.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -14,15 +17,16 @@ use crate::settings::WorkspaceExtent;
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct Repositories {
     pub extent: WorkspaceExtent,
-    /// The directories below the root that are the root for a command that runs there.
+    /// The directories below the workspace root that would be the root themselves if a command were
+    /// run there.
     pub(crate) nested_roots: BTreeSet<Arc<Path>>,
-    /// The second checkouts.
+    /// The roots of second checkouts, which are skipped.
     pub copies: BTreeSet<PathBuf>,
 }
 
 impl Repositories {
-    /// Finds the nested repositories and the second checkouts below `root`. `markers` are the
-    /// sorted paths of each `.git` and each `gantrycd.hcl`.
+    /// Finds the nested repositories and second checkouts below `root`. `markers` holds the sorted
+    /// paths of every `.git` and `gantrycd.hcl`.
     pub(super) fn find(root: &Path, extent: WorkspaceExtent, markers: &[&Path]) -> Self {
         let tops = extent.tops(root);
         let with_marker = |name| {
@@ -35,7 +39,8 @@ impl Repositories {
         let with_settings = with_marker(WORKSPACE_FILE);
         repositories.retain(|it| !tops.contains(it));
         let copies = find_copies(root, &extent, &repositories);
-        // As in the repository itself, only its outermost settings count.
+        // Within a nested repository, only the outermost `gantrycd.hcl` applies, just as it would
+        // if that repository were opened on its own.
         let settings = with_settings.iter().filter(|directory| {
             let above = directory.ancestors().skip(1);
             above
@@ -52,7 +57,7 @@ impl Repositories {
         }
     }
 
-    /// Whether a directory is a part of the workspace, even if `exclude` matches it.
+    /// Whether `directory` is part of the workspace, regardless of `exclude`.
     pub fn covers(&self, root: &Path, directory: &Path) -> bool {
         directory.starts_with(root) && !self.leaves_out(root, directory)
     }
@@ -62,20 +67,23 @@ impl Repositories {
             || self.copies.iter().any(|it| directory.starts_with(it))
     }
 
-    /// The directories whose `.gantrycd` counts.
+    /// Lists the directories whose `.gantrycd` folder is read: the nested roots, plus `root` unless
+    /// it is merely the common ancestor of an editor window's folders.
     pub(crate) fn store_roots<'a>(&'a self, root: &'a Path) -> impl Iterator<Item = &'a Path> {
         let own = (!self.extent.is_window()).then_some(root);
         own.into_iter()
             .chain(self.nested_roots.iter().map(Arc::as_ref))
     }
 
-    /// The innermost of these that has a path.
+    /// Returns the innermost nested root that contains `path`, or else `root`.
     pub(crate) fn store_root_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
         let nested = self.nested_roots.iter().rfind(|it| path.starts_with(it));
         nested.map_or(root, Arc::as_ref)
     }
 }
 
+/// Finds the `nested` repositories that are second checkouts. Main checkouts are visited before
+/// linked worktrees, so that they are the ones kept.
 fn find_copies(
     root: &Path,
     extent: &WorkspaceExtent,
@@ -88,7 +96,8 @@ fn find_copies(
     let mut copies = BTreeSet::new();
     for checkout in checkouts {
         let top = extent.top_of(root, &checkout.root);
-        // A project can have two clones on purpose, such as two versions of its modules.
+        // A project may deliberately contain two clones, for example to use two versions of its
+        // modules.
         let is_in_project = top.join(WORKSPACE_FILE).is_file() || Checkout::find(top).is_some();
         if is_copy_in(top, &checkout)
             || !is_in_project && originals.iter().any(|it| checkout.is_copy_of(it))
@@ -101,14 +110,16 @@ fn find_copies(
     copies
 }
 
-/// Whether a checkout below a root repeats the root's own repository, or is a worktree of one there.
+/// Whether a checkout below `root` is a copy of the root's own repository, or a linked worktree of
+/// a repository under `root`.
 fn is_copy_in(root: &Path, checkout: &Checkout) -> bool {
     checkout.is_worktree_from(root)
         || Checkout::find(root).is_some_and(|own| checkout.is_copy_of(&own))
 }
 
-/// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
-/// else the nearest with a `.git`, else the directory itself.
+/// Finds the workspace root for `directory`: the nearest ancestor with a `gantrycd.hcl`, otherwise
+/// the nearest with a `.git`, otherwise the directory itself. A `gantrycd.hcl` is passed over if
+/// its workspace would skip `directory` as a second checkout.
 pub fn find_root(directory: &Path) -> PathBuf {
     let repository = find_repository_root(directory);
     let skips_repository = |root: &&Path| {
@@ -129,18 +140,18 @@ impl Workspace {
         &self.layout.repositories
     }
 
-    /// The root, or in a window the root of each repository.
+    /// Returns the workspace root, or each repository's root if an editor window contains several.
     pub fn tops(&self) -> Vec<&Path> {
         self.repositories().extent.tops(&self.root)
     }
 
-    /// The one of these that has a path.
+    /// Returns the directory from [`Self::tops`] that contains `path`, or else the workspace root.
     pub fn top_of(&self, path: &Path) -> &Path {
         self.repositories().extent.top_of(&self.root, path)
     }
 
-    /// A directory of each repository with configuration, the outer ones first. A submodule has its
-    /// versions from the repository around it.
+    /// Returns one directory for each Git repository that contains configuration, outermost first.
+    /// Submodules are left out, because their file versions come from the enclosing repository.
     pub fn versioned_roots(&self) -> Vec<PathBuf> {
         let mut roots = Vec::new();
         let mut repositories = Vec::new();

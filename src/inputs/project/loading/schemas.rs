@@ -1,5 +1,8 @@
-//! Provider schemas, cached for each provider version below `.gantrycd/schemas`. A stack uses the
-//! schemas of the versions in its lock file.
+//! Reads cached provider schemas, which tell us whether a resource type supports tags and has an
+//! `arn` attribute.
+//!
+//! Both can differ between provider versions, so a summary of each version's schema is cached in
+//! `.gantrycd/schemas`. A stack uses the ones for the versions in its `.terraform.lock.hcl`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,41 +17,43 @@ use crate::config::ConfigFile;
 
 use super::disk::Listing;
 
-/// The line of a type in the `tags.json` of its provider.
+/// A resource type's entry in its provider's built-in `tags.json` table.
 #[derive(Deserialize)]
 pub struct TagSupportEntry {
     pub tags: TagSupport,
-    /// Only the table of AWS has it.
+    /// Whether the type has an `arn` attribute. Only the AWS table records this.
     #[serde(rename = "arn")]
     has_arn: Option<bool>,
 }
 
 impl TagSupportEntry {
-    /// Whether the type has the attribute that its row names for the id. `None` if the table does not say.
+    /// Whether the type has the attribute `name`, which its identity rule uses as the ID. Returns
+    /// `None` if the table doesn't say.
     pub fn has_id_attribute(&self, name: &str) -> Option<bool> {
-        // All rows of AWS inherit `arn`. Any other name was chosen for this type.
+        // AWS types inherit `arn` as their default ID attribute, so it may not exist. Any other
+        // name was chosen for this particular type.
         Some(self.has_arn? || name != "arn")
     }
 }
 
-/// How a resource type takes tags.
+/// How a resource type supports tags, if at all.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TagSupport {
-    /// A map of tags or labels: the only kind that can contain identity tags.
+    /// A map of tags or labels. This is the only kind that can hold identity tags.
     Map,
     /// The type has no tags.
     None,
-    /// `tag` blocks, or a list of blocks called `tags`.
+    /// Tags are written as `tag` blocks, or as a list of blocks named `tags`.
     Blocks,
-    /// A map called `tags` that selects other objects.
+    /// The `tags` map selects other objects instead of tagging this one.
     Selector,
-    /// An argument with the name of the tags that means something else.
+    /// The argument that normally holds tags means something else for this type.
     Other,
 }
 
 impl TagSupport {
-    /// Completes a sentence that begins with the resource type.
+    /// Returns a phrase such as "doesn't support tags", to follow the resource type in a sentence.
     pub fn describe(self, resource_type: &str) -> String {
         let noun = TagScheme::for_type(resource_type).noun;
         match self {
@@ -61,39 +66,40 @@ impl TagSupport {
     }
 }
 
-/// The relevant part of the schema of one provider version.
+/// The parts of one provider version's schema that we cache.
 #[derive(PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ProviderSchema {
-    /// The layout of this file: [`SCHEMA_VERSION`].
+    /// The format version of the cached file, which must equal [`SCHEMA_VERSION`].
     pub version: u32,
-    /// The full source of the provider.
+    /// The provider's full source address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider: Box<str>,
     pub provider_version: Box<str>,
-    /// By resource type.
+    /// The schema of each resource type, keyed by its name.
     pub resources: BTreeMap<Box<str>, ResourceTypeSchema>,
 }
 
-/// The relevant part of a resource type's schema.
+/// The parts of a resource type's schema that we cache.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ResourceTypeSchema {
     pub tags: TagSupport,
-    /// Whether it has an `arn`.
+    /// Whether the type has an `arn` attribute.
     pub arn: bool,
 }
 
-/// The layout of a cached [`ProviderSchema`].
+/// The current format version of a cached [`ProviderSchema`].
 pub const SCHEMA_VERSION: u32 = 1;
 
 /// A provider version from a dependency lock file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct LockedProvider {
-    /// The full source of the provider.
+    /// The provider's full source address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider: Box<str>,
     pub version: Box<str>,
 }
 
 impl LockedProvider {
-    /// The path of its cached schema. `None` if the source is not a valid provider source.
+    /// Returns the path where this version's schema is cached. Returns `None` if the source or
+    /// version isn't safe to use in a path.
     pub fn schema_path(&self, root: &Path) -> Option<PathBuf> {
         let is_plain = |part: &str| {
             let is_allowed =
@@ -108,7 +114,8 @@ impl LockedProvider {
     }
 }
 
-/// The provider versions in a directory's lock file.
+/// Reads the provider versions from a directory's `.terraform.lock.hcl`. Returns an empty list if
+/// the file is missing or unreadable.
 pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
     let path: Arc<Path> = directory.join(".terraform.lock.hcl").into();
     let Some(source) = files::read(&path)
@@ -140,13 +147,13 @@ pub(crate) struct SchemaCache {
 }
 
 impl SchemaCache {
-    /// Reads changed schemas and lock files. Returns whether anything changed.
+    /// Rereads the schemas and lock files that have changed, and returns whether any did.
     pub(crate) fn reload(&mut self, listing: &Listing) -> bool {
         let schemas_changed = reload_changed(&mut self.schemas, &listing.schemas, |path| {
             let schema: ProviderSchema = files::read_json(path)?;
             (schema.version == SCHEMA_VERSION).then(|| Arc::new(schema))
         });
-        // Lock files only matter if there are schemas.
+        // Lock files are only used to select schemas, so skip them if none are cached.
         let locks = listing
             .locked_directories
             .iter()
@@ -164,13 +171,14 @@ impl SchemaCache {
             .filter_map(|(_, schema)| schema.as_deref())
     }
 
-    /// The schemas that are damaged or have another version.
+    /// Lists the schema files that are corrupt or use a different format version.
     pub(crate) fn unreadable(&self) -> impl Iterator<Item = &Path> {
         let unreadable = self.schemas.iter().filter(|(_, (_, it))| it.is_none());
         unreadable.map(|(path, _)| &**path)
     }
 
-    /// The schemas of the provider versions that a directory has locked.
+    /// Returns the cached schemas for the provider versions in `directory`'s lock file, looking
+    /// under each of `roots` in turn.
     pub(crate) fn for_directory(
         &self,
         roots: [&Path; 2],
@@ -191,7 +199,8 @@ impl SchemaCache {
     }
 }
 
-/// Reads the files whose stamp changed, and reuses the others. Returns whether anything changed.
+/// Updates `entries` to hold exactly `paths`, calling `read` only for files that are new or whose
+/// stamp has changed. Returns whether anything was added, changed or removed.
 pub(super) fn reload_changed<'a, T>(
     entries: &mut BTreeMap<PathBuf, (Option<FileStamp>, T)>,
     paths: impl IntoIterator<Item = &'a PathBuf>,

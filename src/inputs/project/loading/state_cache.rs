@@ -1,5 +1,8 @@
-//! Packs the states of a workspace. The cache keeps them, so that their rows need no memory, and a
-//! later start reads only changed state files.
+//! Reads state files through the on-disk cache of results from earlier runs.
+//!
+//! Parsing state JSON is slow, and the parsed rows (resource instances) take a lot of memory. Each
+//! state is therefore *packed* into a compact binary form and stored in the cache. Its rows then
+//! don't need to stay in memory, and the next run only parses the state files that have changed.
 
 use std::path::Path;
 
@@ -13,8 +16,8 @@ use crate::state::{Freshness, InventoryHeader, ReadError, State, StateReader, bi
 
 use super::load::read_state;
 
-/// The state in a file with this stamp. The stamp must be older than the call. `previous` is the last
-/// state of that file.
+/// Reads the state at `path` in packed form, from the cache if possible. `stamp` must have been
+/// taken before this call, and `previous` is the state last read from the same file.
 pub(super) fn read_packed_state(
     path: &Path,
     stamp: Option<FileStamp>,
@@ -25,7 +28,8 @@ pub(super) fn read_packed_state(
         let bytes = files::read(path)?;
         if let Some((freshness, key)) = identify_inventory(path, &bytes) {
             let state = match previous {
-                // A fetch of an unchanged state writes only a new date.
+                // Fetching an unchanged state only updates the file's timestamps, so reuse the
+                // previous contents.
                 Some(previous) if previous.digest == Some(key) => previous.clone(),
                 _ => find_or_read(cache, key, path, || state::read(&bytes))?,
             };
@@ -46,8 +50,12 @@ pub(super) fn read_packed_state(
     }
 }
 
-/// The freshness and the key of an inventory. The key omits the stamp and the freshness: a pipeline that
-/// restores the file changes its stamp, and each `refresh` changes its date.
+/// Returns the freshness (when it was fetched) and cache key of an inventory, a state file saved by
+/// `refresh`.
+///
+/// The key leaves out both the file's stamp and its freshness, because neither reflects the
+/// contents. A pipeline that restores the file changes its stamp, and every `refresh` changes its
+/// fetch time.
 fn identify_inventory(path: &Path, json: &[u8]) -> Option<(Freshness, Digest)> {
     let (freshness, header) = InventoryHeader::identify(json)?;
     Some((
@@ -81,7 +89,8 @@ fn find_or_read(
     })
 }
 
-/// Replaces the rows of a state by their packed form. A state without a binary form stays as it is.
+/// Replaces a state's rows with their packed form. A state that can't be encoded is returned
+/// unchanged.
 fn pack(state: State, path: &Path, store: impl FnOnce(Vec<u8>) -> StoredBytes) -> State {
     let packed = binary::encode(&state).and_then(|it| State::packed(it, store, reader(path)));
     match packed {

@@ -1,5 +1,8 @@
-//! Symbolic links to state files. Terraform follows them, so the target is the state of the link's
-//! stack. The target is read once, however many links it has.
+//! Tracks symlinks to state files.
+//!
+//! Terraform follows a `terraform.tfstate` symlink, so its target is the state of the stack that
+//! contains the link. Resolving links up front means that each target is read only once, however
+//! many links point to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -9,7 +12,8 @@ use super::disk::real_path;
 
 const WORKSPACES_DIRECTORY: &str = "terraform.tfstate.d";
 
-/// The target of each link. A broken link is its own target, which then cannot be read.
+/// Maps each symlink to its target. A broken link maps to itself, and later turns up as an
+/// unreadable file.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct StateLinks(BTreeMap<PathBuf, PathBuf>);
 
@@ -19,7 +23,8 @@ impl StateLinks {
         self.0.insert(link, target);
     }
 
-    /// Adds the states behind a link to `terraform.tfstate.d`, or to one workspace in it.
+    /// Adds the state files reached through `link`, a symlinked `terraform.tfstate.d` or a
+    /// symlinked Terraform workspace directory inside one.
     pub(crate) fn add_directory(&mut self, root: &Path, link: &Path) -> std::io::Result<()> {
         let mut workspaces = Vec::new();
         if link.ends_with(WORKSPACES_DIRECTORY) {
@@ -39,7 +44,7 @@ impl StateLinks {
         Ok(())
     }
 
-    /// The file that a path names.
+    /// Returns the target if `path` is a known link, and otherwise `path` itself.
     pub(crate) fn resolve<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.0.get(path).map_or(path, |target| target)
     }
@@ -53,7 +58,8 @@ impl StateLinks {
     }
 }
 
-/// Whether a path is `terraform.tfstate.d`, or one workspace in it.
+/// Whether `path` is `terraform.tfstate.d` or a direct child of it, which holds one Terraform
+/// workspace.
 pub(crate) fn is_workspace_directory(path: &Path) -> bool {
     path.ancestors()
         .take(2)

@@ -1,4 +1,8 @@
-//! Keeps the Terragrunt units of a workspace up to date, and decides what they mean for its modules.
+//! Keeps a workspace's Terragrunt units (the directories that Terragrunt can apply) up to date as
+//! files change.
+//!
+//! It also identifies the modules that units may use as their `source`. These can look like
+//! standalone stacks, even though Terragrunt supplies their backend and inputs.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -10,7 +14,8 @@ use crate::project::{DEFAULT_WORKSPACE, StateAddress, Workspace};
 use crate::terragrunt::{TrackedFile, Unit, UnitChanges};
 
 impl Workspace {
-    /// Evaluates the units whose files have changed. Lists the states again if a unit names another.
+    /// Reevaluates the units whose files have changed, and lists the state files again if that
+    /// changes the path of a `local` backend.
     pub fn update_units(&mut self) {
         if self.evaluate_units() && self.local_backend_paths() != self.local_backend_files {
             let was_loaded = self.is_loaded();
@@ -21,7 +26,8 @@ impl Workspace {
         }
     }
 
-    /// Returns whether the change may add or remove stacks, or give them other states.
+    /// Reevaluates the units affected by `pending_changes`. Returns whether stacks may have been
+    /// added, removed or pointed at different state.
     pub(super) fn evaluate_units(&mut self) -> bool {
         if self.units.is_none() && !self.listing.uses_terragrunt {
             return false;
@@ -55,7 +61,7 @@ impl Workspace {
         is_layout_changed
     }
 
-    /// The units in no fixed order.
+    /// Iterates over all Terragrunt units, in arbitrary order.
     pub(crate) fn all_units(&self) -> impl Iterator<Item = &Arc<Unit>> {
         self.units.iter().flat_map(|units| units.iter())
     }
@@ -64,15 +70,17 @@ impl Workspace {
         self.units.as_ref()?.get(directory)
     }
 
-    /// Whether Terragrunt copies a directory before it runs Terraform there, or generates it.
+    /// Whether Terragrunt copies `directory` before running Terraform, or generates it from a stack
+    /// file.
     pub(crate) fn is_copied_by_terragrunt(&self, directory: &Path) -> bool {
         self.units
             .iter()
             .any(|it| it.copied_directories().contains(directory))
     }
 
-    /// The modules to which units may add files and values. If such a module is a stack itself, its
-    /// own configuration proves nothing.
+    /// Finds the modules that units may use as their source, adding generated files and inputs. If
+    /// one of them is also treated as a stack, its own configuration may be incomplete and isn't
+    /// reliable evidence.
     pub fn find_terragrunt_modules(
         &self,
         modules: &HashMap<Arc<Path>, Arc<Module>>,

@@ -1,4 +1,7 @@
-//! The files and directories of a workspace that could not be read.
+//! Lists the files and directories that couldn't be read, and works out what each one might hide.
+//!
+//! An unreadable `.tf` file can hide resources, and an unreadable directory can hide whole stacks.
+//! Reporting them keeps an incomplete check from looking like a clean result.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,25 +14,26 @@ use crate::github::cache::GithubCache;
 use super::paths::{is_editable, is_module_file};
 use crate::project::{WORKSPACE_FILE, Workspace, is_loaded_automatically};
 
-/// A file or a directory that a stack may need.
+/// An unreadable file or directory that a stack may need.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UnreadPath {
     pub reason: String,
     pub content: UnreadContent,
 }
 
-/// What an unread path may hide.
+/// What an unreadable path may be hiding.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum UnreadContent {
-    /// It is a directory.
+    /// The path is a directory, which could contain whole stacks.
     Stacks,
     Resources,
-    /// It is a variable file or a backend file.
+    /// The path is a variable file or a backend file.
     Values,
 }
 
 impl Workspace {
-    /// Configuration files that could not be read, each with the reason.
+    /// Lists the configuration files that couldn't be read or contain invalid UTF-8, each with the
+    /// reason.
     pub fn problems(&self) -> impl Iterator<Item = (&Path, &str)> {
         self.config_files
             .iter()
@@ -37,14 +41,15 @@ impl Workspace {
             .filter(|(path, _)| !self.is_only_for_rename(path))
     }
 
-    /// Directories that could not be listed, each with the reason.
+    /// Lists the directories whose contents couldn't be read, each with the reason.
     pub(crate) fn unreadable_directories(&self) -> impl Iterator<Item = (&Path, &str)> {
         let external = &self.external_files.unreadable_directories;
         let directories = self.listing.unreadable_directories.iter().chain(external);
         directories.map(|(path, reason)| (&**path, &**reason))
     }
 
-    /// The user's directories and needed files that could not be read at all.
+    /// Collects the unreadable directories, and the user's files that a stack needs but that
+    /// couldn't be read at all.
     pub fn unread_paths(&self) -> BTreeMap<Arc<Path>, UnreadPath> {
         let files = self
             .problems()
@@ -59,8 +64,8 @@ impl Workspace {
         paths.collect()
     }
 
-    /// Finds whether an unreadable file hides resources or values. Returns `None` if the file was
-    /// read, or if no stack is known to need it.
+    /// Determines whether an unreadable file hides resources or values. Returns `None` if the file
+    /// was read, or if no stack is known to need it.
     pub fn find_unread_content(&self, path: &Path) -> Option<UnreadContent> {
         let tracked = self.config_files.get(path)?;
         let is_unread = tracked.file().is_none() && tracked.problem.is_some();
@@ -72,13 +77,14 @@ impl Workspace {
             return Some(UnreadContent::Resources);
         }
         let passed = &self.listing.passed_files;
-        // Provider files have a finding of their own.
+        // Unreadable provider files are reported by a separate finding.
         let is_passed = passed.paths.contains(path) && !passed.provider_files.contains(path);
         (is_passed || is_loaded_automatically(path)).then_some(UnreadContent::Values)
     }
 
-    /// One line for each thing that was not read, except states, and for each path in the settings
-    /// that matches nothing.
+    /// Returns a one-line warning for everything that couldn't be read, except state files. Also
+    /// warns about patterns in the settings that match nothing, and about nested settings that
+    /// don't apply to the whole workspace.
     pub fn warnings(&self) -> Vec<String> {
         let line = |path: &Path, reason: &str| format!("{}: {reason}", relative(&self.root, path));
         let files = self.problems().filter(|(path, _)| still_exists(path));
@@ -134,7 +140,8 @@ impl Workspace {
     }
 }
 
-/// Whether a path may still exist. A file that was removed while it was read is no problem.
+/// Whether `path` may still exist. A file that was deleted while we were reading it isn't worth
+/// reporting.
 fn still_exists(path: &Path) -> bool {
     let metadata = path.symlink_metadata();
     !metadata.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)

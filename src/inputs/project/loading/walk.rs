@@ -1,4 +1,8 @@
-//! Walks the directories of a workspace.
+//! Lists a workspace's files and directories in parallel, as the first step in finding its stacks.
+//!
+//! The walk skips excluded directories, tool directories and Terragrunt's downloads. It doesn't
+//! honor `.gitignore`, because ignored paths can hold state files or generated stacks. Ignored
+//! directories are identified afterward instead.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf, is_separator};
@@ -18,15 +22,17 @@ use super::repositories::Repositories;
 
 type Entry = Result<DirEntry, ignore::Error>;
 
-/// Directories differ much in size, so each thread needs many to get an equal share.
+/// How many pieces of work to aim for per thread. Directories vary greatly in size, so it takes
+/// many small walks to balance the load.
 const WALKS_PER_THREAD: usize = 64;
 
-/// The entries below a root, sorted by path. Links to directories are not followed: their content is
-/// listed at its real path.
+/// The entries under a workspace root, sorted by path. Symlinks to directories aren't followed, so
+/// their contents only appear under their real path.
 pub struct Walk(Vec<Entry>);
 
 impl Walk {
-    /// Enters all nested repositories, because only the walk shows which ones exist.
+    /// Walks the workspace. Nested repositories' settings and second checkouts are ignored at this
+    /// stage, because the walk is what discovers them. `into_entries` filters the result later.
     pub fn new(root: &Path, layout: &WorkspaceLayout) -> Self {
         let walk_root = root.to_path_buf();
         let walk_layout = layout.without_nested();
@@ -43,7 +49,7 @@ impl Walk {
         });
         let mut entries = Vec::new();
         for top in layout.repositories.extent.tops(root) {
-            // The directory itself may be a link.
+            // The starting directory may itself be a symlink, which has to be followed.
             entries.extend(
                 WalkBuilder::new(top)
                     .standard_filters(false)
@@ -57,7 +63,7 @@ impl Walk {
                 WALKS_PER_THREAD * rayon::current_num_threads(),
             ));
         }
-        // A set is built much faster from sorted paths.
+        // The paths end up in `BTreeSet`s, which are much faster to build from sorted input.
         entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
         remove_downloads(root, &mut entries);
         Self(entries)
@@ -97,7 +103,8 @@ impl Walk {
         ignored.collect()
     }
 
-    /// Leaves out second checkouts, and the directories that a nested repository excludes.
+    /// Returns the entries, leaving out `.git`, second checkouts of a repository, and the
+    /// directories that a nested repository's settings exclude.
     pub(super) fn into_entries(
         self,
         root: &Path,
@@ -120,7 +127,7 @@ impl Walk {
 }
 
 impl WorkspaceLayout {
-    /// The files in the directories that the analysis reads, sorted.
+    /// Lists every file in the directories that the analysis reads, sorted by path.
     pub fn list_all_files(&self, root: &Path) -> Vec<PathBuf> {
         let entries = Walk::new(root, self).into_entries(root, self).flatten();
         entries
@@ -130,8 +137,9 @@ impl WorkspaceLayout {
     }
 }
 
-/// Splits the work into about `parts` walks in the pool. The parallel walk of `ignore` starts its own
-/// threads, and hangs if the system refuses one.
+/// Lists everything below `directory`, splitting the work into roughly `parts` walks on the thread
+/// pool. We avoid the `ignore` crate's parallel walker because it spawns its own threads, and hangs
+/// if the OS refuses to create one.
 fn walk_below(
     directory: &Path,
     is_wanted: &Arc<impl Fn(&DirEntry) -> bool + Send + Sync + 'static>,
@@ -165,7 +173,8 @@ fn is_directory(entry: &DirEntry) -> bool {
     entry.file_type().is_some_and(|it| it.is_dir())
 }
 
-/// Removes the copies of modules that Terragrunt has made in a `download_dir`.
+/// Drops the entries for modules that Terragrunt has copied into a `download_dir`, which are
+/// recognized by their `VERSION_FILE`.
 fn remove_downloads(root: &Path, entries: &mut Vec<Entry>) {
     let markers = entries.iter().flatten();
     let markers =
@@ -179,7 +188,7 @@ fn remove_downloads(root: &Path, entries: &mut Vec<Entry>) {
     }
 }
 
-/// Returns a key that sorts like the path, but is much faster to compare.
+/// Returns a byte string that sorts in the same order as the path, but is much faster to compare.
 fn sort_key(path: &Path) -> Vec<u8> {
     let bytes = path.as_os_str().as_encoded_bytes().iter();
     let lower = |byte: &u8| {

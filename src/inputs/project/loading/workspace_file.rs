@@ -1,4 +1,8 @@
-//! Reads the settings of each `gantrycd.hcl`, once for each text of the file.
+//! Loads the `gantrycd.hcl` settings of a workspace and of its nested repositories, whose settings
+//! are layered over the enclosing ones.
+//!
+//! The parsed settings are reused until the file's text changes. Because settings such as `exclude`
+//! decide which files are read, editing them can trigger a reload of the whole workspace.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,7 +16,8 @@ use super::load::load_config_file;
 use crate::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
 
 impl WorkspaceFile {
-    /// The settings of a nested repository, as they are in a workspace of its own.
+    /// Returns a nested repository's settings as they would be if it were opened on its own,
+    /// without the enclosing workspace's.
     pub fn unnested(&self) -> Self {
         let own = self.file.as_deref().map(Settings::read_file);
         Self {
@@ -21,8 +26,8 @@ impl WorkspaceFile {
         }
     }
 
-    /// The next version, without nested files. It shares the settings if the text and the `outer`
-    /// settings are the same.
+    /// Builds the next version from `tracked`, leaving `nested` empty. The parsed settings are
+    /// reused if neither the text nor the `outer` settings have changed.
     fn updated(
         &self,
         root: &Path,
@@ -83,7 +88,8 @@ impl Workspace {
         self.layout = layout;
     }
 
-    /// Takes the settings from the loaded texts.
+    /// Updates the settings from the `gantrycd.hcl` files that are already loaded, without reading
+    /// the disk.
     pub(super) fn update_settings(&mut self) {
         self.workspace_file = self.read_settings(|path| self.config_files.get(path).cloned());
     }
@@ -110,8 +116,8 @@ impl Workspace {
         }
     }
 
-    /// Updates the settings after a file got a new text. Walks the workspace again if they select
-    /// other files, and returns whether it did.
+    /// Updates the settings after a file's text has changed. If they affect which files are read,
+    /// reloads the whole workspace and returns `true`.
     pub(crate) fn reload_if_layout_changed(&mut self) -> bool {
         let previous = self.workspace_file.clone();
         self.update_settings();

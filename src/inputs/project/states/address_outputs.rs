@@ -1,11 +1,20 @@
-//! The outputs through which a stack offers the address of a cluster or a server.
+//! Represents the outputs through which a stack exposes the address of a cluster or server.
+//!
+//! ```hcl
+//! output "endpoint" { value = aws_eks_cluster.main.endpoint }
+//! ```
+//!
+//! A downstream stack may configure its provider from this output, which tells us where its objects
+//! live. The address is represented by an *opaque* string, a placeholder that can be traced without
+//! knowing the real value.
 
 use std::collections::BTreeMap;
 
 use gantrycd_language::eval::{Value, ValueData, ValueEntry};
 
-/// The [opaque](Value::opaque) texts in a value. It has no other value and no location, so that few
-/// edits of the owner concern its readers.
+/// The [opaque](Value::opaque) strings in a value, and their positions within it. Other values and
+/// source locations are dropped, so that most edits to the upstream stack don't affect its
+/// consumers.
 #[derive(PartialEq, Hash, Debug)]
 pub enum AddressOutputs {
     Text(Box<str>),
@@ -14,7 +23,7 @@ pub enum AddressOutputs {
 }
 
 impl AddressOutputs {
-    /// Finds the opaque texts in a value. Returns `None` if the value has no such text.
+    /// Extracts the opaque strings from `value`, or returns `None` if it contains none.
     pub fn find(value: &Value) -> Option<Self> {
         match &value.data {
             ValueData::Text(text) => value.is_opaque().then(|| Self::Text((**text).into())),
@@ -36,7 +45,7 @@ impl AddressOutputs {
         }
     }
 
-    /// All other parts of the value are unknown.
+    /// Converts back to a value in which everything but the opaque strings is unknown.
     pub(super) fn to_value(&self) -> Value {
         match self {
             Self::Text(text) => Value::text(text),

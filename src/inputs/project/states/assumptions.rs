@@ -1,4 +1,10 @@
-//! The facts about a stack that hold if an older revision of its configuration was applied.
+//! Defines what we assume about a stack, given that the base revision of its configuration was
+//! applied.
+//!
+//! Reviewing a change requires knowing what is already deployed, but state is often unavailable or
+//! out of date. If the base revision declares a queue named `jobs`, we assume that the queue
+//! exists. This *assumed state* is converted into ordinary rows (resource instances), so the
+//! planner can use it like real state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,57 +19,67 @@ use crate::project::{StackId, StackInput, StackState, Workspace};
 use crate::settings::{ScopeSource, ScopeValues};
 use crate::state::{OutputShapes, RecordedRow, RowVerdict, State, StateFormat};
 
-/// The values that a review adds to the `scopes` setting of each stack.
+/// The scopes (accounts, projects or subscriptions) assumed for each stack during a review, in
+/// addition to its `scopes` setting.
 pub type AssumedScopes = BTreeMap<StackId, ScopeValues>;
 
 /// The assumptions about one stack.
 #[derive(Clone, Default)]
 pub struct Assumptions {
-    /// Only for a stack without a state, or with one that is older than the revision.
+    /// The assumed state. Only set if the stack has no state, or its cached state is older than the
+    /// base revision.
     pub state: Option<AssumedState>,
-    /// The root variables that get no other value than their default.
+    /// The root variables that are assumed not to be overridden by values we can't see, so their
+    /// defaults can be trusted.
     pub used_defaults: BTreeSet<Box<str>>,
 }
 
-/// The state that the apply of a configuration writes, as far as that configuration shows it.
+/// The state that applying a configuration would write, as far as it can be predicted from the
+/// configuration.
 #[derive(Default, Debug)]
 pub struct AppliedConfiguration {
-    /// The resources that certainly exist.
+    /// The resource instances that definitely exist after the apply.
     pub rows: BTreeMap<Address, StateRow>,
-    /// Those that a stored state has too, perhaps before a `moved` block.
+    /// The addresses of the resource instances in the stack's real state, after applying any
+    /// `moved` blocks.
     pub recorded: BTreeSet<Address>,
-    /// The types of the resources that may exist, and have no row.
+    /// The types of resources that may exist but aren't in `rows`.
     pub uncertain_types: BTreeSet<ArcStr>,
-    /// Whether a module was not read, so that any type can be among those.
+    /// Whether a module couldn't be read, so that resources of any type may be missing from `rows`.
     pub has_unread_code: bool,
-    /// The slots, lists and parents of its rows.
+    /// The overlap keys of `rows`, which identify things that resources compete for or depend on,
+    /// such as a bucket's only policy or a record's parent zone.
     pub keys: BTreeSet<OverlapKey>,
-    /// Sorted. `None` if they are unknown.
+    /// The sorted output names, or `None` if they are unknown.
     pub outputs: Option<Box<[ArcStr]>>,
     pub output_shapes: OutputShapes,
-    /// Stands for the names and the known values of the outputs and parameters.
+    /// A digest of the names and known values of the outputs, and of parameters such as
+    /// `aws_ssm_parameter`.
     pub output_digest: Option<Digest>,
 }
 
-/// Stands in for a missing state. It never counts as a stored one.
+/// A substitute for missing or outdated state. `stored_state` never returns it.
 #[derive(Clone, Debug)]
 pub struct AssumedState {
     pub applied: Arc<AppliedConfiguration>,
-    /// The data sources that mean a changed object of another stack.
+    /// The assumed results of the data sources that refer to a changed object in another stack.
     pub reads: BTreeMap<Address, AssumedRead>,
-    /// The generated ids of its objects, as the searches of other stacks have recorded them.
+    /// The cloud-generated IDs of this stack's objects, as recorded by data source lookups in other
+    /// stacks.
     pub found_ids: BTreeMap<Address, BTreeSet<IdHash>>,
-    /// The resources that it lacks if another stack has created their object first.
+    /// The resources that may never have been created, because another resource may have taken
+    /// their object or name first.
     pub collided: BTreeSet<Address>,
-    /// A stored state that is older than the revision. Its rows and its outputs win.
+    /// The stack's cached state, if it has one that predates the base revision. Its resource
+    /// instances and outputs take precedence over the assumed ones.
     pub copy: Option<Arc<State>>,
 }
 
-/// The result of a data source.
+/// The assumed result of a data source.
 #[derive(Clone, PartialEq, Debug)]
 pub enum AssumedRead {
     ByName(Identity),
-    /// Has the criteria, and the ids that they find.
+    /// A lookup by tags or attributes. Holds the criteria and the IDs that they match.
     BySearch(Box<RowAttributes>),
 }
 
@@ -78,7 +94,8 @@ impl PartialEq for AssumedState {
 }
 
 impl AssumedState {
-    /// Whether the real state may have a resource of which this one has no row.
+    /// Whether the real state might contain a resource at `address` even if the assumed state
+    /// doesn't.
     pub fn may_lack(&self, address: &Address) -> bool {
         self.applied
             .uncertain_types
@@ -169,15 +186,15 @@ impl Workspace {
 }
 
 impl StackInput {
-    /// Gives the stack its assumed state, and confirms the defaults that it is assumed to use. The
-    /// completeness stays that of a stack without these assumptions.
+    /// Installs the assumed state, and marks the assumed variable defaults as confirmed.
+    /// `completeness` is left alone, so it still describes the stack without assumptions.
     pub fn assume(&mut self, assumptions: &Assumptions) {
         let variables = Arc::make_mut(&mut self.input_variables);
         variables.confirm_defaults(&assumptions.used_defaults);
         if let Some(assumed) = &assumptions.state {
             let stack = Arc::make_mut(&mut self.definition);
             stack.state = Some(StackState {
-                // No file has this path.
+                // A synthetic path that doesn't exist on disk.
                 path: (self.root.join(".gantrycd/assumed").join(&*stack.name)).into(),
                 file: assumed.to_state().into(),
                 modified: None,
@@ -186,17 +203,18 @@ impl StackInput {
         }
     }
 
-    /// Whether the pipeline may override variable defaults, and no state shows if it does.
+    /// Whether the pipeline may override variable defaults, with no real state to show whether it
+    /// does.
     pub fn has_open_defaults(&self) -> bool {
         self.completeness.inputs.is_partial() && self.real_state().is_none()
     }
 
-    /// Whether a review has assumed a state or a scope for the stack.
+    /// Whether a review has assumed a state or a scope for this stack.
     pub fn has_assumptions(&self) -> bool {
         self.assumed.is_some() || self.scopes.has_assumption()
     }
 
-    /// Its state without any assumption.
+    /// Returns the stack's actual state, ignoring any assumed state.
     pub fn real_state(&self) -> Option<&Arc<State>> {
         match &self.assumed {
             Some(assumed) => assumed.copy.as_ref(),

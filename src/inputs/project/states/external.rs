@@ -1,5 +1,11 @@
-//! States outside of the workspace, which the `states` block of the workspace file names. Their
-//! resources can be duplicates and owners, but they have no configuration here.
+//! Finds state files outside the workspace, as configured in the `states` block of `gantrycd.hcl`:
+//!
+//! ```hcl
+//! external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
+//! ```
+//!
+//! Each matching file becomes a stack without configuration. Its resources can still turn out to be
+//! duplicates of ours, or to manage objects that our stacks depend on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
@@ -17,31 +23,33 @@ use crate::project::discovery::discover::FoundStack;
 use crate::project::loading::disk::{check_entry, may_be_file};
 use crate::project::{StackOrigin, Workspace};
 
-/// Directories that never contain states.
+/// Directories that an open-ended pattern such as `**` doesn't descend into, because they don't
+/// hold stacks' state.
 const SKIPPED_DIRECTORIES: &[&str] = &[".git", "node_modules", ".terraform", ".terragrunt-cache"];
 
-/// An `external` block.
+/// An `external` block, with its `path` glob compiled.
 pub struct ExternalBlock {
     name: Box<str>,
-    /// The directory that contains all its files.
+    /// The literal prefix of the path, which is where the search starts.
     pub base: PathBuf,
     glob: GlobMatcher,
-    /// One pattern for each directory and file name below `base`.
+    /// One glob for each leading path component below `base`, used to prune the search.
     path_globs: Vec<GlobMatcher>,
-    /// Whether the path has `**`, which matches any number of directories.
+    /// Whether the path continues beyond `path_globs` with something like `**` or `{a,b/c}`, so
+    /// that matches may lie at any depth.
     matches_any_depth: bool,
 }
 
-/// The files that `external` blocks name.
+/// The result of searching for the files that `external` blocks match.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct ExternalFiles {
-    /// By path: the block's name, and the part of the path before its pattern.
+    /// Maps each file to the name of its block and the literal prefix of that block's path.
     pub files: BTreeMap<PathBuf, (Box<str>, PathBuf)>,
-    /// Directories where new files may appear.
+    /// The directories that were searched, where new matches may appear.
     pub directories: BTreeSet<PathBuf>,
-    /// Directories that could not be listed, and why.
+    /// The directories that couldn't be listed, each with the reason.
     pub unreadable_directories: BTreeMap<PathBuf, String>,
-    /// A message for each block whose path matches no file, or needs too long a search.
+    /// A message for each block whose path matches nothing or exceeds the search limit.
     pub problems: BTreeSet<String>,
 }
 
@@ -49,7 +57,8 @@ impl ExternalBlock {
     pub fn new(root: &Path, name: &str, path: &str) -> Option<Self> {
         let special = |component: Component| {
             let text = component.as_os_str().to_string_lossy();
-            // The root of a Windows path has a backslash.
+            // Only check normal components, because the root of a Windows path contains a
+            // backslash.
             matches!(component, Component::Normal(_))
                 && text.contains(['*', '?', '[', ']', '{', '}', '\\'])
         };
@@ -58,13 +67,13 @@ impl ExternalBlock {
         let plain: PathBuf = plain.collect();
         let rest = path_text(whole.strip_prefix(&plain).ok()?);
         let base = normalize(&root.join(&plain));
-        // Special characters in the path to the workspace are no pattern.
+        // Escape the prefix, because the workspace's own path may contain glob characters.
         let mut pattern = globset::escape(&path_text(&base));
         if !rest.is_empty() {
             pattern = format!("{}/{rest}", pattern.trim_end_matches('/'));
         }
         let matcher = |glob: &str| compile_glob(glob).ok();
-        // A group such as `{a,b/c}` may contain several directories.
+        // A group such as `{a,b/c}` can span several components, so stop splitting there.
         let is_one_name = |part: &&str| !part.contains("**") && !part.contains(['{', '[', '\\']);
         let names: Vec<_> = rest.split('/').collect();
         let path_globs = names.iter().copied().take_while(is_one_name);
@@ -78,8 +87,8 @@ impl ExternalBlock {
         })
     }
 
-    /// Whether a directory or file of this name, `depth` levels below the base, can match or
-    /// contain a match.
+    /// Whether an entry called `name`, `depth` levels below `base`, could match the glob or contain
+    /// a match.
     pub fn may_contain(&self, name: &str, depth: usize) -> bool {
         match depth.checked_sub(1) {
             None => true,
@@ -108,7 +117,7 @@ impl Workspace {
         blocks.collect()
     }
 
-    /// The reasons why states of `external` blocks may be missing.
+    /// Lists the reasons why some of the state from `external` blocks may be missing.
     pub fn external_problems(&self) -> impl Iterator<Item = String> {
         let directories = self.external_files.unreadable_directories.iter();
         let directories =
@@ -117,7 +126,7 @@ impl Workspace {
         problems.chain(directories)
     }
 
-    /// Whether an `external` block can match this path.
+    /// Whether the glob of any `external` block matches `path`.
     pub(crate) fn is_external_file(&self, path: &Path) -> bool {
         self.external_blocks().iter().any(|it| it.matches(path))
     }
@@ -150,7 +159,7 @@ impl Workspace {
                     continue;
                 }
                 is_unmatched = false;
-                // States of this workspace are loaded under their own stack.
+                // The workspace's own state files are already loaded for their own stacks.
                 let is_ours = self.listing.states.contains(entry.path())
                     || own_targets.contains(self.listing.state_links.resolve(entry.path()))
                     || self.listing.inventories.contains(entry.path());
@@ -175,7 +184,8 @@ impl Workspace {
     }
 }
 
-/// A stack for each external state, named after its file.
+/// Creates a stack for each external state file, named after its path below the block's base
+/// directory.
 pub(crate) fn find_external_stacks<'a>(workspace: &Workspace) -> Vec<FoundStack<'a>> {
     let stacks = workspace
         .external_files
@@ -197,7 +207,8 @@ pub(crate) fn find_external_stacks<'a>(workspace: &Workspace) -> Vec<FoundStack<
     stacks.filter(FoundStack::has_state_file).collect()
 }
 
-/// Gives each external stack the name in its inventory, unless an earlier stack has that name.
+/// Renames each external stack to the stack name recorded in its inventory (cached state), unless
+/// an earlier stack already has that name.
 pub(crate) fn use_inventory_names(stacks: &mut [FoundStack]) {
     let mut taken = BTreeSet::new();
     for stack in stacks {

@@ -1,4 +1,8 @@
-//! Real plans that the user passes for stacks. The prior state of a plan replaces the stored state.
+//! Attaches the saved plans passed with `--plan` to their stacks.
+//!
+//! A real plan says exactly what the next apply will do, so it replaces our prediction. The prior
+//! state embedded in the plan also replaces the stack's own state, which is kept in case the plan
+//! turns out not to match the stack.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,26 +20,26 @@ use crate::settings::ScopeValues;
 use crate::state::State;
 use crate::state::saved_plan::SavedPlan;
 
-/// A plan, and the stack that the user passes it for.
+/// A saved plan from the command line, and the stack it was passed for.
 #[derive(Debug)]
 pub struct GivenPlan {
-    /// The names that the user's text can stand for. The first one that exists counts.
+    /// The stack names that the user's argument could mean. The first one that exists is used.
     pub stack_names: Vec<Box<str>>,
-    /// The absolute path of the file.
+    /// The absolute path of the plan file.
     pub path: Arc<Path>,
     pub prior_state: Arc<State>,
     pub saved: SavedPlan,
-    /// The values of `--scope`.
+    /// The values passed with `--scope`.
     pub scopes: ScopeValues,
 }
 
-/// The plan of a stack.
+/// A saved plan that is in use for a stack, along with what it replaced.
 #[derive(Clone, Debug)]
 pub struct AttachedPlan {
     pub(crate) given: Arc<GivenPlan>,
-    /// The state that the stack has without the plan.
+    /// The state that the stack would have without the plan.
     pub(crate) stored: Option<StackState>,
-    /// The states that the stack cannot read without the plan.
+    /// The stack's unreadable state files, which don't matter while the plan is in use.
     pub(crate) unreadable: Vec<UnreadableState>,
 }
 
@@ -46,8 +50,8 @@ impl PartialEq for AttachedPlan {
 }
 
 impl Workspace {
-    /// Uses plans instead of predictions. Call it before the states are loaded: a plan whose file
-    /// has the name of a state is then neither read as one nor cached.
+    /// Uses these saved plans instead of predictions. Call this before loading state, so that a
+    /// plan file that is named like a state file isn't read as state or cached.
     pub fn use_plans(&mut self, plans: &[Arc<GivenPlan>]) {
         self.plans = plans.to_vec();
         let files: Vec<_> = plans
@@ -66,13 +70,16 @@ impl StackDefinition {
         Some(&self.plan.as_ref()?.given.saved)
     }
 
-    /// The plan that the user passed for the stack, also if it does not fit.
+    /// Returns the plan that the user passed for this stack, even if it was rejected as not
+    /// matching.
     pub fn given_plan(&self) -> Option<&Arc<GivenPlan>> {
         let attached = self.plan.as_ref().map(|plan| &plan.given);
         attached.or(self.rejected_plan.as_ref().map(|plan| &plan.given))
     }
 
-    /// The state on disk, also if a plan replaces it. A plan has no lineage and no location.
+    /// Returns the stack's own state, even if a saved plan has replaced it. This is needed because
+    /// a plan records neither a lineage nor a location. Returns `None` if the stack has assumed
+    /// state.
     pub fn stored_state(&self) -> Option<&StackState> {
         if self.assumed.is_some() {
             return None;
@@ -85,8 +92,9 @@ impl StackDefinition {
 }
 
 impl StackInput {
-    /// The input for a prediction from the prior state of its plan. The plan itself has read the values
-    /// of today, whatever other stacks do next.
+    /// Returns a copy without the saved plan, so that the next apply is predicted from the plan's
+    /// prior state. The plan itself is fixed to the values it read, and can't show the effect of
+    /// upcoming changes in other stacks.
     pub fn without_plan(&self) -> Self {
         let mut input = self.clone();
         if input.plan.is_some() {
@@ -95,12 +103,13 @@ impl StackInput {
         input
     }
 
-    /// The innermost editable `module` block on the way to an address.
+    /// Locates the innermost `module` block in the user's own code that leads to `address`.
     pub fn module_call_location(&self, address: &Address) -> Option<Location> {
         self.module_call_locations(address).pop()
     }
 
-    /// All editable `module` blocks on the way to an address, the outermost first.
+    /// Locates every `module` block in the user's own code that leads to `address`, outermost
+    /// first.
     pub fn module_call_locations(&self, address: &Address) -> Vec<Location> {
         let Some(tree) = &self.tree else {
             return Vec::new();
@@ -117,7 +126,7 @@ impl StackInput {
     }
 }
 
-/// Adds the Terraform workspaces that are known only through their plans.
+/// Adds a stack for each Terraform workspace that is only known because a plan was passed for it.
 pub(crate) fn add_planned_workspaces(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     for plan in &workspace.plans {
         if !stacks
@@ -156,7 +165,8 @@ fn new_workspace<'a>(name: &str, stacks: &[FoundStack<'a>]) -> Option<FoundStack
     ))
 }
 
-/// Gives each plan to its stack. Of two plans for one stack, the second stays without a stack.
+/// Attaches each plan to its stack. If two plans name the same stack, the second is left
+/// unattached.
 pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]) {
     for given in &workspace.plans {
         let position = given
@@ -175,7 +185,7 @@ pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]
             modified: None,
         });
         if workspace.shows_older_files {
-            // An older revision has the same state, but another next apply.
+            // The prior state also applies to an older revision, but the planned changes don't.
             continue;
         }
         stack.plan = Some(AttachedPlan {

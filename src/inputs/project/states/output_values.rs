@@ -1,4 +1,9 @@
-//! Turns the shapes of outputs into the values that a reader evaluates.
+//! Rebuilds a stack's output values, so that downstream stacks can be evaluated against them.
+//!
+//! Outputs can contain secrets, so we only keep their *shape*: the structure of the value, plus
+//! references to the rows (resource instances) whose ID or name it contains. When a shape is
+//! converted back, those references become known strings, and other strings, numbers and booleans
+//! become unknown values.
 
 use gantrycd_identity::StateRow;
 use gantrycd_language::eval::{Children, Type, Value, ValueData, ValueEntry};
@@ -8,7 +13,8 @@ use crate::state::{
 };
 
 impl OutputShapes {
-    /// The object that a reader gets. It may have further outputs. See [`OutputShape::to_value`].
+    /// Builds the `outputs` object that a consumer sees. It is partial, because the stack may have
+    /// more outputs. See [`OutputShape::to_value`].
     pub fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
         let entries = self.iter();
         let entries =
@@ -16,8 +22,8 @@ impl OutputShapes {
         Value::partial(entries.collect(), true)
     }
 
-    /// Builds the object that a reader gets, with the value that `to_address` gives for the row
-    /// behind each address.
+    /// Builds the `outputs` object that a consumer sees. Where an output holds the address of a
+    /// cluster or server, `to_address` supplies the value from that resource's row.
     pub(super) fn to_value_with_addresses(
         &self,
         rows: &RecordedRows,
@@ -37,7 +43,8 @@ impl OutputShapes {
 }
 
 impl OutputShape {
-    /// The value that a reader gets. Without `keeps_sets`, a set arrives as a list, as in JSON.
+    /// Builds the value that a consumer sees. Unless `keeps_sets` is true, sets become lists, as
+    /// they do when passed through JSON.
     pub fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
         self.convert(&|row| row.text(rows).map(Value::text), keeps_sets)
     }
@@ -78,7 +85,7 @@ impl PlannedShape {
 }
 
 impl<Key> OutputShape<Key> {
-    /// Converts the shape to null, or to an unknown value of its type.
+    /// Converts the shape to null or to an unknown value, keeping the type if it is primitive.
     fn to_leaf(&self) -> Value {
         match self {
             Self::Null => Value::null(Type::Unknown),

@@ -1,7 +1,8 @@
-//! Decides whether a real plan was made for a stack as it is now.
+//! Checks that a plan passed with `--plan` was created for this stack in its current form. A stale
+//! plan, or one for another stack, could hide a destructive change.
 //!
-//! The JSON of a plan has no serial, lineage or backend. So its objects are compared with the
-//! stored state, and its blocks with the directory.
+//! Plan JSON doesn't include a serial, lineage or backend. Instead, we compare the plan's objects
+//! with the stack's known state, and its blocks with the configuration.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::project::{GivenPlan, ModuleTree, NodeId, StackDefinition, StackState,
 use crate::state::saved_plan::{ProviderKeys, SavedPlan};
 use crate::state::{ObjectSet, State};
 
-/// Why a plan does not fit a stack.
+/// Why a saved plan doesn't match the stack it was passed for.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum PlanMisfit {
     #[error("it was created without state, but the stack has state")]
@@ -34,7 +35,7 @@ pub enum PlanMisfit {
     AddedBlock(String),
 }
 
-/// A plan that does not fit its stack.
+/// A saved plan that isn't used because it doesn't match its stack.
 #[derive(Clone, Debug)]
 pub struct RejectedPlan {
     pub(crate) given: Arc<GivenPlan>,
@@ -48,7 +49,8 @@ impl PartialEq for RejectedPlan {
 }
 
 impl StackDefinition {
-    /// Gives the stack its stored state back if its plan does not fit.
+    /// Rejects the attached plan if it doesn't match the stack, and restores the state that it
+    /// replaced.
     pub(crate) fn without_unfitting_plan(
         self: Arc<Self>,
         tree: Option<&ModuleTree>,
@@ -83,7 +85,8 @@ fn compare_states(known: &StackState, given: &GivenPlan) -> Option<PlanMisfit> {
     let rows = known.file.managed_rows();
     let rows = rows.filter(|row| !plan.vanished.contains(&row.address));
     let (found, lost): (Vec<_>, Vec<_>) = rows.partition(|row| prior.contains(row));
-    // An apply after the known state may have destroyed the objects of deleted blocks.
+    // If the plan no longer has a block for a missing object, a later apply may simply have
+    // destroyed it. That explanation is only accepted if some other object matches.
     let unexplained = lost
         .iter()
         .filter(|row| found.is_empty() || plan.provider_keys.get(&row.address).is_some());
@@ -113,8 +116,9 @@ fn compare_blocks(
     deleted.or_else(|| added().map(PlanMisfit::AddedBlock))
 }
 
-/// Finds a recorded resource or output whose deletion the plan would hide. Other blocks that only
-/// the plan has may come from generated files.
+/// Finds a resource or output that is in the state and in the plan's configuration, but no longer
+/// in ours. Using the plan would hide its deletion. Extra blocks in the plan that aren't in the
+/// state are tolerated, because they may come from generated files.
 fn find_deleted_block(tree: &ModuleTree, known: &State, plan: &SavedPlan) -> Option<String> {
     let mut addresses = known.managed_rows().map(|row| &row.address);
     let resource = addresses
@@ -128,7 +132,7 @@ fn find_deleted_block(tree: &ModuleTree, known: &State, plan: &SavedPlan) -> Opt
     })
 }
 
-/// Whether the repository certainly has no block for a resource.
+/// Whether the configuration definitely has no block for the resource at `address`.
 fn lacks_block(tree: &ModuleTree, address: &Address) -> bool {
     let mut node = Some(NodeId::ROOT);
     let mut calls = address.module.steps().iter();
@@ -145,10 +149,11 @@ fn lacks_block(tree: &ModuleTree, address: &Address) -> bool {
     false
 }
 
-/// Finds a block of the repository that the plan does not know.
+/// Finds a resource, data source or module call in the user's configuration that is missing from
+/// the plan.
 fn find_added_block(tree: &ModuleTree, node: NodeId, planned: &ProviderKeys) -> Option<String> {
     let blocks: BTreeSet<_> = planned.blocks().collect();
-    // A pipeline can leave the configuration out of the JSON.
+    // A pipeline may strip the configuration from the plan JSON.
     if blocks.is_empty() {
         return None;
     }
@@ -164,8 +169,8 @@ fn find_added_block(tree: &ModuleTree, node: NodeId, planned: &ProviderKeys) -> 
         })
 }
 
-/// The module of a node, if all its blocks are known. A download can have another version than the
-/// plan.
+/// Returns the module at `node` if it is the user's own code and was read completely. Downloaded
+/// modules are skipped, because the plan may have used a different version.
 fn own_module(tree: &ModuleTree, node: NodeId) -> Option<&Module> {
     let module = &*tree.nodes()[node].module;
     (module.is_complete() && is_editable(&module.directory)).then_some(module)

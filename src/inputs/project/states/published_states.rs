@@ -1,5 +1,9 @@
-//! Gives a stack without a state the rows that its pipeline has published to the organization index.
-//! A fresh clone then needs no access to any backend.
+//! Reconstructs a stack's missing state from what its pipeline published to the organization index,
+//! the database that repositories share. This lets a fresh clone be checked without access to any
+//! backend.
+//!
+//! The index holds one `IndexRow` for each fact, such as "this resource manages that object".
+//! Grouping these by resource address produces the rows (resource instances) of a `State`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -15,18 +19,18 @@ use crate::project::{RowId, StackDefinition, StackState, Workspace};
 use crate::published::{IndexKey, IndexRow, IndexStack, IndexUsage, PublishedOverlap};
 use crate::state::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat};
 
-/// The published rows of stacks, by the name of the stack in the workspace.
+/// The index rows published for each stack, keyed by the stack's name in this workspace.
 pub type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
 
-/// The published version of a stack's state. Like an inventory without attributes, it knows
-/// identities but no tags.
+/// A stack's state as reconstructed from the organization index. Like cached state without
+/// attributes, it includes identities but no tags.
 #[derive(Debug)]
 pub struct PublishedState {
     rows: Arc<[IndexRow]>,
-    /// The stack that published the rows. It can have another name.
+    /// The stack as it was published, possibly under a different name.
     pub source: Arc<IndexStack>,
     state: StackState,
-    /// The slots, lists and parents of each row of `state`.
+    /// The published overlaps of each resource instance in `state`, in the same order.
     overlaps: Vec<Vec<PublishedOverlap>>,
 }
 
@@ -37,7 +41,7 @@ impl PartialEq for PublishedState {
 }
 
 impl Workspace {
-    /// Sets the rows that stand in for missing states.
+    /// Sets the published rows to use for stacks that have no state of their own.
     pub fn set_published_rows(&mut self, published: &PublishedRows) {
         let states = published.iter().filter_map(|(name, rows)| {
             let known = self.published_states.get(name);
@@ -54,7 +58,8 @@ impl Workspace {
 }
 
 impl StackDefinition {
-    /// The state from a file of the workspace.
+    /// Returns the stack's own state if it was read from a file, as opposed to published or
+    /// assumed.
     pub fn local_state(&self) -> Option<&StackState> {
         if self.published.is_some() {
             return None;
@@ -62,12 +67,14 @@ impl StackDefinition {
         self.stored_state()
     }
 
-    /// Whether published rows would stand in for its state.
+    /// Whether published state would be used for this stack: it has configuration but no state
+    /// file, not even an unreadable one.
     pub fn accepts_published_state(&self) -> bool {
         self.root_module.is_some() && self.local_state().is_none() && self.unreadable.is_empty()
     }
 
-    /// The slots, lists and parents of a recorded row. `None` unless the row is from the index.
+    /// Returns the overlaps published for a resource instance, such as its use of a bucket's only
+    /// policy. Returns `None` unless the stack's state comes from the organization index.
     pub fn published_overlaps(&self, row: RowId) -> Option<&[PublishedOverlap]> {
         if self.plan.is_some() {
             return None;
@@ -89,7 +96,7 @@ pub(crate) fn attach_published_states(workspace: &Workspace, stacks: &mut [Stack
 }
 
 impl PublishedState {
-    /// Builds a state from the rows that a stack has published. Returns `None` without rows.
+    /// Builds a state from a stack's published rows. Returns `None` if `rows` is empty.
     fn new(root: &Path, name: &str, rows: &Arc<[IndexRow]>) -> Option<Self> {
         let stack = &rows.first()?.stack;
         let mut resources: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -109,7 +116,8 @@ impl PublishedState {
             lacks_names(&records).then_some(InventoryFact::PlainNames)
         };
         let file = State {
-            // Two stacks with one published state are one state.
+            // Use the state key as the lineage, so that stacks with the same published state can be
+            // recognized as sharing it.
             lineage: Some(stack.state_key.to_string().into()),
             cached_at: Some(stack.published_at),
             malformed_rows,
@@ -122,7 +130,7 @@ impl PublishedState {
             rows: rows.clone(),
             source: stack.clone(),
             state: StackState {
-                // No file has this path. It keeps the states of different stacks apart.
+                // A synthetic path that keeps the states of different stacks distinct.
                 path: root.join(".gantrycd/index").join(name).into(),
                 file: Arc::new(file),
                 modified: Some(stack.published_at),
@@ -165,15 +173,17 @@ fn add_ids(attributes: &mut RowAttributes, uses: &[&IndexRow]) {
     attributes.names = names.into_iter().collect();
 }
 
-/// Whether an older release has published the rows without their names. A row without stored names
-/// may show one in its id.
+/// Whether the rows come from an older release that didn't publish object names. We can tell
+/// because none has a stored name, even though a name can be derived from some resource's ID.
 fn lacks_names(records: &[RecordedRow]) -> bool {
     let mut rows = records.iter().map(|record| &record.row);
     rows.clone().all(|row| row.attributes.names.is_empty())
         && rows.any(|row| !row.own_names().is_empty())
 }
 
-/// Whether an older release has published the rows. This release would have published their ids.
+/// Whether the rows come from an older release that didn't publish owned or mentioned IDs. We can
+/// tell because there are none, even though some resource has an ID that this release would
+/// publish.
 fn lacks_ids(records: &[RecordedRow]) -> bool {
     let mut rows = records.iter().map(|record| &record.row);
     rows.clone()
@@ -189,8 +199,8 @@ fn overlaps(uses: &[&IndexRow]) -> Vec<PublishedOverlap> {
     overlaps.collect()
 }
 
-/// Lists the names of the published outputs, sorted. Returns `None` if the publisher did not know
-/// the address of the state, so that it published no outputs.
+/// Returns the sorted names of the published outputs, or `None` if the publisher didn't know the
+/// state's address and therefore couldn't publish any.
 fn output_names(rows: &[IndexRow]) -> Option<Box<[ArcStr]>> {
     let writes = |row: &IndexRow| matches!(row.details.usage, IndexUsage::WritesState { .. });
     let outputs = rows
@@ -202,11 +212,12 @@ fn output_names(rows: &[IndexRow]) -> Option<Box<[ArcStr]>> {
     rows.iter().any(writes).then_some(names)
 }
 
-/// The row of one resource. `uses` is not empty.
+/// Builds one resource instance from the index rows that describe it. `uses` must not be empty.
 fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
     let lifecycle = uses[0].details.lifecycle;
     let identity = uses.iter().find_map(|row| identity(row));
-    // The planner compares the names in a recorded id with the block.
+    // Restore the ID attribute, because the planner compares the names in a recorded ID with the
+    // resource's block.
     let source = IdSource::for_type(&address.resource_type, address.mode);
     let id = identity.as_ref().filter(|it| {
         it.origin == IdOrigin::Discovered && IndexKey::from_hidden_id(&it.id).is_none()
@@ -219,7 +230,7 @@ fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
     add_ids(&mut attributes, uses);
 
     let rules = ProviderRules::for_type(&address.resource_type);
-    // The index does not have the provider of a row.
+    // The index doesn't record providers, so infer one from the resource type.
     let provider = rules.public_source().unwrap_or_default();
     let reason = if rules.has_identities() {
         NoIdentity::NoId

@@ -1,4 +1,8 @@
-//! The states of other stacks whose outputs a stack can evaluate.
+//! Makes each stack's outputs available to the stacks that read them.
+//!
+//! To evaluate `data.terraform_remote_state.network.outputs.vpc_id` or a Terragrunt `dependency`,
+//! the planner looks up the upstream stack by its state address. Parameters such as
+//! `aws_ssm_parameter` also pass values between stacks, so they are looked up the same way.
 
 use std::collections::hash_map::Entry;
 use std::fmt;
@@ -12,23 +16,24 @@ use rustc_hash::FxHashMap;
 use crate::project::{AddressOutputs, StackId, StackInput, StateAddress};
 use crate::state::{OutputShapes, State};
 
-/// The states that have known outputs and exactly one owner, by address. Cheap to clone.
+/// The states with known outputs, keyed by address. Addresses that several stacks use are left out
+/// as ambiguous. Cheap to clone.
 ///
-/// A stack is planned with all of them. Afterwards it keeps only those that it reads.
+/// A stack is planned with the full set, and afterward keeps only the entries that it read.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct ReadableStates(Option<Arc<FxHashMap<StateAddress, ReadableState>>>);
 
 #[derive(Clone)]
 pub struct ReadableState {
     pub owner: StackId,
-    /// `None` if no state has known outputs.
+    /// The owner's state, or `None` if it has none with known outputs.
     state: Option<Arc<State>>,
     addresses: Option<Arc<AddressOutputs>>,
     outputs: ReadableOutputs,
 }
 
-/// The outputs that a reader gets. Only a question about the owner's next apply replaces the
-/// recorded ones.
+/// Which outputs a consumer sees. Normally these are the ones recorded in the state, and they are
+/// only replaced to simulate the effect of the owner's next apply.
 #[derive(Clone, PartialEq)]
 pub enum ReadableOutputs {
     Recorded,
@@ -62,12 +67,12 @@ impl ReadableStates {
         self.0.as_ref()?.get(address)
     }
 
-    /// Iterates over the states in no fixed order.
+    /// Iterates over the states in arbitrary order.
     pub fn iter(&self) -> impl Iterator<Item = (&StateAddress, &ReadableState)> {
         self.0.iter().flat_map(|states| states.iter())
     }
 
-    /// Returns a copy that has only the states with these addresses.
+    /// Returns a copy that contains only the states at `addresses`.
     pub fn select(&self, addresses: &[StateAddress]) -> Self {
         let states = addresses.iter();
         Self::from_entries(
@@ -75,7 +80,8 @@ impl ReadableStates {
         )
     }
 
-    /// The digest of the states with these addresses. `None` if one of them cannot be cached.
+    /// Computes a digest of the states at `addresses`. Returns `None` if one of them has no digest
+    /// and so can't be cached.
     pub fn digest(&self, addresses: &[StateAddress]) -> Option<Digest> {
         let mut builder = DigestBuilder::default();
         for address in addresses {
@@ -88,7 +94,7 @@ impl ReadableStates {
         Some(builder.build())
     }
 
-    /// Gives the state at an address other outputs.
+    /// Overrides the outputs of the state at `address`, adding an entry if necessary.
     pub fn replace_outputs(
         &mut self,
         address: &StateAddress,
@@ -96,7 +102,7 @@ impl ReadableStates {
         outputs: ReadableOutputs,
     ) {
         let states = Arc::make_mut(self.0.get_or_insert_default());
-        // A state whose outputs are all sensitive has no entry.
+        // There may be no entry yet, for example if all of the state's outputs are sensitive.
         let without_shapes = ReadableState {
             owner,
             state: None,
@@ -119,7 +125,8 @@ impl ReadableState {
         Some(Digest::new((self.owner, state, &self.addresses)))
     }
 
-    /// The outputs, with those of the owner's configuration that are addresses.
+    /// Returns the outputs, plus the cluster and server addresses that the owner's configuration
+    /// exports.
     pub fn outputs_with_addresses(&self, keeps_sets: bool) -> Value {
         let parts = [
             self.outputs(keeps_sets),
@@ -129,7 +136,8 @@ impl ReadableState {
         Value::partial(entries.cloned().collect(), true)
     }
 
-    /// The outputs of the state. `to_address` gives the value for the address of a row.
+    /// Returns the outputs recorded in the state. Where one holds the address of a cluster or
+    /// server, `to_address` supplies the value from that resource's row.
     pub fn outputs_with_recorded_addresses(
         &self,
         to_address: &dyn Fn(&StateRow) -> Option<Value>,
@@ -138,7 +146,8 @@ impl ReadableState {
         Some((state.output_shapes).to_value_with_addresses(&state.rows, to_address))
     }
 
-    /// Searches the rows whose id or name an output has.
+    /// Calls `find` on each resource instance whose ID or name appears in an output, and returns
+    /// the first result.
     pub fn find_in_named_rows<T>(&self, find: impl Fn(&StateRow) -> Option<T>) -> Option<T> {
         let state = self.state.as_ref()?;
         let mut references = state
@@ -148,7 +157,8 @@ impl ReadableState {
         references.find_map(|(_, reference)| find(&state.rows.get(reference.row)?.row))
     }
 
-    /// The recorded value of the parameter with an id.
+    /// Returns the recorded value of the parameter with this ID. Returns `None` if it is unknown or
+    /// the outputs have been replaced.
     pub fn parameter_value(&self, id: &str) -> Option<Value> {
         let (Some(state), ReadableOutputs::Recorded) = (&self.state, &self.outputs) else {
             return None;
@@ -156,7 +166,8 @@ impl ReadableState {
         Some(state.passed_values.get(id)?.to_value(&state.rows, true))
     }
 
-    /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
+    /// Returns the outputs as one object. Unless `keeps_sets` is true, sets become lists, as they
+    /// do when passed through JSON.
     pub fn outputs(&self, keeps_sets: bool) -> Option<Value> {
         let state = self.state.as_ref();
         let shapes = match &self.outputs {
@@ -197,9 +208,11 @@ impl fmt::Debug for ReadableState {
 }
 
 impl StackInput {
-    /// The state of this stack under each address by which others can read its outputs.
+    /// Lists the addresses at which other stacks can read this stack's outputs and parameters, each
+    /// with the state to read.
     pub fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
-        // The older revision lacks an assumed output, so each result of one would look new.
+        // Ignore assumed state. The base revision is analyzed without assumed outputs, so any
+        // finding derived from one would look new.
         let state = self.real_state();
         let parameters = state.into_iter().flat_map(|state| {
             state.passed_values.iter().map(|(id, _)| {

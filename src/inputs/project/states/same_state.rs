@@ -1,4 +1,9 @@
-//! Decides whether two stacks have, or may have, the same state.
+//! Decides whether two stacks share, or might share, the same state.
+//!
+//! Two stacks that manage one bucket are normally in conflict. But if they are really the same
+//! deployment seen twice, such as two checkouts with the same backend, reporting a duplicate would
+//! be a false positive. We compare state files, lineages and backend addresses, and return a reason
+//! when the answer is only "maybe".
 
 mod separate;
 
@@ -24,57 +29,64 @@ pub enum SameState {
     Different,
 }
 
-/// Why a stack may have the state of another one.
+/// Why a stack might share another stack's state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SameStateReason {
-    /// Both write to one address, and their lineages do not differ.
+    /// Both stacks write to the same address, and their lineages aren't known to differ.
     Address,
-    /// Their backends name one state, but `init` may get other arguments.
+    /// Both backends point at the same state, but `init` may be given arguments that change this.
     Backend,
-    /// The other stack has no configuration here. Its state may be a download of this stack's state,
-    /// or that state under an earlier name.
+    /// The other stack is only a state file, without configuration. It may be a downloaded copy of
+    /// this stack's state, or the same state under an earlier name.
     StateOnly,
-    /// It is the `default` workspace of the other stack's directory, and may be unused.
+    /// This stack is the `default` workspace of the other stack's directory, and may be unused.
     DefaultWorkspace,
-    /// The state in its directory may belong to its backend file.
+    /// This stack is defined by a backend file, and the state found in its directory may really be
+    /// its own.
     BackendFile,
-    /// It is another environment of the other stack's directory. No state, variable file or workflow
-    /// shows that it is applied too, so its backend may serve only for plans or other directories.
+    /// This stack is another environment in the other stack's directory, but no state, variable
+    /// file or workflow shows that it is applied. Its backend may only be used for plans or by
+    /// other directories.
     OtherEnvironment,
-    /// The other stack calls it as a module, and Terraform ignores the backend of a called module.
+    /// The other stack calls this one as a module, and Terraform ignores the backend of a child
+    /// module.
     CalledModule,
 }
 
-/// The properties of a stack that show which state it has.
+/// The facts about a stack that determine which state it uses.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StateIdentity {
     stack: StackId,
     directory: Arc<Path>,
     workspace: Box<str>,
     pub address: Option<StateAddress>,
-    /// Matches the addresses of its other Terraform workspaces.
+    /// The state address of the stack's other Terraform workspaces, with a placeholder for their
+    /// name.
     pub workspace_pattern: Option<StateAddress>,
-    /// The address by which Terragrunt units read it.
+    /// The address that Terragrunt `dependency` blocks use to read the state.
     pub unit_address: Option<StateAddress>,
     backend: Option<BackendDigest>,
     may_have_partial_backend: bool,
     is_unconfirmed_environment: bool,
-    /// The file with the state, or with its inventory. `None` without a state.
+    /// The path of the state file or cached state, or `None` if the stack has no state.
     file: Option<Arc<Path>>,
     lineage: Option<Box<str>>,
-    /// Whether recorded rows or a real plan show that the stack is applied.
+    /// Whether the stack is known to be deployed, because its state contains resources or a saved
+    /// plan was passed.
     is_applied: bool,
-    /// The directories of its modules, each once. Empty for a stack without configuration.
+    /// The distinct directories of the stack's modules. Empty for a stack without configuration.
     modules: Box<[Arc<Path>]>,
     origin: StackOrigin,
 }
 
-/// Stands for the configuration of a backend, whose arguments can be credentials.
+/// A hash of a backend's configuration, kept instead of the arguments because they can include
+/// credentials.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct BackendDigest {
     hash: u64,
     has_remote_location: bool,
-    /// Whether each argument that locates the state is known. Otherwise a script may pass any.
+    /// Whether every argument that locates the state is known. If not, a script could pass any
+    /// value for the rest.
     has_whole_address: bool,
 }
 
@@ -90,32 +102,35 @@ impl BackendDigest {
     }
 }
 
-/// Stacks with equal keys certainly share a state.
+/// Identifies a stack's state. Stacks with equal keys definitely share a state.
 #[derive(PartialEq, Eq, Hash)]
 pub enum StateKey<'a> {
-    /// Two stacks share a state file, for example through `local` backends with the same path.
+    /// The path of a state file, which stacks can share through `local` backends with the same
+    /// `path`, for example.
     File(&'a OsStr),
-    /// Each stack has its own copy of one remote state, for example two checkouts of a repository.
+    /// A remote state, identified by lineage and address. Each stack may have its own copy, as in
+    /// two checkouts of a repository.
     SameAddress {
         lineage: &'a str,
         address: &'a StateAddress,
     },
-    /// The same, if the backend block has only a part of the address.
+    /// Like `SameAddress`, for a backend block that specifies only part of the address.
     SameBackend {
         lineage: &'a str,
         backend: BackendDigest,
         workspace: &'a str,
     },
-    /// The stack has no state.
+    /// The stack has no state, so its key is unique.
     NoState(StackId),
 }
 
-/// The resource of another stack that claims the same object as a new resource.
+/// Describes a match between a new resource and another stack's resource that manages the same
+/// object.
 #[derive(Clone, Copy)]
 pub struct OtherClaim {
     pub has_same_address: bool,
     pub is_recorded: bool,
-    /// Whether a tag declares the id of the new resource.
+    /// Whether the new resource's ID is declared in a tag instead of coming from the provider.
     pub is_declared: bool,
 }
 
@@ -143,8 +158,8 @@ impl StateIdentity {
         }
     }
 
-    /// The state of a stack of another repository. `own` is its relation to the stacks of this
-    /// workspace.
+    /// Creates the identity of a stack in another repository, known from the organization index.
+    /// `own` says whether it shares state with a stack in this workspace.
     pub fn elsewhere(stack: StackId, state: IndexKey, own: SameState) -> Self {
         let name: Box<str> = state.to_string().into();
         let path: Arc<Path> = Path::new(&*name).into();
@@ -171,12 +186,12 @@ impl StateIdentity {
         }
     }
 
-    /// Whether a state or a real plan shows which objects the stack has.
+    /// Whether we know which objects the stack manages, from its state or a saved plan.
     pub fn is_known(&self) -> bool {
         self.file.is_some() || self.is_applied
     }
 
-    /// The addresses by which other stacks can read the state.
+    /// Lists the addresses at which other stacks can read this state.
     pub fn addresses(&self) -> impl Iterator<Item = &StateAddress> + Clone {
         self.address.iter().chain(&self.unit_address)
     }
@@ -200,13 +215,13 @@ impl StateIdentity {
         }
     }
 
-    /// Whether both stacks certainly have the same state.
+    /// Whether the two stacks definitely share a state.
     pub fn is_same(&self, other: &Self) -> bool {
         self.stack == other.stack || self.key() == other.key()
     }
 
-    /// Decides whether this stack has the state of another one. A reason can hold in only one
-    /// direction.
+    /// Decides whether this stack shares `other`'s state. The comparison isn't symmetric, because
+    /// some reasons only hold in one direction.
     pub fn compare(&self, other: &Self) -> SameState {
         if self.is_same(other) {
             return SameState::Same;
@@ -237,10 +252,11 @@ impl StateIdentity {
         }
     }
 
-    /// Finds a reason why a stack without recorded rows may be the other one under another name, or
-    /// a part of it.
+    /// If this stack isn't known to be applied, finds a reason why it might be `other` under a
+    /// different name, or a part of it.
     fn compare_origins(&self, other: &Self) -> Option<SameStateReason> {
-        // The paths are normalized, and bytes are much faster to compare.
+        // The paths are normalized, so compare their bytes, which is much faster than comparing
+        // components.
         let is_own = |directory: &Arc<Path>| directory.as_os_str() == self.directory.as_os_str();
         if self.is_applied {
             None
@@ -260,16 +276,17 @@ impl StateIdentity {
         }
     }
 
-    /// Whether a new resource of this stack may be the resource of the other stack. It is then no
-    /// second claim.
+    /// Whether a new resource in this stack might really be the same resource as the one in
+    /// `other`. If so, the two shouldn't be reported as a duplicate.
     pub fn may_repeat(&self, other: &Self, claim: OtherClaim) -> bool {
         let SameState::MayBeSame(reason) = self.compare(other) else {
             return false;
         };
         match reason {
-            // Of two stacks without a state, the first counts.
+            // If neither stack has state, treat the first as the original.
             SameStateReason::Address | SameStateReason::Backend => {
-                // Stacks with their own `workspace_key_prefix` share only the unused `default`.
+                // Stacks with different `workspace_key_prefix` values only share the unused
+                // `default` workspace.
                 let patterns =
                     (self.workspace_pattern.as_ref()).zip(other.workspace_pattern.as_ref());
                 let is_second = other.stack < self.stack && patterns.is_none_or(|(a, b)| a == b);
@@ -286,8 +303,8 @@ impl StateIdentity {
     }
 }
 
-/// Whether two directories are in two checkouts of one repository. A workspace skips the second one,
-/// unless a project has both below its root.
+/// Whether the directories are in separate checkouts of the same repository. A workspace normally
+/// skips a second checkout, but keeps it if a project deliberately has both under its root.
 pub fn are_checkouts_of_one(directories: [&Path; 2]) -> bool {
     let [first, second] = directories.map(find_repository_root);
     first != second

@@ -1,5 +1,8 @@
-//! The address of a state in its backend. A `terraform_remote_state` data source reads the stack that
-//! has the same address.
+//! Represents where a state is stored, such as the `bucket` and `key` of an S3 backend.
+//!
+//! State addresses connect stacks: a `terraform_remote_state` data source reads from the stack
+//! whose backend has the same address, and two stacks with the same address write to the same
+//! state.
 
 mod reader;
 
@@ -13,22 +16,23 @@ use crate::config::BackendConfig;
 use crate::project::{DEFAULT_WORKSPACE, StackInput, relative};
 use gantrycd_language::eval::TextPattern;
 
-/// Identifies a state by the arguments that locate it. Credentials, locks and encryption are left
-/// out.
+/// Identifies a state by the backend arguments that locate it. Credentials, locking and encryption
+/// settings are left out.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum StateAddress {
-    /// The absolute path of a local state.
+    /// The absolute path of a local state file.
     File(PathBuf),
-    /// The type of the backend, its server, then the values that locate the state in it.
+    /// The backend type, followed by its server and then the values that locate the state there.
     Remote(#[serde(serialize_with = "serialize_without_query")] Box<[Box<str>]>),
     /// The state of the Terragrunt unit in this directory, wherever it is stored.
     Unit(PathBuf),
-    /// The state that manages the parameter with this id. Its value is read like an output.
+    /// The state that manages the parameter (such as an `aws_ssm_parameter`) with this ID. The
+    /// parameter's value is read like an output.
     Parameter(ArcStr),
 }
 
-/// Serializes the parts of an address, but fails for a URL with a query, which can have a token.
-/// The error keeps each result with such an address out of the cache.
+/// Serializes the parts of an address, but fails if one contains a URL query string, which could
+/// hold a token. The error keeps any result that includes the address out of the cache.
 fn serialize_without_query<S: Serializer>(values: &[Box<str>], to: S) -> Result<S::Ok, S::Error> {
     if values.iter().any(|value| value.contains('?')) {
         return Err(serde::ser::Error::custom("the address has a query"));
@@ -36,15 +40,17 @@ fn serialize_without_query<S: Serializer>(values: &[Box<str>], to: S) -> Result<
     values.serialize(to)
 }
 
-/// Stands for the name of any Terraform workspace in an address. No real name has this character.
+/// A placeholder for any Terraform workspace name in an address. Real names can't contain this
+/// character.
 const ANY_WORKSPACE: &str = "\0";
 
-/// Why the address of a state is unknown.
+/// Why a state's address couldn't be determined.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum AddressGap {
-    /// The type of the backend is not supported.
+    /// The backend type isn't supported.
     Unsupported,
-    /// These arguments would locate the state. At least one list has an entry.
+    /// Arguments needed to locate the state are missing or unknown. At least one of the lists is
+    /// non-empty.
     Arguments {
         missing: Vec<&'static str>,
         unknown: Vec<&'static str>,
@@ -52,15 +58,16 @@ pub enum AddressGap {
 }
 
 impl StateAddress {
-    /// Finds where a backend stores the state of a Terraform workspace. Returns `None` if a
-    /// locating argument or the type of the backend is unknown. `directory` is where Terraform
-    /// runs.
+    /// Determines where `backend` stores the state of a Terraform workspace, when Terraform runs in
+    /// `directory`. Returns `None` if the backend type isn't supported, or a necessary argument is
+    /// missing or unknown.
     pub fn new(backend: &BackendConfig, workspace: &str, directory: &Path) -> Option<Self> {
         Self::locate(backend, workspace, directory).ok()
     }
 
-    /// The address with a placeholder for each part that may name a Terraform workspace. Compare
-    /// these with [`StackInput::workspace_pattern`].
+    /// Returns one variant of this address for each segment that could be a Terraform workspace
+    /// name, with that segment replaced by a placeholder. Compare these with
+    /// [`StackInput::workspace_pattern`].
     pub fn workspace_patterns(&self) -> Vec<Self> {
         let Self::Remote(values) = self else {
             return Vec::new();
@@ -77,26 +84,26 @@ impl StateAddress {
         patterns.collect()
     }
 
-    /// Like [`Self::describe`], with `*` for the workspace.
+    /// Like [`Self::describe`], but shows the workspace placeholder as `*`.
     pub fn describe_pattern(&self, root: &Path) -> String {
         self.describe(root).replace(ANY_WORKSPACE, "*")
     }
 
-    /// The address for users: a path, or the type of the backend and the names in it.
+    /// Formats the address for messages, as a relative path or in a form like `s3:bucket/key`.
     pub fn describe(&self, root: &Path) -> String {
         match self {
             Self::File(path) | Self::Unit(path) => relative(root, path).into(),
             Self::Parameter(id) => id.to_string(),
             Self::Remote(values) => {
                 let names = values.iter().skip(2).filter(|it| !it.is_empty());
-                // The query of a URL can have a token.
+                // Drop a URL's query string, which could contain a token.
                 let names: Vec<_> = names.filter_map(|it| it.split('?').next()).collect();
                 format!("{}:{}", values[0], names.join("/"))
             }
         }
     }
 
-    /// For an address with `*` for its unknown parts: whether it may be that of `state`.
+    /// Whether this address, in which `*` marks the unknown parts, could be the same as `state`.
     pub fn may_match(&self, state: &Self) -> bool {
         let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
         match (self, state) {
@@ -111,7 +118,8 @@ impl StateAddress {
         }
     }
 
-    /// Whether two addresses with `*` for their unknown parts have one known key, and no known difference.
+    /// Whether two remote addresses end in the same fully known key, and are compatible in all
+    /// other parts. Either may use `*` for unknown parts.
     pub fn has_same_key(&self, other: &Self) -> bool {
         let (Self::Remote(own), Self::Remote(others)) = (self, other) else {
             return false;
@@ -125,20 +133,22 @@ impl StateAddress {
 }
 
 impl StackInput {
-    /// Where the stack stores its state. `None` if that is unknown.
+    /// Returns where the stack stores its state, or `None` if that is unknown.
     pub fn find_state_address(&self) -> Option<StateAddress> {
         self.address_in(&self.workspace).or_else(|| {
             let state = self.stored_state()?;
             let is_local = match &self.backend {
                 Some(backend) => backend.is_local(),
-                // A stored copy may come from the hidden backend.
+                // Cached state may have been fetched from a backend that an unreadable file is
+                // hiding.
                 None => !self.may_hide_backend() || state.file.cached_at.is_none(),
             };
             is_local.then(|| StateAddress::File(state.path.to_path_buf()))
         })
     }
 
-    /// The address of its state, with `*` for each argument that only `init` gets.
+    /// Returns the stack's state address with `*` for each missing or unknown argument, such as one
+    /// that is only passed to `init`.
     pub fn find_state_glob(&self) -> Option<StateAddress> {
         let Some(AddressGap::Arguments { missing, unknown }) = self.address_gap() else {
             return self.find_state_address();
@@ -150,13 +160,17 @@ impl StackInput {
         StateAddress::new(&backend, &self.workspace, &self.directory)
     }
 
-    /// Why the backend of the stack does not tell where its state is.
+    /// Explains why the stack's backend doesn't determine a state address. Returns `None` if it
+    /// does, or if there is no backend.
     pub fn address_gap(&self) -> Option<AddressGap> {
         StateAddress::locate(self.backend.as_ref()?, &self.workspace, &self.directory).err()
     }
 
-    /// Matches the states of the other Terraform workspaces of a `default` workspace. A service such
-    /// as HCP Terraform has the workspaces of all stacks side by side, so it has no such pattern.
+    /// For a stack in the `default` workspace, returns the address of its other Terraform
+    /// workspaces, with a placeholder for their name.
+    ///
+    /// Local backends have no pattern. Neither do services such as HCP Terraform, where the
+    /// workspaces of all stacks sit side by side.
     pub fn workspace_pattern(&self) -> Option<StateAddress> {
         let backend = self.backend.as_ref()?;
         if *self.workspace != *DEFAULT_WORKSPACE || backend.is_local() || backend.is_cloud() {
@@ -165,7 +179,7 @@ impl StackInput {
         self.address_in(ANY_WORKSPACE)
     }
 
-    /// The address by which `dependency` blocks of Terragrunt read the state of the stack.
+    /// Returns the address that Terragrunt `dependency` blocks use to read this stack's state.
     pub(crate) fn unit_address(&self) -> Option<StateAddress> {
         let is_read = self.unit.is_some() && self.origin.suffix().is_none();
         is_read.then(|| StateAddress::Unit(self.directory.to_path_buf()))
@@ -175,7 +189,7 @@ impl StackInput {
         self.module().is_none_or(|module| module.may_hide_backend())
     }
 
-    /// Where the backend of the stack stores the state of a Terraform workspace.
+    /// Returns where the stack's backend stores the state of the given Terraform workspace.
     pub(super) fn address_in(&self, workspace: &str) -> Option<StateAddress> {
         let implicit = BackendConfig {
             kind: "local".into(),

@@ -1,4 +1,8 @@
-//! Assigns the state files of a workspace to directories.
+//! Works out which directory each local state file belongs to, and what role it plays there.
+//!
+//! Besides `terraform.tfstate`, a stack can have workspace states in `terraform.tfstate.d`, an
+//! `errored.tfstate` from a failed state write, or saved `terraform show -json` output. A `local`
+//! backend or a symlink can also put its state in a different directory.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -10,13 +14,14 @@ use crate::config::{BackendConfig, Module};
 use crate::project::{StackInput, StackState, StateFile, UnreadableState, Workspace, normalize};
 use crate::state::{FileFault, StateFormat};
 
-/// The state file that a `local` backend names. `None` for another backend or the default file.
+/// Resolves the `path` argument of a `local` backend. Returns `None` for other backends, or if
+/// `path` is unset or unknown.
 pub fn local_state_path(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
     local_path(directory, backend, "path")
 }
 
-/// The directory in which a `local` backend keeps the states of other workspaces. `None` for
-/// another backend or the default directory:
+/// Resolves the `workspace_dir` argument of a `local` backend, which holds the state of non-default
+/// workspaces. Returns `None` for other backends, or if the argument is unset or unknown. See
 /// <https://developer.hashicorp.com/terraform/language/backend/local>.
 pub fn workspace_dir(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
     local_path(directory, backend, "workspace_dir")
@@ -30,22 +35,23 @@ fn local_path(directory: &Path, backend: &BackendConfig, argument: &str) -> Opti
     Some(normalize(&directory.join(path)))
 }
 
-/// A state file with its real path.
+/// A state file and its real path, after following any symlink.
 type FoundState<'a> = (&'a Arc<Path>, &'a StateFile);
 
-/// The state files of one directory, by their purpose.
+/// The state files that belong to one directory, grouped by role.
 #[derive(Default)]
 pub(crate) struct DirectoryStates<'a> {
-    /// `terraform.tfstate`, or the file that the `local` backend names.
+    /// `terraform.tfstate`, or the file at the `local` backend's `path`.
     pub main: Option<FoundState<'a>>,
     pub errored: Option<FoundState<'a>>,
     pub show_json: Vec<FoundState<'a>>,
     pub workspaces: BTreeMap<Box<str>, FoundState<'a>>,
-    /// The other files, each with its path in the directory.
+    /// State files with other names, each with the path at which it was found, which may be a
+    /// symlink.
     pub named: Vec<(&'a Path, FoundState<'a>)>,
 }
 
-/// Assigns every state file to a directory.
+/// Groups the workspace's state files by the directory they belong to.
 pub(crate) fn states_by_directory<'a>(
     workspace: &'a Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,
@@ -53,9 +59,9 @@ pub(crate) fn states_by_directory<'a>(
     let mut by_directory: HashMap<Arc<Path>, DirectoryStates> = HashMap::new();
     let links = &workspace.listing.state_links;
     let mut taken = HashSet::new();
-    // A workspace directory that several backends name belongs to none of them.
+    // A `workspace_dir` that several backends share isn't assigned to any of them.
     let mut workspace_dirs: HashMap<PathBuf, Option<&Path>> = HashMap::new();
-    // A state file belongs to the stack whose backend names it, wherever the file lies.
+    // A state file belongs to the stack whose backend points at it, wherever the file is.
     let plain = modules
         .iter()
         .filter(|(it, _)| workspace.unit(it).is_none());
@@ -111,8 +117,8 @@ pub(crate) fn states_by_directory<'a>(
                 }
             }
         };
-        // The target of a link is the state of the link's stack. It is also the state of the stack
-        // at its own path, but only if that stack has configuration.
+        // A symlink's target belongs to the stack that contains the link. It also belongs to the
+        // target's own directory, but only if that has configuration.
         let is_only_target = path == target
             && targets.contains(path)
             && !modules.contains_key(stack_directory.unwrap_or(parent));
@@ -158,8 +164,11 @@ pub(crate) fn to_stack_state(
     (state, unreadable.collect())
 }
 
-/// The main state of the default workspace, or else the output of `show -json` beside the
-/// configuration. That output does not name its workspace, so it is ignored if there are several.
+/// Selects the state of the `default` workspace, and lists the related files that couldn't be read.
+///
+/// Without a main state file, this falls back to `show -json` output saved next to the
+/// configuration. That output doesn't name its workspace, so it is ignored if there are other
+/// workspaces. It is also ignored if there is an `errored.tfstate`.
 pub(crate) fn default_state(
     states: &DirectoryStates,
 ) -> (Option<StackState>, Vec<UnreadableState>) {
@@ -183,7 +192,7 @@ pub(crate) fn default_state(
         };
         let copy = first_with_format(StateFormat::ShowState)
             .or_else(|| first_with_format(StateFormat::ShowPlan));
-        // For an encrypted state, for example, the copy is all that can be read.
+        // The copy may be all that we can read, for example if the state itself is encrypted.
         if let Some(copy) = copy
             && unreadable.iter().all(|it| it.is_superseded_by(&copy))
         {
@@ -197,8 +206,9 @@ pub(crate) fn default_state(
 }
 
 impl StackState {
-    /// Whether Terraform wrote the file for another purpose, so that it says nothing about the
-    /// present state in a remote backend. Only the user saves `show -json` of a state, as a copy.
+    /// Whether this is a leftover file that says nothing about the current state in a remote
+    /// backend, such as an old local `terraform.tfstate` or a plan. The `show -json` output of a
+    /// state isn't a leftover, because users save it deliberately as a copy.
     pub(crate) fn is_left_over(&self, backend: Option<&BackendConfig>) -> bool {
         backend.is_some_and(|it| !it.is_local())
             && match self.file.format {
@@ -210,7 +220,7 @@ impl StackState {
 }
 
 impl StackInput {
-    /// Whether a left-over file stands in for its remote state.
+    /// Whether the stack has a remote backend, but its state was read from a leftover local file.
     pub fn has_left_over_state(&self) -> bool {
         self.plan.is_none()
             && self

@@ -1,7 +1,8 @@
-//! Decides how certain it is that a stack writes the state that its backend names.
+//! Decides how sure we can be that a stack writes to the state that its backend block describes.
 //!
-//! The user can select another Terraform workspace, pass other arguments to `init`, or use the
-//! directory only as a template.
+//! The user might select another Terraform workspace, pass different arguments to `init`, or only
+//! use the directory as a template. In those cases, identical backend blocks don't prove that two
+//! stacks overwrite each other's state.
 
 use std::collections::BTreeSet;
 
@@ -13,16 +14,19 @@ use crate::github::repository::GithubRepository;
 use crate::github::workflows::SelectedWorkspace;
 use crate::project::{DEFAULT_WORKSPACE, StackDefinition, StackInput, StateAddress, Workspace};
 
-/// The choices of a state that are made outside of the configuration.
+/// The choices made outside the configuration that affect which state a stack uses.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct StateSelection {
-    /// The Terraform workspaces that `.terraform/environment` and workflows select.
+    /// The Terraform workspaces selected by `.terraform/environment` or by GitHub workflows.
     workspaces: BTreeSet<Box<str>>,
-    /// Whether a workflow may select a Terraform workspace that is not known.
+    /// Whether a workflow or the Terragrunt unit may select a Terraform workspace whose name we
+    /// don't know.
     has_unknown_workspace: bool,
-    /// Whether a workflow may replace an argument that locates the state, and the settings lack it.
+    /// Whether a workflow may override a backend argument that locates the state, and the settings
+    /// don't provide its value.
     is_overridden: bool,
-    /// Whether a workflow passes all backend files of the stack in its directory.
+    /// Whether the stack has backend files, and workflows pass all of them when running in its
+    /// directory.
     has_workflow: bool,
 }
 
@@ -66,19 +70,20 @@ impl StateSelection {
     }
 }
 
-/// The states that the applies of a stack write.
+/// Which states are written when a stack is applied.
 pub enum WrittenStates {
-    /// The state at the stack's address.
+    /// The state at the stack's own address.
     Own,
-    /// The states of the Terraform workspaces that its directory selects.
+    /// The states of the Terraform workspaces that are selected for the stack's directory.
     Selected(Vec<StateAddress>),
-    /// The directory seems to be made for Terraform workspaces, so `default` may be unused.
+    /// The directory appears to be used with Terraform workspaces that we can't name, so `default`
+    /// may be unused.
     AnyWorkspace,
 }
 
 impl StackInput {
-    /// Whether it is one environment of a directory, and neither a variable file nor a workflow shows
-    /// that the user applies it.
+    /// Whether this stack is one of a directory's environments, with no variable file or workflow
+    /// to show that it is actually applied.
     pub(crate) fn is_unconfirmed_environment(&self) -> bool {
         self.completeness.lacks_var_files()
             || self.completeness.has_only_shared_file && !self.state_selection.has_workflow
@@ -99,21 +104,22 @@ impl StackInput {
         }
     }
 
-    /// The prefix of the states of its other Terraform workspaces, if it is in `default` and the
-    /// backend sets one.
+    /// Returns the backend's `workspace_key_prefix`, if it is set and this stack is in the
+    /// `default` workspace.
     pub fn workspace_key_prefix(&self) -> Option<&str> {
         let prefix = self.backend.as_ref()?.text("workspace_key_prefix")?;
         (*self.workspace == *DEFAULT_WORKSPACE).then(|| prefix.trim_end_matches('/'))
     }
 
-    /// Whether the backend has a state for each Terraform workspace. Some backends have only one
-    /// state.
+    /// Whether the backend keeps a separate state for each Terraform workspace. Some, such as
+    /// `http`, only have one.
     pub fn supports_workspaces(&self) -> bool {
         self.address_in("other") != self.address_in(DEFAULT_WORKSPACE)
     }
 
-    /// Whether it stands for a directory that uses the name of its workspace and has no state yet,
-    /// while the other stack is in a named workspace.
+    /// Whether this stack is probably meant to run in a named Terraform workspace like `other`'s,
+    /// which doesn't exist yet. That is the case if its configuration uses `terraform.workspace`,
+    /// but all we know of is a `default` workspace without state.
     pub fn awaits_workspace_of(&self, other: &Self) -> bool {
         let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
         *self.workspace == *DEFAULT_WORKSPACE
@@ -131,8 +137,8 @@ impl StackInput {
             || nodes.any(|node| uses_workspace_name(&node.module))
     }
 
-    /// Whether `init` may get a part of the address from its options or its environment, although
-    /// the backend block would work without it.
+    /// Whether part of the state address may come from `init` options or environment variables,
+    /// even if the backend block would work without them.
     pub fn may_have_partial_backend(&self) -> bool {
         let Some(backend) = self.backend.as_ref().filter(|it| !it.is_local()) else {
             return false;
@@ -142,7 +148,8 @@ impl StackInput {
             || names.any(|name| !backend.arguments.contains_key(*name))
     }
 
-    /// Whether the backend has a placeholder, or a name that it cannot accept.
+    /// Whether the backend looks like a template, because it contains a placeholder such as
+    /// `<bucket>` or a name that the service would reject.
     pub fn is_template(&self) -> bool {
         self.backend.as_ref().is_some_and(|backend| {
             locating_arguments(&backend.kind)
@@ -162,7 +169,8 @@ fn uses_workspace_name(module: &Module) -> bool {
         && (module.uses("terraform", "workspace") || module.uses("tofu", "workspace"))
 }
 
-/// The arguments that usually tell the states of a backend apart. The last one is the most specific.
+/// Lists the arguments that usually distinguish one state from another for a backend type. The last
+/// one is the most specific.
 pub fn locating_arguments(kind: &str) -> &'static [&'static str] {
     match kind {
         "s3" | "oci" => &["bucket", "key"],
@@ -188,7 +196,8 @@ fn is_placeholder(kind: &str, argument: &str, value: &Json) -> bool {
     }
 }
 
-/// Whether the service behind a backend can have something with this name.
+/// Whether `name` follows the service's naming rules for this backend argument. Arguments without
+/// known rules are accepted.
 fn is_accepted(kind: &str, argument: &str, name: &str) -> bool {
     let (punctuation, allows_upper_case) = match (kind, argument) {
         ("s3", "bucket") => (".-", false),

@@ -1,5 +1,9 @@
-//! Compares the address in an inventory with the stack's backend. A state from another address
-//! proves nothing about the stack.
+//! Checks that a stack's inventory (cached state) was fetched from the address its backend points
+//! to.
+//!
+//! If the backend's `key` is edited after a `refresh`, the inventory describes a different state
+//! and says nothing about the stack. Each inventory therefore records its address, and is set aside
+//! while that doesn't match.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,10 +17,11 @@ use crate::published::IndexKey;
 use crate::state::{State, StoredAddress};
 
 impl StateAddress {
-    /// The address as an inventory stores it. This form is the same in each checkout. `None` for a
-    /// local state.
+    /// Converts the address to the form recorded in an inventory, which is the same in every
+    /// checkout. Returns `None` unless the address is remote.
     ///
-    /// A release that changes the digest of an address outdates all its inventories.
+    /// Changing how the digest is computed invalidates the existing inventories for the affected
+    /// addresses.
     pub fn to_stored(&self, root: &Path) -> Option<StoredAddress> {
         let Self::Remote(values) = self else {
             return None;
@@ -24,7 +29,7 @@ impl StateAddress {
         let [kind, server, names @ ..] = &**values else {
             return None;
         };
-        // The settings of a cluster can be a file of the repository.
+        // A kubeconfig file can be inside the repository, so make its path relative to the root.
         let server = server.replace(&format!("\"{}/", path_text(root)), "\"");
         let names = names.iter().flat_map(|name| name.split(['?', '&']));
         let names = names.filter(|part| !is_secret_parameter(part));
@@ -36,32 +41,35 @@ impl StateAddress {
         })
     }
 
-    /// Whether an inventory was made at another address. Older releases recorded none.
+    /// Whether `inventory` was fetched from a different address. Inventories from older releases
+    /// don't record one, and are assumed to match.
     fn differs_from(&self, inventory: &State, root: &Path) -> bool {
         match (&inventory.address, self.to_stored(root)) {
             (Some(stored), own) => own.is_none_or(|own| own.digest != stored.digest),
-            // The backend was added to the stack later.
+            // The inventory says that there was no state, but a remote backend has been added
+            // since.
             (None, own) => inventory.is_absent && own.is_some(),
         }
     }
 }
 
-/// Whether a text is a parameter `NAME=VALUE` with a secret. A new token in the query of a URL
-/// leaves the state where it is.
+/// Whether `text` is a `NAME=VALUE` parameter that holds a secret. Rotating a token in a URL's
+/// query string doesn't move the state, so it mustn't change the address.
 fn is_secret_parameter(text: &str) -> bool {
     let name = text.split_once('=').map(|(name, _)| name);
     name.is_some_and(|name| !name.contains('/') && is_secret_name(name))
 }
 
 impl StackInput {
-    /// The address for the inventory of one of its Terraform workspaces.
+    /// Returns the address to record in the inventory for one of this stack's Terraform workspaces.
     pub fn stored_address(&self, workspace: &str) -> Option<StoredAddress> {
         self.address_in(workspace)?.to_stored(&self.root)
     }
 }
 
 impl StackDefinition {
-    /// The address of a stored state that no longer belongs to the stack.
+    /// Returns the address that the stack's cached state came from, if the backend has since been
+    /// pointed somewhere else.
     pub fn former_address(&self) -> Option<&str> {
         let state = &self.foreign_state.as_ref()?.file;
         if state.is_absent {
@@ -70,10 +78,11 @@ impl StackDefinition {
         Some(&state.address.as_ref()?.text)
     }
 
-    /// Sets an inventory from another address aside, or takes it back after an edit of the backend.
+    /// Moves the stack's inventory to `foreign_state` if it came from a different address than
+    /// `backend`'s, or restores it if the addresses match again.
     ///
-    /// An unknown address never counts as another address. Without a `backend` block, a generated
-    /// file may be missing.
+    /// An unknown address is never treated as different. Nor is a missing `backend` block, which
+    /// may be in a generated file that we don't have.
     pub(crate) fn with_backend(
         mut self: Arc<Self>,
         backend: Option<&BackendConfig>,

@@ -1,4 +1,8 @@
-//! The ways in which backends name their Terraform workspaces.
+//! Classifies backends by how they name and list their Terraform workspaces.
+//!
+//! Fetching state has to allow for the differences. Most backends have a `default` workspace, but
+//! some create its state as a side effect of reading it. HCP Terraform instead selects workspaces
+//! by name, tags or prefix.
 
 use std::path::Path;
 
@@ -6,30 +10,32 @@ use serde_json::Value as Json;
 
 use crate::project::{DEFAULT_WORKSPACE, StackInput};
 
-/// Backends with [`WorkspaceScheme::CreatesDefault`].
+/// The backend types that use [`WorkspaceScheme::CreatesDefault`].
 const CREATING_BACKENDS: &[&str] = &["azurerm", "gcs", "kubernetes"];
 
-/// The file in which `init` records the backend of a directory.
+/// The file in which `init` records a directory's backend configuration.
 pub const BACKEND_RECORD: &str = ".terraform/terraform.tfstate";
 
-/// The way in which a backend names its Terraform workspaces.
+/// How a backend names its Terraform workspaces.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum WorkspaceScheme {
-    /// The backend has `default`, and reading it never writes.
+    /// The backend has a `default` workspace, and reading it has no side effects.
     Plain,
-    /// The backend always lists `default`, and creates its state when the tool reads it.
+    /// The backend always lists `default`, and creates its state when Terraform or OpenTofu reads
+    /// it.
     CreatesDefault,
-    /// The stack has one workspace in a service such as HCP Terraform. With the name, the tool
-    /// refuses a missing workspace. Without it, the tool uses the selection of the directory.
+    /// The stack has a single workspace in a service such as HCP Terraform. Given the name,
+    /// Terraform or OpenTofu fails if the workspace doesn't exist. Without one, it uses the
+    /// workspace selected in the directory.
     Single(Option<Box<str>>),
-    /// `tags` or `prefix` match workspaces in such a service.
+    /// The backend selects workspaces by `tags` or `prefix`, in a service such as HCP Terraform.
     Matched,
-    /// A `cloud` block leaves the name to `TF_WORKSPACE`.
+    /// A `cloud` block leaves the workspace name to the `TF_WORKSPACE` environment variable.
     FromVariable,
 }
 
 impl WorkspaceScheme {
-    /// Whether the backend can list the workspaces of a stack.
+    /// Whether the backend can list the stack's workspaces.
     pub fn has_list(&self) -> bool {
         matches!(self, Self::Plain | Self::CreatesDefault | Self::Matched)
     }
@@ -46,7 +52,8 @@ impl WorkspaceScheme {
         let workspaces = match backend.arguments.get("workspaces") {
             Some(Some(written)) => Some(written.clone()),
             None if is_cloud_block && backend.is_complete => Some(Json::Null),
-            // The block is computed, or the user passed it to `init`.
+            // The `workspaces` block is computed or was passed to `init`, so use what `init`
+            // recorded.
             _ => recorded_backend(&stack.directory).map(|it| it["config"]["workspaces"].clone()),
         };
         if stack.origin.is_backend_file() {
@@ -69,8 +76,8 @@ impl WorkspaceScheme {
 }
 
 impl StackInput {
-    /// Whether the stack stands for `default` in a service without that workspace. Such a stack
-    /// never gets a state.
+    /// Whether this stack represents the `default` workspace in a service that doesn't have one, in
+    /// which case it will never have state.
     pub fn is_missing_default(&self) -> bool {
         use WorkspaceScheme::{FromVariable, Matched};
         *self.workspace == *DEFAULT_WORKSPACE
@@ -78,7 +85,8 @@ impl StackInput {
     }
 }
 
-/// The `type` and the `config` of the backend that `init` recorded in a directory.
+/// Reads the backend that `init` recorded for a directory, as a JSON object with `type` and
+/// `config`. Respects `TF_DATA_DIR`.
 pub fn recorded_backend(directory: &Path) -> Option<Json> {
     let path = match std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()) {
         Some(data) => directory.join(data).join("terraform.tfstate"),

@@ -1,4 +1,10 @@
-//! Resolves the definition of a stack into its inputs: the backend and the values of variables.
+//! Resolves a discovered stack (`StackDefinition`) into everything needed to plan it
+//! (`StackInput`), chiefly its effective backend and the values of its root variables.
+//!
+//! Each source of values contributes *layers* that override the earlier ones. From lowest to
+//! highest precedence, they are Terragrunt `inputs`, `TF_VAR_NAME` in workflows, automatically
+//! loaded `.tfvars` files or Terragrunt's overrides, HCP Terraform variables, command-line options,
+//! and our own settings.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -22,19 +28,19 @@ use crate::project::{
     Completeness, ModuleTree, ReadableStates, StackDefinition, StackInput, Workspace, is_same_arc,
 };
 
-/// The files outside of modules from which stacks get their inputs.
+/// The files and settings outside modules that supply stacks with their inputs.
 #[derive(Clone, Default)]
 pub struct InputSources {
-    /// The root of the workspace.
+    /// The workspace root.
     root: Option<Arc<Path>>,
     pub workspace_file: WorkspaceFile,
     pub layout: Arc<WorkspaceLayout>,
     pub github: Arc<GithubRepositories>,
     variable_files: VariableFiles,
-    /// The backend files and `var_files` that could be read.
+    /// The backend files, `var_files` and provider files that could be read.
     passed_files: HashMap<Arc<Path>, Arc<ConfigFile>>,
     pub provider_files: Arc<[PathBuf]>,
-    /// The patterns of `provider_files` without a match.
+    /// The `provider_files` patterns that match no file.
     pub missing_provider_files: Arc<[String]>,
     editor_values: Arc<[ValueEntry]>,
 }
@@ -67,31 +73,33 @@ impl InputSources {
         }
     }
 
-    /// Whether a new or deleted file of a module changes who may pass the variable files beside it.
+    /// Whether creating or deleting the module file at `path` changes which stack the nearby
+    /// `-var-file` files are attributed to.
     pub fn has_other_owner(&self, workspace: &Workspace, path: &Path) -> bool {
         let directory = path.parent();
         directory.is_some_and(|it| self.variable_files.has_other_owner(workspace, it))
     }
 
-    /// Whether a file is a backend file, or one of the `var_files`.
+    /// Whether `path` is a readable backend file, provider file or one of the `var_files`.
     pub fn is_passed(&self, path: &Path) -> bool {
         self.passed_files.contains_key(path)
     }
 
-    /// Returns a copy with another text of one `.tfvars` file.
+    /// Returns a copy in which `file` replaces the known version of a variable or backend file.
     pub fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
         let mut other = self.clone();
         other.replace_file(file);
         other
     }
 
-    /// Whether it has the text of a `.tfvars` file or a backend file.
+    /// Whether `path` is one of the loaded variable files or passed files, such as a backend file.
     pub fn has_file(&self, path: &Path) -> bool {
         self.is_passed(path) || self.variable_files.find(path).is_some()
     }
 
-    /// Sets another text for a file that it [has](Self::has_file). Returns the variables whose values
-    /// may change in any stack, because the user may pass the file there.
+    /// Replaces the contents of an [already loaded](Self::has_file) file. Returns the variables
+    /// that `-var-file` files start or stop setting. This can affect any stack, because the user
+    /// might pass the file there.
     pub fn replace_file(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
         if let Some(known) = self.passed_files.get_mut(&file.path) {
             *known = file.clone();
@@ -99,7 +107,7 @@ impl InputSources {
         self.variable_files.replace(file)
     }
 
-    /// The inputs of a stack. `tree` is the tree of its root module.
+    /// Resolves a stack's inputs. `tree` is its module tree, if it has configuration.
     pub fn resolve(
         &self,
         workspace: &Workspace,
@@ -147,7 +155,8 @@ impl InputSources {
         }
     }
 
-    /// The inputs of a stack after an edit that leaves its state and its settings alone.
+    /// Resolves a stack's inputs again after an edit that affects neither its state nor its
+    /// settings, reusing the rest of `old`.
     pub fn resolve_again(
         &self,
         old: &StackInput,
@@ -168,7 +177,8 @@ impl InputSources {
         }
     }
 
-    /// The backend of a stack, with the arguments of its backend files and of the settings.
+    /// Returns the stack's effective backend. This is either the one Terragrunt configures, or the
+    /// backend block merged with the stack's backend files and the arguments from the settings.
     fn backend(&self, stack: &StackDefinition, root: &Module) -> Option<Arc<BackendConfig>> {
         if let Some(unit) = &stack.unit
             && !is_same_arc(unit.backend.as_ref(), root.backend().map(|it| &it.config))
@@ -182,7 +192,7 @@ impl InputSources {
         Some(config)
     }
 
-    /// The backend block of a stack, with the values of the variables that it uses.
+    /// Evaluates the stack's backend block, substituting any variables that it uses.
     fn evaluate_backend(
         &self,
         stack: &StackDefinition,
@@ -200,7 +210,8 @@ impl InputSources {
         Some(backend.evaluate(&StaticScope::new(root, &input)).into())
     }
 
-    /// The values of the root variables of a stack.
+    /// Computes the values of a stack's root variables by merging all sources in order of
+    /// precedence.
     pub fn variables(
         &self,
         stack: &StackDefinition,
@@ -238,8 +249,8 @@ impl InputSources {
         Some(repository.inputs(&stack.as_applied(), |it| self.variable_files.find(it)))
     }
 
-    /// The variables of a workspace in HCP Terraform. They override the files that Terraform reads
-    /// by itself, but not the command line.
+    /// Accounts for HCP Terraform workspace variables, which we can't see. They override
+    /// automatically loaded files, but not the command line.
     fn service_layers(
         &self,
         stack: &StackDefinition,
@@ -252,7 +263,7 @@ impl InputSources {
         vec![VariableLayer::MayOverride(names)]
     }
 
-    /// The options `-var-file` and `-var`.
+    /// Builds the layers for the `-var-file` and `-var` options.
     fn command_line_layers(
         &self,
         stack: &StackDefinition,
@@ -289,8 +300,9 @@ impl InputSources {
         layers
     }
 
-    /// `gantrycd.hcl` for all stacks, then the editor's settings, then the stack's own block.
-    /// The file of a nested repository follows in the same way.
+    /// Builds the layers for our own settings, from lowest to highest precedence: the values in
+    /// `gantrycd.hcl` for all stacks, the editor's settings, and the stack's own block. A nested
+    /// repository's file follows in the same order.
     fn settings_layers(&self, stack: &StackDefinition, root: &Module) -> Vec<VariableLayer> {
         let file = self.workspace_file.at(&stack.directory);
         let mut layers = Vec::new();
@@ -300,7 +312,8 @@ impl InputSources {
         for settings in file.settings.layers().rev() {
             let shared = &settings.file_variables.for_all_stacks;
             layers.extend(shared.iter().flat_map(VariableLayer::from_object));
-            // A nested file without values must not put the editor's values above an outer block.
+            // Don't repeat the editor's layer for a nested file without shared values, or it would
+            // override an outer `stack` block.
             if settings.outer.is_none() || !shared.is_empty() {
                 layers.push(self.editor_layer(root));
             }
@@ -313,7 +326,7 @@ impl InputSources {
     fn editor_layer(&self, root: &Module) -> VariableLayer {
         let values = self.editor_values.iter().filter_map(|entry| {
             let variable = root.variables.get(&entry.key)?;
-            // The value is in no file, so findings point to the variable.
+            // The value isn't written in any file, so findings point at the variable's declaration.
             let origin = ValueOrigin::computed(variable.base().header_location());
             let value = entry
                 .value
@@ -325,7 +338,7 @@ impl InputSources {
 }
 
 impl StackInput {
-    /// Returns a copy with the `scopes` of other settings.
+    /// Returns a copy that takes its `scopes` from different settings.
     pub fn with_scopes_of(&self, settings: &Settings) -> Self {
         let scopes = self.definition.scopes(settings);
         Self {
@@ -344,7 +357,8 @@ impl StackInput {
 }
 
 impl StackDefinition {
-    /// Adds its backend files, which `find_file` has, and then the arguments of the settings.
+    /// Merges the stack's backend files into `backend`, followed by the arguments from the
+    /// settings. `find_file` looks up a backend file by path.
     pub(crate) fn add_backend_options<'a>(
         &self,
         backend: &mut Arc<BackendConfig>,
@@ -358,7 +372,8 @@ impl StackDefinition {
         }
     }
 
-    /// The values of `variables` in the stack's own blocks of `gantrycd.hcl`.
+    /// Returns the `variables` set by the `stack` blocks in `gantrycd.hcl` that apply to this
+    /// stack.
     pub fn own_variables<'a>(&self, settings: &'a Settings) -> &'a [Value] {
         let block = self.origin.find_block(&settings.stack);
         let name = settings.stack.local_name(&self.name);
@@ -367,7 +382,7 @@ impl StackDefinition {
     }
 }
 
-/// The environment variables `TF_VAR_NAME`.
+/// Builds the layers for the `TF_VAR_NAME` environment variables that workflows set.
 fn environment_layers(root: &Module, workflows: &WorkflowInputs) -> Vec<VariableLayer> {
     let mut layers = Vec::new();
     if root.missing_files.is_some() || workflows.may_override_defaults() {

@@ -1,4 +1,9 @@
-//! Values of root variables from outside of the configuration, as an ordered list of layers.
+//! Merges the values of a stack's root variables from an ordered list of *layers*, in which later
+//! layers override earlier ones, as `-var` overrides `terraform.tfvars`.
+//!
+//! We can't see everything that a pipeline passes, so a layer can also say that a value is unknown
+//! or might be overridden. Variable defaults are uncertain for the same reason, until they are
+//! *confirmed*.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -7,30 +12,33 @@ use gantrycd_language::eval::{Location, Value, ValueData, ValueOrigin, constant}
 
 use crate::config::{ConfigFile, Module};
 
-/// The effect of one source on the root variables. It overrides the layers before it.
+/// The effect of one source on the root variables. Each layer overrides the ones before it.
 pub(crate) enum VariableLayer {
-    /// Sets these variables.
+    /// Sets these variables to the given values.
     Values(Vec<(Box<str>, Value)>),
-    /// The current values of these variables need the default of a Terragrunt feature. Holds their
-    /// values without that default.
+    /// Marks variables whose current values depend on the default of a Terragrunt feature flag.
+    /// Holds their values as evaluated without that default.
     WithoutDefaults(Vec<(Box<str>, Value)>),
-    /// The current values of these variables read the outputs of Terragrunt's dependencies.
+    /// Marks variables whose current values depend on the outputs of Terragrunt dependencies.
     FromOutputs(Vec<Box<str>>),
     /// Sets these variables to unknown values.
     Unknown(Vec<Box<str>>),
-    /// May or may not set these variables, so their values are as uncertain as defaults.
+    /// May or may not set these variables, which makes their current values as uncertain as a
+    /// default.
     MayOverride(Vec<Box<str>>),
-    /// May set any variable to any value.
+    /// The source couldn't be read, so it may set any variable to any value.
     Unreadable,
 }
 
 impl VariableLayer {
-    /// The layers of a `.tfvars` file. A part with a syntax error may set any variable.
+    /// Builds the layers for a `.tfvars` file. If part of the file has a syntax error, that part
+    /// might set any variable.
     pub(super) fn from_file(file: &ConfigFile) -> impl Iterator<Item = Self> {
         let body = file.top_level();
         let values = body.attributes.iter().map(|attribute| {
             let mut value = constant(&attribute.value, &file.path);
-            // An empty collection has no element that shows where it is written.
+            // An empty collection has no elements to carry a source location, so attach one to the
+            // value itself.
             if value.first_location().is_none() {
                 let location = Location::new(&file.path, attribute.value.span);
                 value = value.with_origin(ValueOrigin::computed(location));
@@ -41,7 +49,8 @@ impl VariableLayer {
         unread.into_iter().chain([Self::Values(values.collect())])
     }
 
-    /// The layers of an object such as `variables = { … }`. An unknown key may be any variable.
+    /// Builds the layers for an object such as `variables = { … }`. If some keys are unknown, they
+    /// might set any variable.
     pub(super) fn from_object(object: &Value) -> impl Iterator<Item = Self> {
         let has_all_keys = matches!(object.data, ValueData::Object(_) | ValueData::Map(..));
         let values = object
@@ -53,24 +62,27 @@ impl VariableLayer {
     }
 }
 
-/// The values of a stack's root variables.
+/// The values of a stack's root variables, and how certain each one is.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct InputVariables {
     pub values: HashMap<Box<str>, Value>,
-    /// Whether a variable without a value here certainly has none.
+    /// Whether every source could be read. If not, variables missing from `values` are unknown
+    /// instead of taking their defaults.
     pub is_complete: bool,
-    /// Variables whose `values` are as uncertain as defaults.
+    /// The variables that another source might override, so their values are as uncertain as a
+    /// default.
     overridable: BTreeSet<Box<str>>,
-    /// The certain part of the `values` that need the default of a Terragrunt feature.
+    /// For values that depend on a Terragrunt feature flag's default, the part that is known
+    /// without it.
     certain_parts: BTreeMap<Box<str>, Value>,
-    /// Variables whose `values` read the outputs of Terragrunt's dependencies.
+    /// The variables whose values depend on the outputs of Terragrunt dependencies.
     from_outputs: BTreeSet<Box<str>>,
-    /// Variables whose default is certain, if they have no value here.
+    /// The variables whose defaults are confirmed to apply if `values` doesn't set them.
     pub(super) used_defaults: BTreeSet<Box<str>>,
 }
 
 impl InputVariables {
-    /// Merges layers, the weakest first.
+    /// Merges layers, which must be ordered from lowest to highest precedence.
     pub(crate) fn new(root: &Module, layers: Vec<VariableLayer>) -> Self {
         let mut inputs = Self {
             is_complete: true,
@@ -79,7 +91,7 @@ impl InputVariables {
         for layer in layers {
             inputs.add_layer(layer);
         }
-        // Values without a variable have no effect.
+        // Values for undeclared variables have no effect.
         inputs
             .values
             .retain(|name, _| root.variables.contains(name));
@@ -118,19 +130,21 @@ impl InputVariables {
         }
     }
 
-    /// The input of a variable. `None` if its default counts.
+    /// Returns the value passed for a variable, which may be unknown, or `None` if its default
+    /// applies.
     pub fn input(&self, name: &str) -> Option<Value> {
         let value = self.values.get(name).cloned();
         value.or_else(|| (!self.is_complete).then(Value::unknown))
     }
 
-    /// Whether the outputs of Terragrunt's dependencies can complete the input of a variable.
+    /// Whether a variable's value has unknown parts that the outputs of Terragrunt dependencies
+    /// could fill in.
     pub fn needs_outputs(&self, name: &str) -> bool {
         self.from_outputs.contains(name)
             && (self.values.get(name)).is_some_and(|value| !value.is_wholly_known())
     }
 
-    /// The variables that have neither a value nor a default.
+    /// Lists the variables that have neither a value nor a default.
     pub fn unset_names<'a>(&self, root: &'a Module) -> impl Iterator<Item = &'a str> {
         let unset = root.variables.iter().filter(|(name, variable)| {
             !self.values.contains_key(*name) && variable.attribute("default").is_none()
@@ -150,7 +164,8 @@ impl InputVariables {
         ))
     }
 
-    /// Whether the value of a variable is as uncertain as a default.
+    /// Whether a variable's value might be overridden by a source we can't see, making it as
+    /// uncertain as a default.
     pub fn is_overridable(&self, name: &str) -> bool {
         let certain = self.certain_parts.get(name);
         self.overridable.contains(name) || certain.is_some_and(|it| !it.is_wholly_known())
@@ -160,27 +175,28 @@ impl InputVariables {
         !self.overridable.is_empty()
     }
 
-    /// Records that the user passes no other values for some variables than those known here.
+    /// Records that nothing overrides the variables in `names`, so their known values or defaults
+    /// are certain.
     pub(crate) fn confirm_defaults(&mut self, names: &BTreeSet<Box<str>>) {
         self.used_defaults.clone_from(names);
         let is_confirmed = |name: &str| names.contains(name) && self.values.contains_key(name);
         self.overridable.retain(|name| !is_confirmed(name));
     }
 
-    /// Whether a variable takes its default, or a value that another file may override.
+    /// Whether a variable takes its default, or has a value that another source might override.
     pub fn needs_confirmation(&self, name: &str) -> bool {
         self.input(name).is_none() || self.is_complete && self.overridable.contains(name)
     }
 
-    /// Returns a copy with an unknown value for one variable.
+    /// Returns a copy in which the variable `name` is unknown.
     pub fn with_unknown(&self, name: &str) -> Self {
         let mut inputs = self.clone();
         inputs.add_layer(VariableLayer::Unknown(vec![name.into()]));
         inputs
     }
 
-    /// Returns a copy in which unconfirmed defaults are unknown. A recorded tag may come from an
-    /// environment variable that overrode the default.
+    /// Returns a copy in which unconfirmed defaults and overridable values are unknown. For
+    /// example, a tag in the state may come from an environment variable that overrode the default.
     pub fn without_defaults(&self, root: &Module) -> Self {
         let names = root.variables.names();
         let unset = names.filter(|name| !self.values.contains_key(*name));

@@ -1,5 +1,8 @@
-//! The effect of this process's environment on the backend of a stack. Only `refresh` asks for it:
-//! the analysis must give the same result in each shell.
+//! Works out how this process's environment variables would change a stack's backend.
+//!
+//! `TF_CLI_ARGS_init="-backend-config=key=other"` or a `TF_VAR_NAME` can make `init` use a
+//! different state than the configuration suggests. This is only used when fetching state, because
+//! the analysis must produce the same result in every shell.
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
@@ -16,11 +19,13 @@ use crate::project::StackInput;
 
 use super::workflow_inputs::parse_input;
 
-/// The tool puts the words of these variables before the options of `init`.
+/// The environment variables whose contents Terraform or OpenTofu inserts before the command-line
+/// options of `init`.
 const OPTION_VARIABLES: [&str; 2] = ["TF_CLI_ARGS", "TF_CLI_ARGS_init"];
 
 impl StackInput {
-    /// Whether a variable file sets a root variable. Such a file wins over `TF_VAR_NAME`.
+    /// Whether a root variable is set by a variable file, which takes precedence over
+    /// `TF_VAR_NAME`.
     pub fn is_set_by_file(&self, name: &str) -> bool {
         let value = self.input_variables.values.get(name);
         let location = value.and_then(Value::first_location);
@@ -28,8 +33,9 @@ impl StackInput {
             .is_some_and(|it| is_variables_file(file_name(&it.path)) || self.is_passed(&it.path))
     }
 
-    /// The backend that `init` would get, and the environment variables that may have changed it.
-    /// `None` if there are none. `find_file` has the backend files.
+    /// Returns the backend that `init` would use in this environment, and the names of the
+    /// environment variables that may have affected it. Returns `None` if there are no such
+    /// variables. `find_file` looks up a backend file by path.
     pub fn backend_in_environment<'a>(
         &self,
         find_file: impl Fn(&Path) -> Option<&'a ConfigFile>,
@@ -62,8 +68,9 @@ impl StackInput {
         Some((backend, used))
     }
 
-    /// Evaluates the backend block, and adds each `TF_VAR_NAME` that it reads to `used`. `None` if
-    /// the block has only constants, or if Terragrunt decides.
+    /// Evaluates the backend block with the variables from the environment and from the options in
+    /// `words`, adding each `TF_VAR_NAME` it reads to `used`. Returns `None` if the block is
+    /// already fully known or the stack is a Terragrunt unit.
     fn evaluate_in_environment(
         &self,
         words: &[String],
@@ -93,7 +100,7 @@ impl StackInput {
         Some(block.evaluate(&StaticScope::new(module, &input)))
     }
 
-    /// The values of the options `-var-file` and `-var`.
+    /// Collects the variable values from the `-var-file` and `-var` options in `words`.
     fn read_variable_options(&self, words: &[String]) -> HashMap<String, Value> {
         let mut values = HashMap::new();
         for file in option_values(words, "var-file").filter_map(|it| self.read_option_file(it)) {
@@ -114,8 +121,9 @@ impl StackInput {
         Some(parse_input(variable, text, origin))
     }
 
-    /// Reads the file that an option names. Returns `None` if the file cannot be read. `init` would
-    /// fail then, so the option is for another stack.
+    /// Reads the file passed to an option, relative to the stack's directory. Returns `None` if it
+    /// can't be read. `init` would fail in that case, so we assume that the option is meant for
+    /// another stack.
     fn read_option_file(&self, path: &str) -> Option<ConfigFile> {
         let path = self.directory.join(path);
         let source = Source::from_bytes(&files::read(&path).ok()?).ok()?;

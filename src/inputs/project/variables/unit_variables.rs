@@ -1,4 +1,9 @@
-//! The values that Terragrunt gives to the variables of a unit.
+//! Models how Terragrunt passes values to the variables of a unit (a directory that it applies).
+//!
+//! Terragrunt passes `inputs` as `TF_VAR_NAME` environment variables, so they have the lowest
+//! precedence and are converted to strings along the way. Variable files and extra arguments
+//! override them. Inputs that read a `dependency` are evaluated separately, once the upstream
+//! stack's outputs are available.
 
 use std::path::Path;
 
@@ -15,19 +20,20 @@ use crate::terragrunt::{DependentInput, Unit, VariableArgument};
 use super::layers::VariableLayer;
 use super::variable_files::load_order;
 
-/// Terragrunt writes the inputs that are null into a file with this name.
+/// The file that Terragrunt generates for inputs whose value is null.
 const NULL_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 
-/// The layers of one unit.
+/// Builds the variable layers for one Terragrunt unit.
 pub(super) struct UnitLayers<'a> {
     pub unit: &'a Unit,
     pub module: &'a Module,
-    /// The root of the workspace.
+    /// The workspace root.
     pub root: &'a Path,
 }
 
 impl StackInput {
-    /// An input of the stack's unit, as Terraform gets it. `None` if no outputs are known.
+    /// Evaluates an input that reads a dependency's outputs, and converts it to the value Terraform
+    /// would receive. Returns `None` if the stack isn't a unit or no upstream outputs are known.
     pub fn evaluate_dependent_input(
         &self,
         input: &DependentInput,
@@ -39,7 +45,8 @@ impl StackInput {
         Some(value.map(|value| layers.parse(&input.name, &value)))
     }
 
-    /// The value of an expression of the stack's unit, and whether it may fail nevertheless.
+    /// Evaluates one of the unit's expressions against its dependencies' outputs. Also returns
+    /// whether the real evaluation might fail even if this one succeeded.
     pub fn evaluate_in_unit(
         &self,
         input: &DependentInput,
@@ -56,8 +63,9 @@ impl StackInput {
         Some(input.evaluate(self.unit.as_ref()?, &outputs, budget))
     }
 
-    /// The object with the variables that get their value only from an argument such as
-    /// `inputs = dependency.a.outputs`. `None` if the stack has no such argument.
+    /// Evaluates `inputs` arguments whose keys aren't known up front, such as
+    /// `inputs = dependency.a.outputs`. Returns an object with the variables that no other source
+    /// sets, or `None` if the stack has no such argument.
     pub fn evaluate_open_inputs(&self, budget: &Budget) -> Option<Value> {
         let layers = self.unit_layers()?;
         layers.unit.open_inputs.iter().flatten().next()?;
@@ -101,7 +109,8 @@ impl StackInput {
 }
 
 impl UnitLayers<'_> {
-    /// `inputs`, which arrive as environment variables unless the environment has them already.
+    /// Builds the layers for `inputs`. Terragrunt passes them as environment variables, except
+    /// where the environment already sets the same variable.
     pub(crate) fn inputs(&self) -> Vec<VariableLayer> {
         let mut layers = self.environment_layers(&self.unit.inputs, "");
         layers.extend(self.without_defaults(|_| true));
@@ -114,7 +123,8 @@ impl UnitLayers<'_> {
         layers
     }
 
-    /// The layer for the selected inputs that need the default of a feature.
+    /// Builds a layer with the selected inputs as evaluated without the defaults of feature flags.
+    /// Returns `None` if the unit doesn't read any such default.
     fn without_defaults(&self, is_selected: fn(&Value) -> bool) -> Option<VariableLayer> {
         let certain = self.unit.inputs_without_defaults.as_ref()?;
         let inputs = self.unit.inputs.entries().iter();
@@ -128,7 +138,9 @@ impl UnitLayers<'_> {
         Some(VariableLayer::WithoutDefaults(values.collect()))
     }
 
-    /// Everything that overrides the environment of the pipeline, the weakest first.
+    /// Builds the layers that override the pipeline's environment, from lowest to highest
+    /// precedence: the unit's own `TF_VAR_NAME` variables, automatically loaded files, and
+    /// command-line arguments.
     pub(super) fn overrides(&self) -> Vec<VariableLayer> {
         let mut layers = self.environment_layers(&self.unit.environment, "TF_VAR_");
         let files = self
@@ -180,7 +192,8 @@ impl UnitLayers<'_> {
         )
     }
 
-    /// The entries of an object whose keys are `prefix` and the name of a variable.
+    /// Builds the layers for values passed through the environment, from the entries of `object`
+    /// whose key is `prefix` followed by a declared variable's name.
     fn environment_layers(&self, object: &Value, prefix: &str) -> Vec<VariableLayer> {
         let variable = |entry: &ValueEntry| {
             let name = entry.key.strip_prefix(prefix)?;
@@ -192,8 +205,9 @@ impl UnitLayers<'_> {
         unread.into_iter().chain([values]).collect()
     }
 
-    /// The value after it was passed as text. Terraform takes the text literally for a variable with
-    /// a primitive type or without a type, and otherwise reads it as an expression.
+    /// Returns what Terraform receives when `value` is passed as a string. Terraform takes the
+    /// string literally if the variable has a primitive type or no type, and otherwise parses it as
+    /// an expression.
     fn parse(&self, name: &str, value: &Value) -> Value {
         let variable = self.module.variables.get(name);
         let constraint = variable.and_then(|variable| variable.attribute("type"));
@@ -214,8 +228,8 @@ impl UnitLayers<'_> {
         self.hide_root(&parsed)
     }
 
-    /// Makes each text unknown that contains the root of the workspace. The path of the workspace
-    /// differs between machines, and no message may show it.
+    /// Makes every string that contains the workspace root's path unknown. That path differs
+    /// between machines and mustn't appear in messages.
     fn hide_root(&self, value: &Value) -> Value {
         let root = path_text(self.root);
         value.map_all(&mut |value| match value.as_text() {

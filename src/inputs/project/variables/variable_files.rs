@@ -1,4 +1,9 @@
-//! The `.tfvars` files of a workspace, and which of them reach a stack.
+//! Indexes a workspace's `.tfvars` files and decides which of them affect each stack.
+//!
+//! Terraform loads `terraform.tfvars` and `*.auto.tfvars` *automatically*, so their values are
+//! known. Other files, such as `prod.tfvars`, are *manual*: they only apply if passed with
+//! `-var-file`. Unless the `var_files` setting says which ones are passed, the variables they set
+//! are treated as unknown or uncertain.
 
 use std::ops::Bound;
 use std::path::Path;
@@ -13,20 +18,23 @@ use imbl::{HashMap, HashSet, OrdMap};
 use super::layers::VariableLayer;
 use crate::project::{StackDefinition, Workspace};
 
-/// All `.tfvars` files of a workspace. Cheap to clone.
+/// All the `.tfvars` files in a workspace. Cheap to clone.
 #[derive(Clone, Default)]
 pub(super) struct VariableFiles {
-    /// By directory, in the order in which Terraform reads them. Later files override earlier ones.
+    /// The automatically loaded files in each directory, in Terraform's load order. Later files
+    /// override earlier ones.
     automatic: HashMap<Arc<Path>, Vec<Arc<ConfigFile>>>,
-    /// Directories with an unreadable file that Terraform would read.
+    /// The directories in which an automatically loaded file couldn't be read.
     unreadable_directories: HashSet<Arc<Path>>,
-    /// Files that count only if the user passes them with `-var-file`.
+    /// The files that only apply if the user passes them with `-var-file`.
     manual: OrdMap<Arc<Path>, Arc<ConfigFile>>,
-    /// The directories from each such file up to the nearest configuration, and whether each has one.
+    /// The directories from each manual file up to the nearest one that contains a module, and
+    /// whether each contains one.
     manual_directories: HashMap<Arc<Path>, bool>,
-    /// The variables that these files set, and how often, by the nearest configuration at or above them.
+    /// How many manual files set each variable, grouped by the nearest module directory at or above
+    /// the file. The key is `None` for files outside any module.
     manual_names: HashMap<Option<Arc<Path>>, HashMap<Box<str>, usize>>,
-    /// Such files that cannot be read, or that git-crypt has locked.
+    /// The manual files that are unreadable or locked by git-crypt.
     unread: Vec<Arc<Path>>,
 }
 
@@ -72,8 +80,8 @@ impl VariableFiles {
         files
     }
 
-    /// Replaces the text of a known file. Returns the variables that the files for `-var-file` start or
-    /// stop setting.
+    /// Replaces the contents of a known file. For a manual file, returns the variables that were
+    /// added to or removed from `manual_names` as a result.
     pub(super) fn replace(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
         if self.manual.contains_key(&file.path) {
             return self.insert_manual(file);
@@ -109,7 +117,8 @@ impl VariableFiles {
         changed
     }
 
-    /// Whether a directory with files for `-var-file` has got or lost its configuration.
+    /// Whether `directory` has gained or lost its module, in a way that changes which module the
+    /// manual files at or below it belong to.
     pub(super) fn has_other_owner(&self, workspace: &Workspace, directory: &Path) -> bool {
         let had_module = self.manual_directories.get(directory);
         had_module.is_some_and(|had| *had != workspace.has_module_in(directory))
@@ -122,7 +131,7 @@ impl VariableFiles {
             .find(|file| *file.path == *path)
     }
 
-    /// The layers of the files that Terraform reads by itself in a directory.
+    /// Builds the layers for the files that Terraform loads automatically from `directory`.
     pub(super) fn automatic_layers(&self, directory: &Path) -> Vec<VariableLayer> {
         if self.unreadable_directories.contains(directory) {
             return vec![VariableLayer::Unreadable];
@@ -131,13 +140,13 @@ impl VariableFiles {
         files.flat_map(|it| VariableLayer::from_file(it)).collect()
     }
 
-    /// The variables that these files set.
+    /// Lists the variables set by the automatically loaded files in `directory`.
     pub(super) fn automatic_names(&self, directory: &Path) -> Vec<Box<str>> {
         let files = self.automatic.get(directory).into_iter().flatten();
         files.flat_map(|it| variable_names(it)).collect()
     }
 
-    /// The files for `-var-file` at or below a path.
+    /// Iterates over the manual (`-var-file`) files at or below `path`.
     fn manual_below<'a>(&'a self, path: &Path) -> impl Iterator<Item = &'a Arc<ConfigFile>> {
         let following = self
             .manual
@@ -147,8 +156,8 @@ impl VariableFiles {
             .take_while(move |file| file.path.starts_with(path))
     }
 
-    /// Builds the layer that makes the variables in a unit's unused variable files unknown. The
-    /// user may pass the files beside a unit that Terragrunt does not read by itself.
+    /// Builds a layer for the manual files under a unit's directory that Terragrunt doesn't use.
+    /// The user might still pass them, so the variables they set become unknown.
     pub(super) fn manual_layer_of_unit(&self, unit: &Unit) -> VariableLayer {
         let beside = self
             .manual_below(&unit.directory)
@@ -156,8 +165,11 @@ impl VariableFiles {
         VariableLayer::Unknown(beside.flat_map(|it| variable_names(it)).collect())
     }
 
-    /// The layers for a stack without `var_files`. The user probably passes files below its
-    /// directory, and may pass any other, except those in the directory of another stack.
+    /// Builds the layers for a stack without a `var_files` setting.
+    ///
+    /// The user probably passes the files under the stack's directory, so the variables they set
+    /// become unknown. Files elsewhere might be passed too, which only makes their variables
+    /// uncertain. Files that belong to an unrelated module's directory are ignored.
     pub(super) fn manual_layers(
         &self,
         stack: &StackDefinition,
@@ -167,7 +179,8 @@ impl VariableFiles {
         let below = self
             .manual_below(directory)
             .flat_map(|it| variable_names(it));
-        // Such a file can be a sample. A state can then confirm the value that Terraform loads by itself.
+        // A manual file may just be a sample. If an automatically loaded file sets the same
+        // variable, keep that value as uncertain so that the state can confirm it.
         let automatic = self.automatic_names(directory);
         let (uncertain, unknown) =
             below.partition(|name| stack.state.is_some() && automatic.contains(name));
@@ -200,8 +213,8 @@ fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
         .collect()
 }
 
-/// Whether a `.tfvars` file may set variables of a stack. Terraform loads some files automatically.
-/// Without `var_files`, the user may pass any file below the stack.
+/// Whether the `.tfvars` file at `path` might set a stack's variables, either because Terraform
+/// loads it automatically, or because it is under the stack's directory and `var_files` isn't set.
 pub fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
     let name = file_name(path);
     let is_automatic = is_loaded_automatically(path) && path.parent() == Some(&stack.directory);
@@ -211,13 +224,14 @@ pub fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
             && path.starts_with(&stack.directory)
 }
 
-/// Whether Terraform reads a file with this name by itself, if it is in the stack's directory.
+/// Whether Terraform automatically loads a file with this name from the root module's directory.
 pub fn is_loaded_automatically(path: &Path) -> bool {
     load_order(file_name(path)).is_some()
 }
 
-/// The load order of the files that Terraform reads without `-var-file`: `terraform.tfvars`,
-/// `terraform.tfvars.json`, then the others by name. `None` for other files.
+/// Ranks the files that Terraform loads without `-var-file`: first `terraform.tfvars`, then
+/// `terraform.tfvars.json`, then the `*.auto.tfvars` files, which share a rank and load in name
+/// order. Returns `None` for other files.
 pub(super) fn load_order(name: &str) -> Option<u8> {
     match name {
         "terraform.tfvars" => Some(0),

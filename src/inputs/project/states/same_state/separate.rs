@@ -1,4 +1,8 @@
-//! Finds the stacks that certainly have their own state, without a comparison in pairs.
+//! Finds the stacks that definitely don't share their state with another stack.
+//!
+//! Calling `StateIdentity::compare` on every pair of stacks would take quadratic time. Two stacks
+//! can only share a state if they have something in common, such as a backend address or a
+//! directory, so indexing those traits rules out most stacks in linear time.
 
 use std::ffi::OsStr;
 
@@ -8,7 +12,8 @@ use crate::project::StateAddress;
 
 use super::{BackendDigest, StateIdentity, StateKey};
 
-/// A property through which [`StateIdentity::compare`] can find that two stacks may share a state.
+/// A property that may lead [`StateIdentity::compare`] to conclude that two stacks could share a
+/// state.
 #[derive(PartialEq, Eq, Hash)]
 enum StateTrait<'a> {
     Key(StateKey<'a>),
@@ -19,10 +24,10 @@ enum StateTrait<'a> {
 }
 
 impl StateIdentity {
-    /// For each position: whether that stack shares its state with no other one. A false result
-    /// proves nothing.
+    /// Returns, for each stack in order, whether its state is definitely its own. `false` only
+    /// means that a pairwise comparison is needed.
     pub fn find_separate<'a>(states: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
-        // The position with each trait, or `None` for several.
+        // Maps each trait to the index of the only stack that has it, or to `None` if several do.
         let mut owners = FxHashMap::default();
         for (position, state) in states.clone().enumerate() {
             let modules = state

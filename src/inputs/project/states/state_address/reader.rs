@@ -1,4 +1,8 @@
-//! Reads the address of a state from the arguments of each type of backend:
+//! Derives a `StateAddress` from a backend's arguments, following each backend type's naming rules.
+//!
+//! For example, the `s3` backend with `key = "app.tfstate"` stores the workspace `prod` at
+//! `env:/prod/app.tfstate`. Applying these rules and the defaults lets us match backends that
+//! describe the same state differently. See
 //! <https://developer.hashicorp.com/terraform/language/backend>.
 
 use std::borrow::Cow;
@@ -12,11 +16,11 @@ use crate::project::{DEFAULT_WORKSPACE, normalize};
 
 use super::{AddressGap, StateAddress};
 
-/// The usual name of a state's file or object.
+/// The default name of a state file or object.
 const DEFAULT_KEY: &str = "terraform.tfstate";
 
 impl StateAddress {
-    /// Finds the address like [`Self::new`], but returns the reason if it is unknown.
+    /// Like [`Self::new`], but returns the reason if the address can't be determined.
     pub fn locate(
         backend: &BackendConfig,
         workspace: &str,
@@ -41,20 +45,23 @@ impl StateAddress {
     }
 }
 
-/// Reads the arguments that locate a state. It notes each gap and goes on, to find all gaps.
+/// Reads the backend arguments that locate a state. It carries on after a missing or unknown
+/// argument, so that all of them can be reported together.
 struct AddressReader<'a> {
     backend: &'a BackendConfig,
     workspace: &'a str,
-    /// Where Terraform runs.
+    /// The directory that Terraform runs in.
     directory: &'a Path,
     missing: Vec<&'static str>,
     unknown: Vec<&'static str>,
 }
 
 impl<'a> AddressReader<'a> {
-    /// Reads the address from the arguments of the backend. Returns `None` for an unsupported
-    /// backend. Readers often write the whole name of a stored object in place of a Terraform
-    /// workspace, so an address has that name.
+    /// Builds the address, or returns `None` for an unsupported backend.
+    ///
+    /// Where the Terraform workspace is part of the stored object's name, the address uses that
+    /// full name. Consumers often spell it out, as in `key = "env:/prod/app.tfstate"`, instead of
+    /// setting `workspace`.
     fn read(&mut self) -> Option<StateAddress> {
         let workspace = self.workspace;
         let kind = if self.backend.is_cloud() {
@@ -151,7 +158,8 @@ impl<'a> AddressReader<'a> {
         self.workspace == DEFAULT_WORKSPACE
     }
 
-    /// The value of an argument. Null if it is unset or unknown.
+    /// Returns an argument's value, or null if it is unset or unknown. Unknown arguments are added
+    /// to `unknown`.
     fn value(&mut self, name: &'static str) -> &'a Json {
         match self.backend.arguments.get(name) {
             Some(Some(value)) => return value,
@@ -172,7 +180,7 @@ impl<'a> AddressReader<'a> {
 
     fn required(&mut self, name: &'static str) -> &'a str {
         let text = self.optional(name, "");
-        // An empty text is a placeholder for `-backend-config`.
+        // An empty string is a placeholder to be filled in with `-backend-config`.
         if text.is_empty() {
             self.note_missing(name);
         }
@@ -185,7 +193,7 @@ impl<'a> AddressReader<'a> {
         }
     }
 
-    /// A required argument that counts as unknown if it cannot be parsed.
+    /// Reads and parses a required argument, treating it as unknown if parsing fails.
     fn parsed<T: Default>(&mut self, name: &'static str, parse: fn(&'a str) -> Option<T>) -> T {
         let text = self.required(name);
         let parsed = parse(text);
@@ -210,7 +218,7 @@ impl<'a> AddressReader<'a> {
         [name, separator, self.workspace].concat().into()
     }
 
-    /// The name of a workspace in a service such as HCP Terraform.
+    /// Returns the full name of the workspace in a service such as HCP Terraform.
     fn cloud_workspace(&mut self) -> String {
         let workspaces = self.value("workspaces");
         if let Some(name) = workspaces["name"].as_str() {
@@ -223,15 +231,15 @@ impl<'a> AddressReader<'a> {
         [prefix, self.workspace].concat()
     }
 
-    /// Identifies the server, cluster or cloud of a backend. Two of them can have states with equal
-    /// names.
+    /// Identifies the server, cluster or cloud that the backend talks to, because states on
+    /// different servers can have the same name.
     fn identify_server(&mut self) -> String {
         let server = match &*self.backend.kind {
             "s3" => {
                 let endpoints = self.value("endpoints");
                 let deprecated = self.value("endpoint");
                 let endpoint = endpoints["s3"].as_str().or(deprecated.as_str());
-                // The name of a bucket is unique in one partition.
+                // Bucket names are only unique within an AWS partition.
                 let region = self.backend.text("region").unwrap_or_default();
                 let partition = ["cn-", "us-gov-", "eusc-"]
                     .into_iter()
@@ -276,7 +284,7 @@ impl<'a> AddressReader<'a> {
     }
 }
 
-/// Joins the parts of an object's name, as Go's `path.Join` does.
+/// Joins the parts of an object name with `/`, dropping empty segments as Go's `path.Join` does.
 fn join_path(parts: [&str; 3]) -> String {
     let steps = parts.into_iter().flat_map(|part| part.split('/'));
     steps
@@ -285,7 +293,8 @@ fn join_path(parts: [&str; 3]) -> String {
         .join("/")
 }
 
-/// The target if a state file is a symbolic link. A reader may name either of them.
+/// Resolves `path` if it is a symlink, because a consumer may refer to either the link or its
+/// target.
 fn follow_link(path: PathBuf) -> PathBuf {
     match (path.read_link(), path.parent()) {
         (Ok(target), Some(directory)) => normalize(&directory.join(target)),
@@ -293,8 +302,9 @@ fn follow_link(path: PathBuf) -> PathBuf {
     }
 }
 
-/// The parts of a PostgreSQL connection string that select the database. It is a URL, whose
-/// parameters can replace its host and path, or a list of such parameters.
+/// Extracts the parts of a PostgreSQL connection string that select the database. The string is
+/// either a list of `name=value` parameters, or a URL whose query parameters can override its host
+/// and path.
 fn identify_database(connection: &str) -> Option<String> {
     let is_locating = |parameter: &&str| {
         matches!(
@@ -312,7 +322,8 @@ fn identify_database(connection: &str) -> Option<String> {
                 .join("&"),
         );
     }
-    // A quoted value, such as a password, can contain anything.
+    // Give up on quoted or escaped values, because a password could contain something that looks
+    // like a parameter.
     if connection.contains(['\'', '\\']) {
         return None;
     }
@@ -322,7 +333,8 @@ fn identify_database(connection: &str) -> Option<String> {
     (has("host=") && has("dbname=")).then(|| parameters.join("&"))
 }
 
-/// A URL from its host on. `None` for other text, and if a password may have a `/`.
+/// Strips the scheme and credentials from a URL. Returns `None` if the string isn't a URL, or if it
+/// may have a password containing `/`, which would make the host ambiguous.
 fn without_credentials(url: &str) -> Option<&str> {
     let (scheme, rest) = url.split_once("://")?;
     let authority = rest.split('/').next()?;
