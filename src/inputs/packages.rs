@@ -1,11 +1,12 @@
-//! The remote modules that `refresh --modules` has stored below `.gantrycd/modules`.
+//! Reads the remote modules that `refresh --modules` has downloaded to `.gantrycd/modules`, so that
+//! stacks can be analyzed without running `terraform init`.
 //!
-//! A package is everything that one download delivers: a repository, an archive, or one version in
-//! a registry. The store finds it by source and version alone, so all stacks and all revisions of a
-//! repository share it.
+//! A *package* is the content of one download: a repository, an archive, or one version of a
+//! registry module. Packages are looked up by source and version alone, so they are shared by all
+//! stacks and all revisions of a repository.
 //!
-//! Packages are no files of the workspace: they never change, and most of their directories are
-//! never called.
+//! They are kept separate from the workspace's files, because they never change and most of their
+//! directories are never called as modules.
 
 mod directory;
 mod package;

@@ -1,6 +1,10 @@
-//! Reads the files of a workspace and finds its stacks: their module trees, states and variables.
+//! Reads the files of a workspace and discovers its stacks, along with their module trees, state
+//! and variables. Here, *workspace* means the directory tree being analyzed, not a Terraform
+//! workspace.
 //!
-//! A [`Workspace`] holds everything that was read, and reads changed files again.
+//! A [`Workspace`] holds everything that has been read. It lets unsaved editor text take precedence
+//! over the files on disk, and reloads files as they change, recording the changes so that the
+//! analysis can update incrementally.
 
 pub(crate) mod discovery;
 pub(crate) mod loading;
@@ -86,14 +90,14 @@ use loading::schemas::SchemaCache;
 use states::external::ExternalFiles;
 use states::published_states::PublishedState;
 
-/// The settings file. Its directory is the root of the workspace.
+/// The name of the settings file. The directory containing it is the workspace root.
 pub const WORKSPACE_FILE: &str = "gantrycd.hcl";
 
-/// The directory with the inventories, relative to the root of the workspace.
+/// The directory of inventories (cached state), relative to the workspace root.
 pub const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
 
-/// The files of one workspace. The text of open documents replaces the text on disk. A clone
-/// shares the parsed files and the states.
+/// All files that have been read for one workspace. The text of open documents takes precedence
+/// over the text on disk. Clones share the parsed files and state.
 #[derive(Clone)]
 pub struct Workspace {
     pub root: Arc<Path>,
@@ -101,49 +105,50 @@ pub struct Workspace {
     pub workspace_file: WorkspaceFile,
     layout: WorkspaceLayout,
     pub listing: Listing,
-    /// The text of all open documents, also of those that the layout leaves out.
+    /// The text of every open document, including those that the layout excludes.
     documents: BTreeMap<Arc<Path>, Source>,
     pub config_files: BTreeMap<Arc<Path>, TrackedConfigFile>,
     states: BTreeMap<Arc<Path>, StateFile>,
-    /// States that are not loaded yet, with their previous version.
+    /// The state files still to be loaded, each with its previously loaded version.
     unread_states: Vec<(Arc<Path>, Option<StateFile>)>,
-    /// State files that `local` backends name.
+    /// The state files that `local` backends point to.
     local_backend_files: BTreeSet<PathBuf>,
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
     pub packages: Arc<PackageStore>,
     pub(crate) schemas: SchemaCache,
-    /// By each of [`Self::tops`].
+    /// The cached GitHub settings for each directory in [`Self::tops`].
     pub github_caches: BTreeMap<PathBuf, Arc<GithubCache>>,
-    /// `None` until the workspace has a file of Terragrunt.
+    /// The Terragrunt units, or `None` until the workspace contains a Terragrunt file.
     pub units: Option<Units>,
     external_files: ExternalFiles,
     plans: Vec<Arc<GivenPlan>>,
     published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
-    /// The files of an older revision while that is analysed, on top of `merged_files`.
+    /// File versions that shadow those on disk: `merged_files`, plus the files of an older revision
+    /// while that revision is being analyzed.
     pub overlay: Overlay,
-    /// The files that a merge of the base's branch would change.
+    /// The files that would change if the base branch were merged in.
     merged_files: Arc<FileVersions>,
-    /// Whether `overlay` has more than the merged files.
+    /// Whether `overlay` contains files from an older revision, in addition to the merged files.
     shows_older_files: bool,
     assumptions: BTreeMap<StackId, Assumptions>,
     assumed_scopes: AssumedScopes,
-    /// Values of root variables from the editor's settings.
+    /// The root variable values from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
-    /// The results of earlier runs. Only the first analysis uses them.
+    /// Results cached by earlier runs. They are only used for the first analysis.
     pub cache: Option<Arc<Cache>>,
     pub pending_changes: PendingChanges,
 }
 
-/// A configuration file, on disk, in an editor, or both.
+/// A configuration file that exists on disk, in an editor, or both.
 #[derive(Clone, Default)]
 pub struct TrackedConfigFile {
-    /// `None` if the file is only in an editor.
+    /// The file's metadata on disk, or `None` if it only exists in an editor.
     stamp: Option<FileStamp>,
     pub on_disk: Option<Arc<ConfigFile>>,
     in_editor: Option<Arc<ConfigFile>>,
     problem: Option<String>,
-    /// Whether git-crypt has locked the file on disk.
+    /// Whether the file on disk is encrypted with git-crypt.
     is_encrypted: bool,
 }
 
@@ -156,14 +161,14 @@ pub struct StateFile {
 /// The result of reading a state file.
 #[derive(Clone, Debug, Default)]
 pub struct LoadedState {
-    /// The last state that could be read.
+    /// The most recent version of the state that was read successfully.
     pub state: Option<Arc<State>>,
-    /// Why the current file cannot be read.
+    /// Why the current version of the file can't be read.
     problem: Option<FileFault>,
 }
 
 impl TrackedConfigFile {
-    /// The version of the file that has this text.
+    /// Returns the already parsed version of the file whose text is `source`, if there is one.
     fn with_text(&self, source: &Source) -> Option<Arc<ConfigFile>> {
         self.in_editor
             .iter()
@@ -176,7 +181,7 @@ impl TrackedConfigFile {
         self.in_editor.as_ref().or(self.on_disk.as_ref())
     }
 
-    /// The version in the editor, if it differs from the disk.
+    /// Returns the editor's version of the file if it has unsaved changes.
     pub fn unsaved(&self) -> Option<&Arc<ConfigFile>> {
         let edited = self.in_editor.as_ref()?;
         let is_saved = self
@@ -188,14 +193,16 @@ impl TrackedConfigFile {
 }
 
 impl Workspace {
-    /// Reads the workspace at `root`, an absolute path.
+    /// Reads the configuration and state of the workspace at `root`, which must be an absolute
+    /// path.
     pub fn open(root: &Path, registry: Arc<IdentityRegistry>) -> Self {
         let mut workspace = Self::open_without_states(root, registry, Arc::default());
         workspace.load_all();
         workspace
     }
 
-    /// Reads the configuration but no states. `progress` counts what was read.
+    /// Reads the workspace's configuration, but not its state files. `progress` is updated as files
+    /// are read.
     pub fn open_without_states(
         root: &Path,
         registry: Arc<IdentityRegistry>,
@@ -206,8 +213,8 @@ impl Workspace {
         workspace
     }
 
-    /// Creates a workspace that has only listed its files. [`Self::read_configuration`] must
-    /// follow.
+    /// Creates a workspace and lists its files without reading them. Call
+    /// [`Self::read_configuration`] next.
     pub fn list(
         root: &Path,
         extent: WorkspaceExtent,
@@ -248,18 +255,19 @@ impl Workspace {
         workspace
     }
 
-    /// Takes unchanged states and stacks from the user's cache. The caller saves the cache after the
-    /// first analysis.
+    /// Enables the user's cache, so that unchanged state files and stacks needn't be processed
+    /// again. The caller is responsible for saving the cache after the first analysis.
     pub fn use_cache(&mut self) {
         self.cache = Cache::open_default(&self.root).map(Arc::new);
     }
 
-    /// The directory to which the names of stacks are relative.
+    /// Returns the workspace root, which stack names are relative to.
     pub fn root(&self) -> &Arc<Path> {
         &self.root
     }
 
-    /// The file at each path. Consecutive files need no new lookup, which saves path comparisons.
+    /// Looks up the file at each of the sorted `paths`. Files that are adjacent in the map are
+    /// found without a new search, which avoids path comparisons.
     pub fn find_config_files<'a>(
         &'a self,
         paths: &'a BTreeSet<Arc<Path>>,
@@ -274,7 +282,7 @@ impl Workspace {
         })
     }
 
-    /// Whether a directory has a file of a module.
+    /// Whether a directory directly contains a Terraform configuration file.
     pub(crate) fn has_module_in(&self, directory: &Path) -> bool {
         let following = self
             .config_files
@@ -288,13 +296,14 @@ impl Workspace {
         file.is_some_and(|file| file.unsaved().is_some())
     }
 
-    /// The modules that `init` installed for the stack in a directory.
+    /// Returns the manifest of the modules that `init` installed in a stack's directory.
     fn manifest(&self, directory: &Path) -> Option<&Manifest> {
         let path = directory.join(".terraform/modules/modules.json");
         self.manifests.get(&path).map(|(_, manifest)| &**manifest)
     }
 
-    /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.
+    /// Returns the directories to watch for changes: the workspace's own, and those containing
+    /// files that it reads from elsewhere.
     pub fn watched_directories(&self) -> impl Iterator<Item = &Path> {
         let data = self.listing.data_directories.iter().map(PathBuf::as_path);
         let walked = self.listing.relevant_directories().chain(data);
@@ -307,7 +316,8 @@ impl Workspace {
             .chain(named)
     }
 
-    /// The files that a link, a backend or `gantrycd.hcl` names. They can have any name and location.
+    /// Returns the files referenced by a symlink, a `local` backend or `gantrycd.hcl`. They can
+    /// have any name and location.
     fn named_files(&self) -> impl Iterator<Item = &PathBuf> {
         self.listing
             .symlinks
@@ -316,8 +326,8 @@ impl Workspace {
             .chain(&self.listing.passed_files.paths)
     }
 
-    /// Replaces the text of a file by that of an open document. Returns whether the file is part of
-    /// this workspace.
+    /// Overrides a file's content with the text of an open document. Returns whether the file is
+    /// part of this workspace's configuration.
     pub fn open_document(&mut self, path: &Path, source: Source) -> bool {
         let path: Arc<Path> = normalize(path).into();
         self.documents.insert(path.clone(), source);
@@ -325,7 +335,7 @@ impl Workspace {
         self.is_config_file(&path)
     }
 
-    /// Gives a file and the links to it their current text.
+    /// Updates the text of a file, and of every symlink to it, after its document changes.
     fn update_document(&mut self, path: &Path) {
         for name in self.listing.with_links(path) {
             self.choose_text(name.into());
@@ -333,7 +343,7 @@ impl Workspace {
         self.reload_if_layout_changed();
     }
 
-    /// Whether a file is read as configuration.
+    /// Whether the file at `path` is read as part of the workspace's configuration.
     fn is_config_file(&self, path: &Path) -> bool {
         let is_included = |directory: &Path| {
             directory.starts_with(&self.root) && !self.layout.is_excluded(&self.root, directory)
@@ -343,7 +353,7 @@ impl Workspace {
                 && path.parent().is_some_and(is_included)
     }
 
-    /// Whether a unit may include or read a file, by its path.
+    /// Whether a Terragrunt unit may include or read a file, judging by its path.
     fn may_be_terragrunt_file(&self, path: &Path) -> bool {
         self.listing.uses_terragrunt
             && may_be_terragrunt_file(file_name(path))
@@ -352,8 +362,9 @@ impl Workspace {
                 .is_ok_and(loading::disk::is_walked)
     }
 
-    /// Chooses the text of a file, in this order: the overlay, its open document, the open document of
-    /// its link target, the file on disk.
+    /// Selects which version of a file to use. In order of precedence, the candidates are the
+    /// overlay, the file's open document, the open document of its symlink target, and the file on
+    /// disk.
     fn choose_text(&mut self, path: Arc<Path>) {
         if self.overlay.has_version(&path) {
             return;
@@ -375,7 +386,7 @@ impl Workspace {
             .add_if_changed(&path, previous.as_ref(), entry.file());
     }
 
-    /// Returns to the text on disk.
+    /// Forgets an open document, so that the text on disk is used again.
     pub fn close_document(&mut self, path: &Path) {
         let path: Arc<Path> = normalize(path).into();
         self.documents.remove(&path);
@@ -401,12 +412,13 @@ impl Workspace {
         self.editor_variables = variables.clone();
     }
 
-    /// Counts of read files, and the time that each phase took.
+    /// Returns the number of files read and the time spent in each phase.
     pub fn progress(&self) -> &Progress {
         &self.progress
     }
 
-    /// The size of the configuration and of the states on disk.
+    /// Returns the total on-disk size of the configuration files and of the state files, in that
+    /// order.
     pub fn bytes(&self) -> [u64; 2] {
         let configuration = self.config_files.values().filter_map(|it| it.stamp);
         let states = self.states.values().filter_map(|it| it.stamp);
@@ -421,7 +433,8 @@ impl Workspace {
         files.map(|file| file.block_ids().count()).sum()
     }
 
-    /// Whether it has neither configuration nor states. It need not be loaded.
+    /// Whether the workspace contains neither configuration nor state, ignoring workflows. This
+    /// works before the files are loaded.
     pub fn is_empty(&self) -> bool {
         self.is_empty_below(&self.root)
     }
@@ -442,7 +455,8 @@ impl Workspace {
         self.states.len()
     }
 
-    /// The number of configuration files. Workflows do not count: any repository can have them.
+    /// Returns the number of configuration files, excluding test files that are only read for
+    /// renaming. Workflows are excluded too, since repositories without Terraform also have them.
     pub fn file_count(&self) -> usize {
         self.config_files
             .keys()
@@ -450,13 +464,14 @@ impl Workspace {
             .count()
     }
 
-    /// Whether a file is a test that no unit can read. Commands neither count nor report it.
+    /// Whether a file is a Terraform test file that no Terragrunt unit could read. Such files are
+    /// only needed for renaming, so commands neither count nor report them.
     fn is_only_for_rename(&self, path: &Path) -> bool {
         crate::config::is_test_file(file_name(path)) && !self.may_be_terragrunt_file(path)
     }
 }
 
-/// Whether both are the same allocation, or both are `None`.
+/// Whether `a` and `b` point to the same allocation or are both `None`.
 pub fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> bool {
     match (a, b) {
         (Some(a), Some(b)) => Arc::ptr_eq(a, b),

@@ -1,18 +1,18 @@
-//! Owners of variables.
+//! Identifies where a GitHub Actions variable is defined: on the repository itself, or on one of
+//! its environments. This is unrelated to the scope (cloud account) of a provider configuration.
 
 use super::names::environment_key;
 
-/// The owner of variables.
+/// The repository or environment that a GitHub Actions variable belongs to.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum SettingScope {
-    /// The repository.
     Repository,
-    /// The environment with this name.
+    /// A GitHub environment, identified by its name.
     Environment(String),
 }
 
 impl SettingScope {
-    /// The name of the environment. `None` for the repository.
+    /// Returns the environment's name, or `None` for the repository scope.
     pub fn environment(&self) -> Option<&str> {
         match self {
             Self::Repository => None,
@@ -20,12 +20,14 @@ impl SettingScope {
         }
     }
 
-    /// Whether GitHub has one scope for both.
+    /// Whether GitHub treats the two scopes as the same. Environment names are compared ignoring
+    /// case, accents and trailing spaces.
     pub fn is_same(&self, other: &Self) -> bool {
         self.key() == other.key()
     }
 
-    /// A key that is equal for all spellings of the scope.
+    /// Returns the normalized environment name for use as a lookup key, or `None` for the
+    /// repository scope.
     pub fn key(&self) -> Option<String> {
         self.environment().map(environment_key)
     }

@@ -1,7 +1,10 @@
-//! Reads which stacks a workflow applies, and which values it passes to their variables.
+//! Reads a GitHub Actions workflow to find out which stacks it applies and what values it passes to
+//! their input variables. A value such as `TF_VAR_env: prod` can determine a resource's name, so
+//! the next apply can't be predicted from the `.tf` files alone.
 //!
-//! Only what the workflow file says literally is known. Scripts and actions of the repository can
-//! only make values unknown. Other actions and reusable workflows are not read.
+//! Values are only taken from what the workflow file states literally. The repository's own scripts
+//! and actions are scanned too, but can only mark values as unknown. Third-party actions and called
+//! workflows aren't read.
 
 mod backend_options;
 mod directory;
@@ -38,91 +41,104 @@ pub(crate) use text::WorkflowText;
 
 use scripts::{ScriptFiles, ScriptReader};
 
-/// A workflow file.
+/// The information extracted from one workflow file.
 pub struct Workflow {
     pub file: Arc<ConfigFile>,
-    /// Whether other workflows can call it, also those of other repositories.
+    /// Whether the workflow has a `workflow_call` trigger, which lets other workflows call it, even
+    /// from other repositories.
     pub is_reusable: bool,
     pub applies: Vec<StackApply>,
     pub(crate) mentioned: MentionsByDirectory,
     pub jobs: Vec<JobReferences>,
-    /// The limits that make some of its values unknown.
+    /// The limits that were exceeded while reading the workflow, leaving some of its values
+    /// unknown.
     pub exceeded_limits: BTreeSet<Limit>,
     scripts: ScriptFiles,
 }
 
-/// A step that applies a stack.
+/// A workflow step that applies a stack, for one combination of its job's matrix. If the step
+/// applies a saved plan, the inputs come from the step that created the plan.
 #[derive(Clone, PartialEq, Debug)]
 pub struct StackApply {
-    /// The directory of the stack, relative to the root of the repository.
+    /// The stack's directory, relative to the repository root.
     pub directory: PathBuf,
-    /// Whether only the start of the path is known, so the stack may be anywhere below `directory`.
+    /// Whether only a prefix of the path is known, so that the stack may be anywhere below
+    /// `directory`.
     pub may_be_below: bool,
-    /// False after `cd`, and for a computed directory.
+    /// Whether the command certainly runs in `directory`. False if it follows a `cd` or if the
+    /// directory is computed at run time.
     pub is_directory_known: bool,
-    /// Whether an `if` may prevent that the step runs with these values.
+    /// Whether an `if` condition may keep the step from running with these values.
     pub(crate) may_be_skipped: bool,
-    /// The Terraform workspace.
+    /// The Terraform workspace that the step applies.
     pub workspace: SelectedWorkspace,
-    /// The environment of the job on GitHub.
+    /// The GitHub environment that the job runs in.
     pub environment: JobEnvironment,
-    /// The values of `TF_VAR_NAME`, by the name of the input variable.
+    /// The values of the `TF_VAR_NAME` environment variables, keyed by `NAME`.
     pub inputs: BTreeMap<Box<str>, InputValue>,
-    /// The input variables that `-var` or the script sets.
+    /// The input variables set by `-var` or by the script itself, which overrides their entries in
+    /// `inputs`.
     pub overridden: BTreeSet<String>,
-    /// Files of `-var-file`, relative to the root of the repository. They override the inputs.
+    /// The files passed with `-var-file`, relative to the repository root. They take precedence
+    /// over `inputs`.
     pub variable_files: Vec<PathBuf>,
-    /// The options of the last `init` in the directory that has any.
+    /// The `-backend-config` options of the most recent `init` in this directory that passed any.
     pub backend_options: BackendOptions,
-    /// Whether the values of `inputs` may differ when the workflow runs.
+    /// Whether the actual values at run time may differ from `inputs`.
     pub may_have_other_inputs: bool,
     pub unknown_sources: BTreeSet<UnknownSource>,
 }
 
-/// A source that may set any input variable.
+/// A source of values that can't be read, and therefore may set any input variable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum UnknownSource {
-    /// Environment variables with unknown names. They override only defaults.
+    /// Environment variables with unknown names. They can override defaults, but not `.tfvars`
+    /// files.
     Environment,
-    /// An unknown file for `-var-file`.
+    /// A `-var-file` whose path or content is unknown.
     VariableFile,
-    /// Unknown options, or a generated file that Terraform reads by itself.
+    /// Unknown command-line options, or a generated file that Terraform loads automatically, such
+    /// as `*.auto.tfvars`.
     Options,
 }
 
 /// The Terraform workspace that a workflow selects.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum SelectedWorkspace {
-    /// The workflow selects none, so the directory's current workspace counts.
+    /// The workflow doesn't select a workspace, so the directory's current one applies.
     Unselected,
-    /// By `TF_WORKSPACE` or `terraform workspace select`.
+    /// The workspace is selected with `TF_WORKSPACE`, `workspace select` or `workspace new`.
     Named(String),
-    /// Known only when the workflow runs.
+    /// The workspace isn't known until the workflow runs.
     Unknown,
 }
 
-/// The environment on GitHub that a job uses.
+/// The GitHub environment that a job runs in.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum JobEnvironment {
-    /// The job has none.
+    /// The job doesn't use an environment.
     None,
-    /// As written.
+    /// The environment's name, as spelled in the workflow.
     Named(String),
-    /// Known only when the workflow runs.
+    /// The environment isn't known until the workflow runs.
     Unknown,
 }
 
-/// The value that a workflow passes to an input variable of a stack.
+/// The value of an environment variable in a workflow step, typically a `TF_VAR_NAME` that sets one
+/// of a stack's input variables.
 #[derive(Clone, PartialEq, Debug)]
 pub struct InputValue {
-    /// The value of the `env` entry.
+    /// The evaluated `env` entry.
     pub text: WorkflowText,
-    /// Whether the entry belongs to the step. Otherwise it belongs to the job or the workflow.
+    /// Whether the value is evaluated in the step's own `env`, as opposed to the job's or the
+    /// workflow's. Outside a step, it's ambiguous whether `vars.NAME` reads the environment's
+    /// variable or the repository's.
     pub(crate) is_of_step: bool,
 }
 
 impl JobEnvironment {
-    /// The scope of a named environment.
+    /// Returns the scope that holds the environment's variables, or `None` unless the environment
+    /// is known by name.
     pub fn scope(&self) -> Option<SettingScope> {
         match self {
             Self::Named(name) => Some(SettingScope::Environment(name.clone())),
@@ -132,7 +148,8 @@ impl JobEnvironment {
 }
 
 impl Workflow {
-    /// Reads a YAML file, and the scripts that it runs. `repository` is the root of its repository.
+    /// Reads a workflow from a YAML file, along with the scripts it runs. `repository` is the root
+    /// of the repository that contains the file.
     pub fn read(file: &Arc<ConfigFile>, repository: &Path) -> Self {
         let root = file.yaml().expect("a workflow is YAML");
         let source = file.source();
@@ -143,7 +160,7 @@ impl Workflow {
         let (mut applies, reached) = job::find_applies(root, source, &mut scripts);
         let mentioned = mentions::find_by_directory(root, source, reached, &scripts.files);
         for apply in &mut applies {
-            // the text behind a syntax error may have another `env` entry or another job
+            // Whatever follows a syntax error may contain another `env` entry or another job.
             apply.may_have_other_inputs |= is_reusable || !file.is_complete();
         }
         Self {
@@ -157,7 +174,7 @@ impl Workflow {
         }
     }
 
-    /// Whether a script on the disk differs from the one that was read.
+    /// Whether any script or action used by the workflow has changed on disk since it was read.
     pub(super) fn has_changed_scripts(&self) -> bool {
         self.scripts.has_changed()
     }

@@ -1,4 +1,6 @@
-//! One directory of a stored package. It is listed and parsed at its first use, and only once.
+//! Gives access to the directories of a package (a downloaded repository, archive or registry
+//! module). A package often contains many modules that no stack calls, so each directory is listed
+//! and parsed lazily, at most once.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,9 +12,10 @@ use gantrycd_base::text::Source;
 
 use crate::config::{ConfigFile, MissingFiles, Module, is_configuration, is_variables_file};
 
-/// A file that Terraform may read, and its content if it is readable.
+/// The path of a file that Terraform may read, with its parsed content if it's readable.
 type StoredFile = (Arc<Path>, Option<Arc<ConfigFile>>);
 
+/// A directory in a downloaded package, whose contents are loaded on first use.
 pub struct StoredDirectory {
     pub(crate) path: Arc<Path>,
     listing: OnceLock<DirectoryListing>,
@@ -22,9 +25,9 @@ pub struct StoredDirectory {
 
 #[derive(Default)]
 struct DirectoryListing {
-    /// Without links, so that no path leaves the package.
+    /// The subdirectories by name. Symlinks are excluded, so that no path can escape the package.
     subdirectories: BTreeMap<String, StoredDirectory>,
-    /// The entries with the name of a configuration or variables file, and whether each is a regular
+    /// The entries named like configuration or variable files, mapped to whether each is a regular
     /// file.
     inputs: BTreeMap<Arc<Path>, bool>,
 }
@@ -58,8 +61,8 @@ impl StoredDirectory {
         })
     }
 
-    /// The directory below this one with a path of these names. A name with `*` must match exactly
-    /// one directory.
+    /// Follows the path segments in `names` down to a subdirectory. A segment containing `*` must
+    /// match exactly one directory.
     pub(super) fn descend<'a>(&self, names: impl Iterator<Item = &'a str>) -> Option<&Self> {
         let mut names = names.filter(|name| !matches!(*name, "" | "."));
         names.try_fold(self, |directory, name| {
@@ -74,7 +77,7 @@ impl StoredDirectory {
         })
     }
 
-    /// Its configuration files and variables files, sorted.
+    /// Returns the directory's configuration and variable files, sorted by path.
     pub(crate) fn files(&self) -> &[StoredFile] {
         let parse = |path: &Arc<Path>| {
             let bytes = files::read(path).ok().filter(|it| !is_encrypted(it))?;

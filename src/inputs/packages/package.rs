@@ -1,4 +1,9 @@
-//! The address of a download: its key in the store, and its name for users.
+//! The address of a package, which is the repository, archive or registry module that a remote
+//! module `source` downloads.
+//!
+//! One package can be written in several ways, such as `github.com/acme/vpc` and
+//! `git::https://github.com/acme/vpc.git`, and its address may contain credentials. This module
+//! normalizes the address to derive a storage key and a name that is safe to display.
 
 use std::fmt;
 use std::sync::LazyLock;
@@ -8,30 +13,32 @@ use sha2::{Digest as _, Sha256};
 
 use super::source::{find_argument, regex, split_query};
 
-/// Both tools find the same public modules in their own registry.
+/// The default registries of Terraform and OpenTofu, which serve the same public modules.
 const DEFAULT_REGISTRIES: [&str; 2] = ["registry.terraform.io/", "registry.opentofu.org/"];
 
-/// Arguments of an address that do not change the downloaded files.
+/// Query parameters that don't affect which files are downloaded.
 const TRANSPORT_ARGUMENTS: [&str; 2] = ["depth", "sshkey"];
 
-/// The address of one download, as the user wrote it. It can contain a login.
+/// The address of one download, as the user wrote it. It may contain credentials.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Package {
     Registry {
         address: String,
-        /// The constraint. `None` asks for the latest version.
+        /// The version constraint, or `None` for the latest version.
         version: Option<String>,
     },
     /// A repository, an archive or a bucket.
     Url { address: String, query: String },
 }
 
-/// The name of a package's record. It is part of the stored format.
+/// A hash that identifies a package and serves as the file name of its record. It's part of the
+/// on-disk format.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct PackageKey(pub String);
 
 impl Package {
-    /// Computes a key that is equal for the spellings of one package, with any login.
+    /// Computes the package's storage key, which ignores credentials and common differences in
+    /// spelling.
     pub fn key(&self) -> PackageKey {
         let version = match self {
             Self::Registry { version, .. } => {
@@ -51,7 +58,8 @@ impl Package {
         PackageKey(short_hex(&hash))
     }
 
-    /// The address without a login, in one form for each repository on GitHub.
+    /// Returns the address without credentials or a default registry host. The various ways to
+    /// write a GitHub repository all become `github.com/OWNER/NAME`.
     fn canonical_address(&self) -> String {
         static LOGIN: LazyLock<Regex> = LazyLock::new(|| regex("://[^/]*@"));
         static GITHUB: LazyLock<Regex> = LazyLock::new(|| {
@@ -71,19 +79,22 @@ impl Package {
         }
     }
 
-    /// The name of a directory for its files. `content_hash` stands for these files.
+    /// Returns the name of the directory to store the package in: a readable name, followed by the
+    /// start of `content_hash`, the hash of its files.
     pub fn directory_name(&self, content_hash: &[u8]) -> String {
         const MAX_LENGTH: usize = 40;
         let address = self.canonical_address();
         let mut steps = address.trim_end_matches('/').rsplit('/');
-        // The last step in a registry is the provider.
+        // A registry address ends with the provider, so the module's name is the segment before
+        // that.
         let name = steps.nth(usize::from(matches!(self, Self::Registry { .. })));
         let name = name.unwrap_or_default().chars().take(MAX_LENGTH);
         let name = name.take_while(|it| it.is_ascii_alphanumeric() || matches!(it, '-' | '_'));
         format!("{}-{}", String::from_iter(name), short_hex(content_hash))
     }
 
-    /// The `source` and the `version` of a call of a directory in the package.
+    /// Returns the `source` and `version` arguments that would call the module in one of this
+    /// package's subdirectories.
     pub fn to_call(&self, subdirectory: &str) -> (String, Option<&str>) {
         match self {
             Self::Registry { address, version } => {
@@ -96,7 +107,7 @@ impl Package {
         }
     }
 
-    /// The branch, tag or commit of a git repository.
+    /// Returns the Git branch, tag or commit given in the `ref` parameter.
     pub fn revision(&self) -> Option<String> {
         match self {
             Self::Registry { .. } => None,
@@ -104,7 +115,8 @@ impl Package {
         }
     }
 
-    /// Whether the address names exactly one version in a registry, or of an archive.
+    /// Whether the address identifies a single version: an exact registry version, or a URL with a
+    /// checksum or with a version number in its path.
     pub fn names_one_version(&self) -> bool {
         static EXACT: LazyLock<Regex> = LazyLock::new(|| regex(r"^\s*=?\s*v?\d[^,]*$"));
         static IN_FILE_PATH: LazyLock<Regex> =
@@ -120,9 +132,10 @@ impl Package {
 }
 
 impl fmt::Display for Package {
-    /// Leaves out the login, and all arguments that may have one.
+    /// Formats the address without credentials. Query parameters other than `ref` are omitted,
+    /// since they may contain secrets.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A password with a slash makes the address invalid, but stays a secret.
+        // A password containing a slash makes the URL invalid, but it still has to be redacted.
         static BROKEN_LOGIN: LazyLock<Regex> = LazyLock::new(|| regex("://[^/]*:.*@"));
         f.write_str(&BROKEN_LOGIN.replace(&self.canonical_address(), "://"))?;
         match (self, self.revision()) {
@@ -135,7 +148,7 @@ impl fmt::Display for Package {
     }
 }
 
-/// The first 128 bits of a hash.
+/// Formats the first 128 bits of a hash as hexadecimal.
 fn short_hex(hash: &[u8]) -> String {
     let start = hash.first_chunk().copied().unwrap_or_default();
     format!("{:032x}", u128::from_be_bytes(start))

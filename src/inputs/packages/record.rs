@@ -1,8 +1,9 @@
-//! The stored format: a directory with the files of a package, and a record for each address that
-//! delivered these files.
+//! The on-disk format of downloaded modules. Each package (the content of one download) is stored
+//! as a directory in `.gantrycd/modules`, and a JSON record for each source address points to that
+//! directory.
 //!
-//! The name of a directory has the hash of its content, so the directory never changes. A new
-//! download replaces only the record.
+//! A directory's name includes a hash of its content, so the directory never changes. Downloading
+//! an address again just points its record to the new content.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -12,22 +13,24 @@ use serde::{Deserialize, Serialize};
 
 use super::PackageKey;
 
-/// The directory of the store, relative to the root of the workspace.
+/// The directory that holds downloaded modules, relative to the workspace root.
 pub const PACKAGE_DIRECTORY: &str = ".gantrycd/modules";
 
 const FORMAT_VERSION: u32 = 1;
 
-/// The result of one download. It has no address, because any part of an address can be a secret.
+/// Describes the result of one download. The address is deliberately left out, because any part of
+/// it could be a secret.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct PackageRecord {
     version: u32,
-    /// The name of the directory with the files.
+    /// The name of the directory that contains the downloaded files.
     pub directory: String,
-    /// The path in that directory at which sources start. A registry can choose it.
+    /// The path within `directory` that module sources are relative to. A registry can point to a
+    /// subdirectory of the download.
     pub(super) root: String,
-    /// Whether each download gives the same files, unlike a branch or a range of versions.
+    /// Whether the address always resolves to the same files, unlike a branch or a version range.
     pub is_pinned: bool,
-    /// The start of the download, in milliseconds since 1970.
+    /// When the download started, in milliseconds since the Unix epoch.
     fetched_at_ms: u64,
 }
 
@@ -43,30 +46,31 @@ impl PackageRecord {
         }
     }
 
-    /// The file of a record, in the workspace at `root`.
+    /// Returns the path of the record for `key` in the workspace at `root`.
     pub fn path(root: &Path, key: &PackageKey) -> PathBuf {
         root.join(PACKAGE_DIRECTORY).join(format!("{}.json", key.0))
     }
 
-    /// Reads the record of a download. Returns `None` if the file is damaged or has another
+    /// Reads a record from disk. Returns `None` if the file is corrupt or uses a different format
     /// version.
     pub(super) fn read(path: &Path) -> Option<Self> {
         read_json(path).filter(|record: &Self| record.version == FORMAT_VERSION)
     }
 
-    /// The start of the download.
+    /// Returns the time at which the download started.
     pub(super) fn fetched_at(&self) -> SystemTime {
         let time = UNIX_EPOCH.checked_add(Duration::from_millis(self.fetched_at_ms));
         time.unwrap_or(UNIX_EPOCH)
     }
 
-    /// The time after which the address may deliver other files. `None` if it is pinned.
+    /// Returns the last time the files were known to be up to date, or `None` if the package is
+    /// pinned and can't become outdated.
     pub(super) fn current_at(&self) -> Option<SystemTime> {
         (!self.is_pinned).then(|| self.fetched_at())
     }
 }
 
-/// The directory of the stored package in which a path lies.
+/// Returns the top-level directory of the downloaded package that contains `path`, if any.
 pub fn package_root(path: &Path) -> Option<&Path> {
     let is_store = |directory: &Path| directory.ends_with(PACKAGE_DIRECTORY);
     path.ancestors()

@@ -1,5 +1,8 @@
-//! Parses the sources of modules and of Terragrunt units into a package and a directory in it. See
-//! <https://developer.hashicorp.com/terraform/language/modules/sources>.
+//! Parses the `source` of a module call or Terragrunt unit into a package (the thing to download)
+//! and a subdirectory within it. For example, `github.com/acme/infra//vpc?ref=v1` refers to the
+//! directory `vpc` in the package `github.com/acme/infra?ref=v1`.
+//!
+//! See <https://developer.hashicorp.com/terraform/language/modules/sources>.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -10,31 +13,32 @@ use regex::Regex;
 
 use super::package::Package;
 
-/// Hosts that Terragrunt recognises without a scheme.
+/// Hosts that Terragrunt recognizes without a URL scheme.
 const KNOWN_HOSTS: [&str; 3] = ["github.com/", "gitlab.com/", "bitbucket.org/"];
 
-/// A module in a package.
+/// The location of a remote module: a package to download, and a directory within it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct RemoteSource {
     pub package: Package,
-    /// The part after `//`, or `.` for the root of the package. It can have `*` and a leading `..`.
+    /// The part after `//`, or `.` for the package's root. It may contain `*` or start with `..`.
     pub subdirectory: String,
 }
 
-/// The `source` of a Terragrunt unit, or of a block in a stack file.
+/// The `source` of a Terragrunt unit, or of a block in `terragrunt.stack.hcl`.
 #[derive(PartialEq, Debug)]
 pub enum UnitSource<'a> {
-    /// An absolute, normalized directory.
+    /// A local directory, as an absolute, normalized path.
     Local(PathBuf),
     Remote {
         source: RemoteSource,
-        /// The part after `?`, as written. Terragrunt marks its download with a hash of it.
+        /// The part after `?`, as written. Terragrunt labels its own download with a hash of this
+        /// string.
         query: &'a str,
     },
 }
 
 impl RemoteSource {
-    /// Reads the arguments of a module call whose source is no path.
+    /// Parses the `source` and `version` of a module call. The source must not be a local path.
     pub fn from_call(source: &str, version: Option<&str>) -> Self {
         let (path, query) = split_off_query(source);
         Self::new(path, query, version)
@@ -59,7 +63,8 @@ impl RemoteSource {
         }
     }
 
-    /// Translates the forms that only Terragrunt has.
+    /// Parses a unit's remote source, first translating the Terragrunt-specific forms into their
+    /// Terraform equivalents.
     fn from_unit(path: &str, query: &str, directory: &Path) -> Self {
         if let Some(rest) = path.strip_prefix("tfr://") {
             let version = find_argument(query, "version");
@@ -76,8 +81,9 @@ impl RemoteSource {
         }
     }
 
-    /// The names in the address and in the subdirectory, without a prefix such as `git::` and
-    /// without `.git`. Terraform rewrites the start of an address, but keeps its last steps.
+    /// Returns the path segments of the address and subdirectory, without a prefix such as `git::`
+    /// or a `.git` suffix. Terraform rewrites the start of an address but preserves its final
+    /// segments, so those can be compared.
     pub(crate) fn steps(&self) -> Vec<&str> {
         let (Package::Registry { address, .. } | Package::Url { address, .. }) = &self.package;
         let address = address.rsplit("::").next().unwrap_or(address);
@@ -91,8 +97,8 @@ impl RemoteSource {
 }
 
 impl<'a> UnitSource<'a> {
-    /// Parses the `source` of a Terragrunt unit. A relative path starts at `directory`. Unlike in a
-    /// module call, it needs no leading `./`.
+    /// Parses the `source` of a Terragrunt unit. A relative path is resolved against `directory`
+    /// and, unlike in a module call, doesn't need a leading `./`.
     pub fn parse(source: &'a str, directory: &Path) -> Self {
         let (path, query) = split_off_query(source);
         let first_name = path.split('/').next().unwrap_or_default();
@@ -108,16 +114,18 @@ impl<'a> UnitSource<'a> {
     }
 }
 
-/// Splits a source into its path and its query.
+/// Splits a source at the first `?` into its path and its query string.
 fn split_off_query(source: &str) -> (&str, &str) {
     source.split_once('?').unwrap_or((source, ""))
 }
 
-/// Splits a source without its query.
+/// Splits a source, whose query string has been removed, into the package address and the
+/// subdirectory. The subdirectory keeps its leading slashes.
 fn split_subdirectory(path: &str) -> (&str, &str) {
     let start = path.find("://").map_or(0, |at| at + "://".len());
     let double_slash = path[start..].find("//").map(|at| start + at);
-    // In the short form for GitHub, one slash after the repository is enough.
+    // In the GitHub shorthand, a single slash after the repository name also starts the
+    // subdirectory.
     let third_slash = path.match_indices('/').nth(2).map(|(at, _)| at);
     let third_slash = if path.starts_with("github.com/") {
         third_slash
@@ -135,7 +143,7 @@ fn is_registry_address(address: &str) -> bool {
     ADDRESS.is_match(address) && !address.starts_with("bitbucket.org/")
 }
 
-/// The names and the values in a query. They stay escaped.
+/// Splits a query string into name-value pairs, without percent-decoding them.
 pub(crate) fn split_query(query: &str) -> impl Iterator<Item = (&str, &str)> {
     let arguments = query.split('&').filter(|it| !it.is_empty());
     arguments.map(|argument| argument.split_once('=').unwrap_or((argument, "")))

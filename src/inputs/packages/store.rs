@@ -1,4 +1,8 @@
-//! The stored packages of a workspace at one moment.
+//! Looks up remote module sources among the packages (downloaded repositories, archives and
+//! registry modules) in `.gantrycd/modules`.
+//!
+//! A [`PackageStore`] is an immutable snapshot of that directory. Only the small JSON records are
+//! read up front, and the modules themselves are parsed on first use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,27 +19,28 @@ use super::{PACKAGE_DIRECTORY, PackageKey, PackageRecord, RemoteSource, StoredDi
 #[derive(Default)]
 pub struct PackageStore {
     path: PathBuf,
-    /// Only the records whose directory exists.
+    /// The download records, excluding those whose directory is missing.
     records: BTreeMap<PackageKey, PackageRecord>,
-    /// The directories of these records, by name.
+    /// The directories that `records` refer to, keyed by name.
     packages: BTreeMap<String, Arc<StoredDirectory>>,
     unreadable_records: BTreeSet<PathBuf>,
-    /// The stores of nested repositories, by their root. They serve the packages that this one lacks.
+    /// The stores of nested repositories, keyed by their root. They are the fallback for packages
+    /// missing from this store.
     nested: BTreeMap<Arc<Path>, Arc<Self>>,
 }
 
-/// The stored copy of a remote module.
+/// A downloaded copy of a remote module.
 #[derive(Clone, Copy)]
 pub struct StoredCopy<'a> {
     pub directory: &'a StoredDirectory,
     pub(crate) fetched_at: SystemTime,
-    /// The time of the download, if the source names a branch or a range of versions.
+    /// The download time, if the source is a branch or a version range that may have changed since.
     pub(crate) current_at: Option<SystemTime>,
 }
 
 impl PackageStore {
-    /// Reads the records in the workspace at `root`. Returns `self` if they are unchanged. Otherwise
-    /// the new store still shares the parsed files of the unchanged records with it.
+    /// Rereads the records of the workspace at `root`, and returns `self` if nothing has changed.
+    /// Otherwise, the new store reuses the parsed files of the records that are unchanged.
     pub fn reload(self: &Arc<Self>, root: &Path) -> Arc<Self> {
         self.reload_with_nested(root, &self.nested.keys().cloned().collect())
     }
@@ -90,7 +95,8 @@ impl PackageStore {
     }
 
     fn add(&mut self, key: PackageKey, record: PackageRecord, previous: &Self) {
-        // A download can replace damaged files under the same name.
+        // A new download can repair damaged files without changing the directory's name, so only
+        // reuse parsed files if the record itself is unchanged.
         let is_unchanged = previous.records.get(&key) == Some(&record);
         let known = previous.packages.get(&record.directory);
         let known = if is_unchanged { known.cloned() } else { None };
@@ -104,17 +110,18 @@ impl PackageStore {
         self.records.get(key)
     }
 
-    /// Whether a record refers to the directory with this name.
+    /// Whether any record refers to the package directory called `name`.
     pub fn uses_directory(&self, name: &str) -> bool {
         self.packages.contains_key(name)
     }
 
-    /// The records that are damaged or have a newer format.
+    /// Returns the paths of the records that are corrupt or use an unsupported format version.
     pub(crate) fn unreadable_records(&self) -> impl Iterator<Item = &Path> {
         self.unreadable_records.iter().map(PathBuf::as_path)
     }
 
-    /// Like [`Self::find`], for the arguments of a module call. An empty store costs no time.
+    /// Like [`Self::find`], but takes the arguments of a module call. The source isn't even parsed
+    /// if the store is empty.
     pub(crate) fn find_call(&self, source: &str, version: Option<&str>) -> Option<StoredCopy<'_>> {
         let source = (!self.records.is_empty() || !self.nested.is_empty())
             .then(|| RemoteSource::from_call(source, version))?;
@@ -134,7 +141,7 @@ impl PackageStore {
         })
     }
 
-    /// The directory at an absolute, normalized path.
+    /// Looks up a directory inside a package by its absolute, normalized path.
     pub(crate) fn directory(&self, path: &Path) -> Option<&StoredDirectory> {
         if let Some(found) = self.nested.values().find_map(|it| it.directory(path)) {
             return Some(found);

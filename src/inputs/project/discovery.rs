@@ -1,4 +1,9 @@
-//! Finds the stacks of a workspace, and builds the module tree of each.
+//! Discovers the stacks in a workspace and builds each one's module tree.
+//!
+//! Terraform has no list of a repository's root modules, so they're inferred from backends, state
+//! files, Terragrunt units and `gantrycd.hcl`. `discover` is the entry point and produces a
+//! `StackDefinition` for each stack. `stack_trees` then resolves the module calls, and a
+//! `StackInput` combines the two with everything else needed to predict the next apply.
 
 mod called_modules;
 pub(super) mod completeness;

@@ -1,4 +1,8 @@
-//! Lists and reads the files of a workspace, and reads changed files again.
+//! Lists and reads a workspace's files, and reloads them when they change.
+//!
+//! Loading starts by walking the directory tree (`walk`) and classifying what it finds (`disk`).
+//! `reload` then fills the `Workspace` and keeps it in sync with the disk, using `load` to parse
+//! each configuration or state file.
 
 pub(crate) mod disk;
 pub(super) mod downloaded_modules;

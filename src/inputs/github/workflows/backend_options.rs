@@ -1,7 +1,10 @@
-//! Reads the options `-backend-config` of `init`, for the settings that `gantrycd-ls init` proposes.
+//! Reads the `-backend-config` options that a workflow passes to `terraform init`. They determine
+//! where a stack's state is stored, so `gantrycd-ls init` uses them to propose settings.
 //!
-//! Many workflows compute a directory, and use the same expression in the key of its state. So an
-//! unknown reference keeps its name here.
+//! Workflows often compute a directory and reuse the same expression in the state key, as in
+//! `working-directory: live/${{ inputs.stack }}` with `-backend-config=key=${{ inputs.stack
+//! }}.tfstate`. To recognize this, unknown references keep their names while they are evaluated
+//! here, and the one used in the directory becomes [`COMPUTED_STEPS`].
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -18,38 +21,41 @@ use super::shell::{UNKNOWN, split_commands};
 use super::terraform_call::{TerraformCall, TerraformCommand, find_terraform_calls, option_values};
 use super::text::{Contexts, TextPart, WorkflowText, evaluate};
 
-/// Stands for the steps of a directory that the workflow computes.
+/// A placeholder for the path segments of a directory that the workflow computes at run time. It
+/// also appears in any option that uses the same expression.
 pub const COMPUTED_STEPS: &str = "\u{e002}";
 
-/// Matches the result of [`name_unknown`].
+/// Matches a placeholder created by [`name_unknown`].
 static NAMED_UNKNOWN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new("\u{e000}[^\u{e001}]*\u{e001}").unwrap());
 
 static SHELL_VARIABLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$(?:\{([A-Za-z0-9_]+)\}|([A-Za-z0-9_]+))").unwrap());
 
-/// The options `-backend-config` of one call of `init`.
+/// The `-backend-config` options of one `init` command.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct BackendOptions {
-    /// Relative to the directory of the call.
+    /// The backend configuration files, relative to the directory that `init` runs in.
     pub files: Vec<String>,
     pub arguments: Vec<BackendOption>,
-    /// The directory of the call if each `cd` has an effect. It can contain [`COMPUTED_STEPS`].
+    /// The directory that `init` runs in, assuming every preceding `cd` takes effect. It can
+    /// contain [`COMPUTED_STEPS`].
     pub directory: Option<String>,
 }
 
-/// `-backend-config=NAME=VALUE`
+/// An option of the form `-backend-config=NAME=VALUE`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct BackendOption {
     pub name: String,
-    /// `None` if it is unknown. It can contain [`COMPUTED_STEPS`].
+    /// The value, or `None` if it's unknown. It can contain [`COMPUTED_STEPS`].
     pub value: Option<String>,
-    /// The number of files before it. The later files override it.
+    /// The number of backend files that precede this option on the command line. Files that come
+    /// later override it.
     pub earlier_files: usize,
 }
 
 impl BackendOptions {
-    /// Reads the options among the words of a command.
+    /// Extracts the `-backend-config` options from a command's arguments.
     pub fn read(words: &[String]) -> Self {
         let mut options = Self::default();
         for text in option_values(words, "backend-config") {
@@ -65,7 +71,7 @@ impl BackendOptions {
         options
     }
 
-    /// The files with a known path. It can contain [`COMPUTED_STEPS`].
+    /// Returns the files whose paths are known, apart from any [`COMPUTED_STEPS`] they contain.
     pub fn known_files(&self) -> impl Iterator<Item = &String> {
         self.files.iter().filter(|file| !file.contains(UNKNOWN))
     }
@@ -75,7 +81,8 @@ impl BackendOptions {
     }
 }
 
-/// The options of each `init` in the script of a step, in order.
+/// Returns the options of each `init` command in a step's script, in order, including those from
+/// `TF_CLI_ARGS_init`.
 pub(super) fn read_init_options(
     run: &Expression,
     working_directory: Option<&Expression>,
@@ -102,6 +109,9 @@ pub(super) fn read_init_options(
     options.collect()
 }
 
+/// Reads the options of one `init` command whose step starts in the directory `start`. The first
+/// unknown reference in the directory is replaced with [`COMPUTED_STEPS`] wherever it occurs, and
+/// all others with `UNKNOWN`.
 fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOptions {
     let changes = call.directory_changes.iter().chain([&call.directory]);
     let steps: Vec<_> = [start]
@@ -129,7 +139,8 @@ fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOpti
     }
 }
 
-/// Replaces `$NAME` with the value of its `env` entry, unless the script may change it.
+/// Replaces each `$NAME` with the value of its `env` entry. A named placeholder is used instead if
+/// the value is unknown, contains special characters, or may be reassigned by the script.
 fn expand_variables(script: &str, variables: &EnvironmentVariables) -> String {
     let is_plain = |value: &String| {
         value
@@ -151,7 +162,8 @@ fn name_unknown(context: &str, name: &str) -> String {
     format!("\u{e000}{context}.{name}\u{e001}")
 }
 
-/// Resolves an unknown reference to a text with its name.
+/// Resolves references as usual, but turns an unknown one into a placeholder that contains its
+/// name.
 struct NamedUnknowns<'a, 'b>(&'a EnvironmentVariables<'b>);
 
 impl Contexts for NamedUnknowns<'_, '_> {

@@ -1,21 +1,27 @@
-//! The directories in which a command of a workflow may run.
+//! Tracks the directory that a workflow command runs in, which tells us which stack a
+//! `terraform apply` targets.
+//!
+//! The directory depends on `working-directory`, `cd`, `-chdir` and where the repository was
+//! checked out. It may be only partly known: for `live/${{ inputs.stack }}`, we just know that it's
+//! below `live`.
 
 use std::path::{Component, Path, PathBuf};
 
 use super::shell::UNKNOWN;
 
-/// A directory, relative to the root of the repository.
+/// The directory that a command runs in, relative to the repository root.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) struct CommandDirectory {
     pub(crate) path: PathBuf,
-    /// Whether `path` is only the known start of the directory.
+    /// Whether `path` is only the known prefix of the actual directory.
     pub(crate) may_be_below: bool,
 }
 
-/// A directory into which a step checks out a repository.
+/// A directory into which a step checks out a repository with `actions/checkout`.
 pub(super) struct StepCheckout {
     pub(super) path: PathBuf,
-    /// Whether it certainly has the files of this repository.
+    /// Whether the checkout certainly contains this repository's files, as opposed to another
+    /// repository or ref.
     pub(super) is_own: bool,
 }
 
@@ -27,7 +33,8 @@ impl CommandDirectory {
         }
     }
 
-    /// Appends a path that can contain [`UNKNOWN`]. `None` if the result is outside of the repository.
+    /// Appends a path that may contain [`UNKNOWN`]. Returns `None` if the result is outside the
+    /// repository.
     pub(super) fn enter(&self, path: &str) -> Option<Self> {
         let may_be_below = self.may_be_below || path.contains(UNKNOWN);
         if path.starts_with(UNKNOWN) || may_be_below && path.contains("..") {
@@ -44,8 +51,9 @@ impl CommandDirectory {
         })
     }
 
-    /// The possible directories after `cd` to these targets. A `cd` in a subshell or in a branch may
-    /// have no effect.
+    /// Returns the directories a script may be in after running `cd` with each of `targets`. A `cd`
+    /// in a subshell or a conditional branch may have no effect, so one target yields two
+    /// candidates. After several, the script may be anywhere.
     pub(super) fn after_changes(&self, targets: &[String]) -> Vec<Self> {
         match targets {
             [] => vec![self.clone()],
@@ -57,8 +65,8 @@ impl CommandDirectory {
         }
     }
 
-    /// The same directory, relative to the innermost checkout around it. `None` if that has other
-    /// files than this repository.
+    /// Makes the path relative to the innermost checkout that contains it, if there is one. Returns
+    /// `None` if that checkout may hold something other than this repository's files.
     pub(super) fn in_repository(self, checkouts: &[StepCheckout]) -> Option<Self> {
         let around = checkouts
             .iter()
@@ -77,7 +85,8 @@ impl CommandDirectory {
     }
 }
 
-/// Joins two directories of the repository. `None` if the result is not known, or outside of it.
+/// Appends a relative path to a directory in the repository, resolving `.` and `..`. Returns `None`
+/// if the result is unknown or outside the repository.
 pub(super) fn join(directory: &Path, path: &str) -> Option<PathBuf> {
     if path.contains(UNKNOWN) {
         return None;

@@ -1,4 +1,9 @@
-//! The environment variables of a step.
+//! Works out which environment variables a GitHub Actions step sees, since `TF_VAR_NAME` and
+//! `TF_WORKSPACE` affect what Terraform applies.
+//!
+//! A variable comes from the `env` of the step, the job or the workflow, in that order of
+//! precedence. An earlier step can also set one by writing to `$GITHUB_ENV`, which overrides the
+//! job and the workflow. Those values are treated as unknown.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -12,8 +17,9 @@ use super::InputValue;
 use super::matrix::MatrixRun;
 use super::text::{Contexts, WorkflowText, evaluate};
 
-/// A command that sets a named environment variable for the later steps of the job.
-/// The second group is the delimiter of a value with several lines.
+/// Matches an `echo` or `printf` of `NAME=value` or `NAME<<DELIMITER`, the two formats that
+/// `$GITHUB_ENV` accepts. The first group captures the name, and the second the delimiter of a
+/// multiline value.
 static ECHO_TO_GITHUB_ENV: LazyLock<Regex> = LazyLock::new(|| {
     let command = r"(?:^|\bthen|\belse|&&|\|\|)\s*(?:echo|printf)\s+";
     Regex::new(&format!(
@@ -22,18 +28,20 @@ static ECHO_TO_GITHUB_ENV: LazyLock<Regex> = LazyLock::new(|| {
     .unwrap()
 });
 
-/// Inputs of an action that may export a whole context.
+/// Matches action inputs which suggest that the action exports arbitrary variables, such as
+/// `toJSON(secrets)`.
 static EXPORTED_CONTEXT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?i)tojson\(\s*(vars|secrets|inputs|matrix|needs\.)|\bTF_VAR_\b|exportVariable")
         .unwrap()
 });
 
-/// Matches the name of an action in another repository if the name suggests that it sets
-/// environment variables.
+/// Matches the name of a third-party action that probably sets environment variables, such as
+/// `owner/dotenv@v1`.
 static EXPORTING_ACTION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?i)^\w.*[/_-](dot|dir|set)?env(vars?|file)?[/_@-]").unwrap());
 
-/// The `env` entries that a step can use, the strongest first.
+/// The environment variables available to one step. `step`, `job` and `workflow` are the `env`
+/// maps, in order of precedence.
 #[derive(Clone, Copy)]
 pub(super) struct EnvironmentVariables<'a> {
     pub(super) source: &'a Source,
@@ -42,22 +50,23 @@ pub(super) struct EnvironmentVariables<'a> {
     pub(super) step: Option<&'a Expression>,
     pub(super) job: Option<&'a Expression>,
     pub(super) workflow: Option<&'a Expression>,
-    /// Set if a text is too long.
+    /// Set when expanding the expressions in a string exceeds the size limit.
     pub(super) has_long_text: &'a Cell<bool>,
 }
 
 impl<'a> EnvironmentVariables<'a> {
-    /// The value of a variable. `None` if neither an `env` nor an earlier step names it.
+    /// Returns a variable's value, or `None` if it's neither in an `env` map nor set by name in an
+    /// earlier step.
     pub(super) fn get(&self, name: &str) -> Option<InputValue> {
         if let Some(value) = self.step.and_then(|entries| entries.get(name)) {
-            // expressions in `env` see only the outer variables
+            // Expressions in a step's `env` can't see the other entries of the same map.
             let outer = Self {
                 step: None,
                 ..*self
             };
             return Some(InputValue {
                 text: evaluate(value, self.source, &outer),
-                // `env.NAME` was evaluated for the job or the workflow
+                // A value copied from `env.NAME` was evaluated at the job or workflow level.
                 is_of_step: !self.source.slice(value.span).contains("env."),
             });
         }
@@ -75,7 +84,7 @@ impl<'a> EnvironmentVariables<'a> {
         })
     }
 
-    /// The names of all variables.
+    /// Returns the names of all variables from the `env` maps and from earlier steps.
     pub(super) fn names(&self) -> BTreeSet<&'a str> {
         let all = [self.step, self.job, self.workflow].into_iter().flatten();
         let entries = all.flat_map(Expression::entries);
@@ -99,7 +108,8 @@ impl Contexts for EnvironmentVariables<'_> {
     }
 }
 
-/// The contexts in `env` of a job or a workflow.
+/// Resolves references in a job-level or workflow-level `env`, where `matrix` is the only context
+/// we can evaluate.
 struct MatrixContext<'a>(EnvironmentVariables<'a>);
 
 impl Contexts for MatrixContext<'_> {
@@ -114,7 +124,8 @@ impl Contexts for MatrixContext<'_> {
     }
 }
 
-/// The variables that earlier steps of a job may have set for the later ones.
+/// The environment variables that a job's earlier steps may have set for later ones. Their values
+/// aren't tracked.
 #[derive(Clone, Default)]
 pub(super) struct EarlierSteps {
     names: BTreeSet<String>,
@@ -137,7 +148,8 @@ impl EarlierSteps {
                     .extend(echoes.iter().map(|echo| echo[1].to_owned()));
                 self.add_terraform_names(line);
                 if let Some(delimiter) = last.get(2) {
-                    // skips the value
+                    // Skip the multiline value. If its delimiter never appears, we can't tell what
+                    // else is written.
                     self.may_set_any |= !lines.any(|line| line.contains(delimiter.as_str()));
                 }
             } else {
@@ -147,8 +159,8 @@ impl EarlierSteps {
         }
     }
 
-    /// Adds the variables that the action of a step may set. Some actions export a file, the
-    /// variables that their inputs name, or a whole context.
+    /// Records the variables that a step's action may set. Some actions export the contents of a
+    /// file, the variables named in their inputs, or an entire context.
     pub(super) fn add_action(&mut self, step: &Expression, source: &Source) {
         let action = step.get("uses").and_then(Expression::literal);
         self.may_set_any |= action.is_some_and(|(name, _)| EXPORTING_ACTION.is_match(name));
@@ -159,7 +171,8 @@ impl EarlierSteps {
         }
     }
 
-    /// Adds the words that start with `TF_`. References such as `env.TF_DIR` only read.
+    /// Records every word that starts with `TF_` as a variable that may be set. References such as
+    /// `env.TF_DIR` and `$TF_DIR` are skipped because they only read the variable.
     fn add_terraform_names(&mut self, text: &str) {
         let words = text.split(|letter: char| !letter.is_alphanumeric() && !"_.$".contains(letter));
         self.names.extend(
@@ -170,7 +183,8 @@ impl EarlierSteps {
     }
 }
 
-/// The lines that name `GITHUB_ENV`. For `{ … } >> $GITHUB_ENV`, the lines between the braces.
+/// Returns the lines that mention `GITHUB_ENV`. For a group of the form `{ … } >> $GITHUB_ENV`,
+/// returns the lines between the braces instead.
 fn lines_writing_github_env(script: &str) -> Vec<&str> {
     let lines = script.lines().map(str::trim);
     let lines: Vec<_> = lines.filter(|line| !line.is_empty()).collect();

@@ -1,4 +1,10 @@
-//! Follows the steps of a job up to those that apply a stack.
+//! Walks through the steps of each GitHub Actions job to find the ones that apply a stack, and with
+//! which inputs.
+//!
+//! A job is simulated once per matrix combination, tracking the checkouts, environment variables,
+//! `init` options and workspace selections that precede each `plan` or `apply`. Variables are fixed
+//! at plan time, so `apply tfplan` takes its inputs from the matching `plan -out=tfplan`, which may
+//! be in another job.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,36 +28,38 @@ use super::terraform_call::{
 use super::text::{TextPart, WorkflowText, evaluate};
 use super::{JobEnvironment, SelectedWorkspace, StackApply, UnknownSource};
 
-/// Matches an `if` that is `false` or reads `matrix`, `vars` or `env`. It may skip the step for
-/// some input values.
+/// Matches an `if` condition that is `false` or reads `matrix`, `vars` or `env`, and so may skip
+/// the step for some sets of input values.
 static EXCLUDING_CONDITION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?i)(^|\{\{|&&)\s*false\b|\b(matrix|vars|env)[.\[]").unwrap());
 
 static ENV_FILE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bgithub\.env\b").unwrap());
 
-/// A stack that a step plans or applies.
+/// A `plan` or `apply` command for one stack.
 struct StackCall {
     stack: StackApply,
-    /// The plan file that it writes or applies, relative to the directory.
+    /// The plan file that the command writes or applies, relative to the stack's directory.
     plan_file: Option<String>,
 }
 
-/// The calls in one run of a job.
+/// The Terraform commands found in one run of a job.
 #[derive(Default)]
 struct JobCalls {
     plans: Vec<StackCall>,
     applies: Vec<StackCall>,
-    /// The calls of `workspace select`, in order.
+    /// The directory and workspace of each `workspace select` or `workspace new`, in order.
     workspaces: Vec<(CommandDirectory, SelectedWorkspace)>,
-    /// The options of the last `init` in each directory that has any.
+    /// For each directory, the `-backend-config` options of the most recent `init` that passed any.
     backend_options: BTreeMap<PathBuf, BackendOptions>,
-    /// The `.tfvars` files that the job or its scripts may have created.
+    /// The kinds of `.tfvars` files that the job or its scripts may have generated.
     generated_files: BTreeSet<UnknownSource>,
-    /// The directories in which it may run Terraform, also in calls that are not followed.
+    /// The directories in which the job may run Terraform, including through wrappers whose
+    /// commands we don't analyze.
     reached: BTreeSet<CommandDirectory>,
 }
 
-/// The steps of all jobs that apply a stack, and the directories in which each job may run Terraform.
+/// Returns every step in the workflow that applies a stack and, for each job in order, the
+/// directories in which it may run Terraform.
 pub(super) fn find_applies(
     workflow: &Expression,
     source: &Source,
@@ -60,7 +68,7 @@ pub(super) fn find_applies(
     let mut runs = Vec::new();
     let mut reached_by_job = Vec::new();
     for job in list_jobs(workflow) {
-        // A reusable workflow is not followed.
+        // We don't read called workflows, so they may run Terraform anywhere.
         let mut reached: BTreeSet<_> = job
             .get("uses")
             .map(|_| CommandDirectory::anywhere())
@@ -82,7 +90,7 @@ pub(super) fn find_applies(
             };
             let mut steps = plans_in(run);
             if steps.is_empty() && apply.plan_file.is_some() {
-                // a job can apply the plan that another job has uploaded
+                // A job can apply a plan that another job uploaded.
                 steps.extend(runs.iter().flat_map(plans_in));
             }
             if steps.is_empty() {
@@ -116,13 +124,14 @@ pub(super) fn list_steps(job: &Expression) -> &[Expression] {
     job.get("steps").map_or(&[], Expression::elements)
 }
 
-/// The value that names the environment of a job.
+/// Returns the YAML value that names a job's environment: either `environment` itself or its `name`
+/// key.
 pub(super) fn environment_name(job: &Expression) -> Option<&Expression> {
     let environment = job.get("environment")?;
     Some(environment.get("name").unwrap_or(environment))
 }
 
-/// The environments of all runs of a job.
+/// Returns the GitHub environments that a job uses across all of its matrix combinations.
 pub(super) fn job_environments(
     workflow: &Expression,
     job: &Expression,
@@ -134,12 +143,12 @@ pub(super) fn job_environments(
         .collect()
 }
 
-/// Whether a step may write the plan file that another one applies.
+/// Whether `plan` may write the plan file that `apply` applies.
 fn is_plan_of(plan: &StackCall, apply: &StackCall) -> bool {
     plan.plan_file == apply.plan_file && plan.stack.directory == apply.stack.directory
 }
 
-/// One run of a job: for each combination of its matrix there is one.
+/// One run of a job. A job runs once for each combination in its matrix.
 struct JobRun<'a> {
     source: &'a Source,
     matrix: &'a MatrixRun<'a>,
@@ -211,7 +220,8 @@ impl<'a> JobRun<'a> {
             let script = to_script(&evaluate(run, self.source, &variables));
             let directory = self.working_directory(step, &variables);
             let mut effects = scripts.follow_script(&script, directory, &checkouts);
-            // the expression is the path of `GITHUB_ENV`
+            // `github.env` is the path of the `GITHUB_ENV` file, so a script that uses it may set
+            // any variable.
             let code = without_hash_comments(self.source.slice(run.span));
             effects.variables.may_set_any |= ENV_FILE.is_match(&code);
             calls.generated_files.extend(&earlier.generated_files);
@@ -254,7 +264,8 @@ impl<'a> JobRun<'a> {
             .any(|condition| EXCLUDING_CONDITION.is_match(self.source.slice(condition.text_span())))
     }
 
-    /// Adds a call of `plan` or `apply`, or notes the state that it selects.
+    /// Records a `plan` or `apply` command with its inputs, or a workspace selection that affects
+    /// later commands.
     fn add_call(
         &self,
         call: &TerraformCall,
@@ -312,7 +323,7 @@ impl<'a> JobRun<'a> {
         stack_calls.push(StackCall { stack, plan_file });
     }
 
-    /// The directory in which a step runs. `None` if it is outside of the repository.
+    /// Returns the directory that a step starts in, or `None` if it's outside the repository.
     fn working_directory(
         &self,
         step: &Expression,
@@ -323,7 +334,8 @@ impl<'a> JobRun<'a> {
         CommandDirectory::default().enter(&path.unwrap_or_default())
     }
 
-    /// The `working-directory` of a step, its job or its workflow.
+    /// Returns a step's unevaluated `working-directory`, falling back to the job's and then the
+    /// workflow's `defaults`.
     fn written_directory<'b>(&'b self, step: &'b Expression) -> Option<&'b Expression> {
         let of_defaults =
             |parent: &'b Expression| parent.get("defaults")?.get("run")?.get("working-directory");
@@ -332,7 +344,8 @@ impl<'a> JobRun<'a> {
             .or_else(|| of_defaults(self.workflow))
     }
 
-    /// The checkout of a step, unless it puts this repository into the usual directory.
+    /// Returns the checkout made by an `actions/checkout` step. Returns `None` for other steps, and
+    /// for the usual checkout of this repository into the default directory.
     fn checkout(&self, step: &Expression, inputs: &Expression) -> Option<StepCheckout> {
         let action = step.get("uses")?.literal()?.0;
         if !action.starts_with("actions/checkout@") {
@@ -358,7 +371,8 @@ impl SelectedWorkspace {
     }
 }
 
-/// Adds the values of `TF_VAR_NAME`, and what overrides them.
+/// Records the `TF_VAR_NAME` values in `stack`, along with the options and files that may override
+/// them.
 fn add_inputs(stack: &mut StackApply, options: InputOptions, variables: &EnvironmentVariables) {
     if options.may_export_any || variables.earlier_steps.may_set_any {
         stack.unknown_sources.insert(UnknownSource::Environment);
@@ -382,14 +396,15 @@ fn add_inputs(stack: &mut StackApply, options: InputOptions, variables: &Environ
     for file in options.variable_files {
         match join(&stack.directory, &file) {
             Some(path) if !stack.may_be_below => stack.variable_files.push(path),
-            // a stack already expects that any file below its directory may be passed
+            // A stack already allows for any variable file below its own directory being passed.
             Some(_) if !file.contains("..") => {}
             _ => _ = stack.unknown_sources.insert(UnknownSource::VariableFile),
         }
     }
 }
 
-/// The text with [`UNKNOWN`] for each expression that is not known.
+/// Renders a workflow string as plain text, with [`UNKNOWN`] for each expression that has no
+/// literal value.
 pub(super) fn to_script(text: &WorkflowText) -> String {
     let mut script = String::new();
     for part in &text.parts {

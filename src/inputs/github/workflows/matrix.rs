@@ -1,6 +1,9 @@
-//! Expands the matrix of a job.
+//! Expands a GitHub Actions job's `strategy.matrix` into its individual runs, applying `exclude`
+//! and `include`. Workflows often use a matrix to apply several stacks, so `${{ matrix.stack }}`
+//! has to be resolved to tell which directory and variables each run uses.
 //!
-//! See <https://docs.github.com/en/actions/how-tos/write-workflows/choose-what-workflows-do/run-job-variations>.
+//! See
+//! <https://docs.github.com/en/actions/how-tos/write-workflows/choose-what-workflows-do/run-job-variations>.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
@@ -10,16 +13,18 @@ use super::text::{WorkflowText, evaluate};
 
 const MAX_RUNS: usize = Limit::MatrixRuns.usual_maximum();
 
-/// The values of `matrix` in one run of a job. Names that it lacks are unknown.
+/// The `matrix` values for one run of a job. References to any other name evaluate to unknown.
 #[derive(Clone, Default, Debug)]
 pub(super) struct MatrixRun<'a> {
     values: Vec<(&'a str, &'a Expression)>,
-    /// How many of the values are from the lists of the matrix. The others are from `include`.
+    /// The number of leading `values` that come from the matrix's own lists. The rest were added by
+    /// `include`.
     original_count: usize,
 }
 
 impl<'a> MatrixRun<'a> {
-    /// The value of `matrix.NAME.NAME`.
+    /// Evaluates a reference such as `matrix.stack.path`, where `names` are the parts after
+    /// `matrix`.
     pub(super) fn resolve(&self, names: &[&str], source: &Source) -> Option<WorkflowText> {
         let (first, rest) = names.split_first()?;
         let value = self.get(first)?;
@@ -35,7 +40,8 @@ impl<'a> MatrixRun<'a> {
         Some(value)
     }
 
-    /// Whether the run has all values of an entry of `exclude`. `None` if that is not known.
+    /// Whether this run matches every value in an `exclude` entry, or `None` if that can't be
+    /// determined.
     fn matches(&self, excluded: &Expression, source: &Source) -> Option<bool> {
         for entry in excluded.entries() {
             if !is_equal(self.get(entry.key.literal()?.0)?, &entry.value, source)? {
@@ -45,8 +51,9 @@ impl<'a> MatrixRun<'a> {
         Some(true)
     }
 
-    /// Adds the values of an entry of `include`. Returns `false` if they contradict the lists of the
-    /// matrix, so that the entry is a run of its own.
+    /// Merges an `include` entry into this run. Returns `Some(false)` without changing the run if
+    /// the entry conflicts with a value from the matrix's own lists, and `None` if that can't be
+    /// determined.
     fn include(&mut self, included: &'a Expression, source: &Source) -> Option<bool> {
         for entry in included.entries() {
             let name = entry.key.literal()?.0;
@@ -68,7 +75,8 @@ impl<'a> MatrixRun<'a> {
     }
 }
 
-/// The runs of a job. If the matrix is not literal, it is one run without known values.
+/// Returns a job's runs. If the job has no matrix, or the matrix is computed or too large, the
+/// result is a single run with no known values.
 pub(super) fn matrix_runs<'a>(job: &'a Expression, source: &Source) -> Vec<MatrixRun<'a>> {
     let matrix = job.get("strategy").and_then(|it| it.get("matrix"));
     let runs = matrix.and_then(|matrix| expand(matrix, source));
@@ -128,13 +136,13 @@ fn expand<'a>(matrix: &'a Expression, source: &Source) -> Option<Vec<MatrixRun<'
     (!runs.is_empty() && runs.len() <= MAX_RUNS).then_some(runs)
 }
 
-/// The elements of a literal list.
+/// Returns the elements of a non-empty literal list.
 fn list(value: &Expression) -> Option<&[Expression]> {
     let elements = value.elements();
     (!elements.is_empty()).then_some(elements)
 }
 
-/// Compares two values of a matrix. `None` unless both are literal texts.
+/// Compares two matrix values. Returns `None` unless both are literal scalars.
 fn is_equal(a: &Expression, b: &Expression, source: &Source) -> Option<bool> {
     let a = evaluate(a, source, &()).as_literal();
     let b = evaluate(b, source, &()).as_literal();

@@ -1,5 +1,9 @@
-//! Finds the inputs that a workflow mentions anywhere. A wrapper, a script or an action may pass
-//! them to any stack that the job reaches.
+//! Searches the text of a workflow and its scripts for anything that looks like a Terraform input,
+//! such as `TF_VAR_env`, `-var` or `-backend-config`.
+//!
+//! This is the fallback for workflows that run Terraform through a wrapper, script or action that
+//! we can't analyze. An input mentioned in a job may be passed to any stack that the job can reach,
+//! so its value is treated as unknown instead of assuming the default.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -17,37 +21,39 @@ static YAML_ANCHOR: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"[:-]\s+&\w")
 static ENVIRONMENT_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"TF_VAR_([A-Za-z0-9_-]+)").unwrap());
 
-/// Matches an option up to its value, which can be quoted, on the next line, or the next element
-/// of a list.
+/// Matches `-var`, `-var-file` or `-backend-config` up to the start of its value, which may be
+/// quoted, on the next line, or the next element of a list.
 static OPTION: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"[^A-Za-z0-9_]-(var|var-file|backend-config)(?:[= \t\r\n"'\\,`]|- )+"#).unwrap()
 });
 
-/// Matches `NAME=` or `NAME:`, also with quotes.
+/// Matches `NAME=` or `NAME:`, where the name may be quoted.
 static ASSIGNMENT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"([A-Za-z0-9_-]+)["'\\ ]*[=:]"#).unwrap());
 
-/// The inputs that workflows mention, also in calls that are not followed.
+/// The Terraform inputs that appear in the text of workflows, including in commands that we don't
+/// analyze.
 #[derive(PartialEq, Default)]
 pub(crate) struct MentionedInputs {
     /// The `NAME` of each `TF_VAR_NAME`.
     pub environment: BTreeSet<Box<str>>,
-    /// The variables of `-var`.
+    /// The names of the variables set with `-var`.
     pub variables: BTreeSet<Box<str>>,
-    /// The arguments of `-backend-config`.
+    /// The names of the backend arguments set with `-backend-config`.
     pub backend_arguments: BTreeSet<Box<str>>,
     /// Whether a workflow selects a Terraform workspace.
     pub selects_workspace: bool,
-    /// Whether a `-var` has a computed name.
+    /// Whether a `-var` option sets a variable whose name is computed.
     pub has_unknown_variable: bool,
-    /// Whether a `-var-file` may be another file than the `.tfvars` files, which are all read.
+    /// Whether a `-var-file` option may refer to something other than a `.tfvars` file. All
+    /// `.tfvars` files are read anyway.
     pub has_unknown_file: bool,
 }
 
 pub(crate) type MentionsByDirectory = BTreeMap<CommandDirectory, MentionedInputs>;
 
-/// Finds the inputs that a workflow mentions, for each directory. `reached_by_job` has the
-/// directories in which each job may run Terraform.
+/// Collects the inputs that a workflow mentions, grouped by the directories they may be passed to.
+/// `reached_by_job` lists, for each job in order, the directories in which it may run Terraform.
 pub(super) fn find_by_directory(
     workflow: &Expression,
     source: &Source,
@@ -61,7 +67,8 @@ pub(super) fn find_by_directory(
     let mut by_directory = MentionsByDirectory::new();
     for (job, mut reached) in list_jobs(workflow).zip(reached_by_job) {
         let own = MentionedInputs::find_in_job(job, source);
-        // Without any known call, the inputs must be for an unknown wrapper.
+        // The job mentions inputs but runs no command that we recognize, so they must be meant for
+        // an unknown wrapper.
         if reached.is_empty() && own != MentionedInputs::default() {
             reached.insert(CommandDirectory::anywhere());
         }
@@ -77,7 +84,8 @@ pub(super) fn find_by_directory(
     by_directory
 }
 
-/// The text that counts for all jobs. Through an anchor, a job can use the text of another.
+/// Returns the part of the workflow that applies to every job, which is everything outside `jobs`.
+/// If the file uses YAML anchors, one job can reuse another's text, so the whole file is returned.
 fn find_shared_text(workflow: &Expression, source: &Source) -> String {
     let mut text = source.text().to_owned();
     if let Some(jobs) = workflow.get("jobs")
@@ -136,8 +144,9 @@ impl MentionedInputs {
         inputs
     }
 
-    /// Adds an input of an action or of a reusable workflow. The end of its name tells which option
-    /// it stands for, as in `variables`, `arg-var` and `var_file`.
+    /// Records an input passed to an action or a reusable workflow. The Terraform option it
+    /// corresponds to is inferred from the end of its name, as in `variables`, `arg-var` and
+    /// `var_file`.
     fn add_action_input(&mut self, name: &str, value: &str) {
         let name = name.trim_matches(['"', '\'']).to_ascii_lowercase();
         let option = match name.split(['-', '_']).collect::<Vec<_>>()[..] {
@@ -150,7 +159,7 @@ impl MentionedInputs {
         self.add(option, value, names.collect());
     }
 
-    /// Adds the inputs of an option such as `-var`. `names` are the names that its value assigns.
+    /// Records one use of an option such as `-var`. `names` are the names assigned in `value`.
     fn add(&mut self, option: &str, value: &str, names: Vec<Box<str>>) {
         match option {
             "var" if names.is_empty() => self.has_unknown_variable |= value.contains('$'),

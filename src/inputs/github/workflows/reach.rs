@@ -1,5 +1,9 @@
-//! Finds the directories in which a step may run Terraform, also through a wrapper. The inputs that
-//! a job mentions concern only these.
+//! Estimates the directories in which a workflow step may run Terraform, either directly or through
+//! a wrapper. Inputs that a job mentions, such as `TF_VAR_env`, can only affect the stacks in these
+//! directories.
+//!
+//! The estimate errs on the side of too many: `terraform -chdir=live/web plan` reaches one
+//! directory, whereas `./deploy prod` may reach any.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -10,21 +14,25 @@ use super::directory::{CommandDirectory, StepCheckout};
 use super::shell::{UNKNOWN, split_commands};
 use super::terraform_call::{option_values, read_directory_change};
 
-/// Matches a command or the name of an action that may run Terraform in a directory of its choice.
+/// Matches a command word or action name that suggests a wrapper, which may run Terraform in any
+/// directory.
 static WRAPPER: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?i)terra|tofu|digger|\btf|\b(apply|deploy|plan)\b|-var\b").unwrap()
 });
 
-/// Programs that often have such words in their arguments, but run no other program.
+/// Programs whose arguments often match [`WRAPPER`], but which aren't used to run other programs.
 const PLAIN_PROGRAMS: &str = "[ [[ aws az cat chmod cp curl echo export gcloud gh git grep helm jq \
     kubectl ls mkdir mv printf rm sed tee test tflint tfsec unzip wget";
 
-/// Whether an action of another repository may apply any stack.
+/// Whether a third-party action's name suggests that it may apply a stack. Setup actions are
+/// excluded.
 pub(super) fn may_action_apply(name: &str) -> bool {
     WRAPPER.is_match(name) && !name.contains("setup")
 }
 
-/// The directories for the commands of a script, without those of the files that it runs.
+/// Returns the directories in which a script's own commands may run Terraform. The script files it
+/// calls aren't read here. `start` is the initial directory, or `None` if that's unknown or outside
+/// the repository.
 pub(super) fn find_reached(
     script: &str,
     start: Option<&CommandDirectory>,
@@ -51,10 +59,10 @@ pub(super) fn find_reached(
     reached
 }
 
-/// Finds the directory in which a call runs after `-chdir`. Returns `None` if the call may leave
-/// the directory in an unknown way.
+/// Returns the directory that a command operates on after applying `-chdir`, or `None` if the
+/// command may operate somewhere we can't determine.
 fn follow_options(words: &[String], start: &CommandDirectory) -> Option<CommandDirectory> {
-    // Terragrunt can also run the dependencies of its units, wherever they are.
+    // With these options, Terragrunt may run other units, including dependencies in any directory.
     let is_open = |word: &String| {
         let word = word
             .trim_start_matches("--terragrunt")

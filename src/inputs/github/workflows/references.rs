@@ -1,4 +1,6 @@
-//! Finds the names of variables and environments in a workflow.
+//! Finds the GitHub variables (`vars.NAME`) and environments that each job in a workflow refers to,
+//! with their source locations, so that they can be checked against the repository's declared
+//! GitHub settings.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -11,24 +13,26 @@ use super::JobEnvironment;
 use super::job::{environment_name, job_environments, list_jobs};
 use super::text::expression_ranges;
 
-/// `vars.NAME` or `vars['NAME']`. Also matches strings and other contexts, to skip them.
+/// Captures the name in `vars.NAME` or `vars['NAME']`. String literals and other references are
+/// matched without a capture, so that a `vars` inside them is skipped.
 static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"vars(?:\.([[:word:]]+)|\['([[:word:]]+)'\])|'[^']*'|[[:word:].-]+").unwrap()
 });
 
-/// The settings that one job uses. The keys outside of all jobs count as one more job.
+/// The GitHub environments and variables that one job refers to. The workflow's top-level keys are
+/// treated as one extra job.
 #[derive(Debug)]
 pub struct JobReferences {
     pub span: Span,
-    /// The environments of all runs of the job.
+    /// The environments used across all of the job's matrix combinations.
     pub environments: BTreeSet<JobEnvironment>,
-    /// The text that names the environment.
+    /// The location of the environment's name.
     pub environment_span: Option<Span>,
     /// The `NAME` of each `vars.NAME`.
     pub variables: Vec<Name>,
 }
 
-/// The references of each job, then those of the workflow itself.
+/// Returns the references of each job, followed by those in the workflow's top-level keys.
 pub(super) fn find_references(workflow: &Expression, source: &Source) -> Vec<JobReferences> {
     let jobs = list_jobs(workflow).map(|job| JobReferences {
         span: job.span,
@@ -49,7 +53,8 @@ pub(super) fn find_references(workflow: &Expression, source: &Source) -> Vec<Job
     references
 }
 
-/// The variables in the value of a key, except those in `jobs`.
+/// Recursively finds the variable references in `value`, which is stored under `key`. Anything
+/// under a `jobs` key is skipped.
 fn find_variables(key: &str, value: &Expression, source: &Source) -> Vec<Name> {
     let Some((_, span)) = value.literal() else {
         let entries = value
@@ -64,7 +69,7 @@ fn find_variables(key: &str, value: &Expression, source: &Source) -> Vec<Name> {
     };
     let text = source.slice(span);
     let mut ranges = expression_ranges(text);
-    // a condition is an expression even without `${{`
+    // An `if` condition is an expression even without `${{ … }}`.
     if key == "if" && ranges.is_empty() {
         ranges.push(0..text.len());
     }

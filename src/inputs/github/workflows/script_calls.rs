@@ -1,4 +1,8 @@
-//! Finds the script files that a shell script runs.
+//! Finds the script files that a shell script runs, as in `./deploy.sh`, `source env.sh` or
+//! `python tools/setup.py`, and detects task runners such as `make`.
+//!
+//! When a workflow step runs such code, it may set `TF_VAR_NAME` or generate `.tfvars` files, which
+//! changes the inputs of a later `terraform apply`.
 
 use std::path::Path;
 
@@ -12,12 +16,13 @@ const OTHER_EXTENSIONS: &[&str] = &[
     "py", "js", "cjs", "mjs", "ts", "rb", "pl", "ps1", "cmd", "bat",
 ];
 
-/// Programs that run the command in their arguments.
+/// Programs that run another command given in their arguments.
 const COMMAND_PREFIXES: &[&str] = &[
     "command", "env", "exec", "nohup", "sudo", "timeout", "xargs",
 ];
 
-/// The first words of commands that run code from a file that they find by themselves.
+/// The leading words of commands that run code from a file they locate themselves, such as a
+/// `Makefile`.
 const TASK_RUNNERS: &[&[&str]] = &[
     &["make"],
     &["just"],
@@ -33,20 +38,22 @@ const TASK_RUNNERS: &[&[&str]] = &[
     &["uv", "run"],
 ];
 
-/// The code of the repository that a script may run.
+/// The repository code that a shell script may run.
 #[derive(Default)]
 pub(super) struct ScriptCalls {
-    /// The paths as written. They can have unknown parts.
+    /// The paths of the script files, as written. They may contain unknown parts.
     pub(super) files: Vec<String>,
     pub(super) has_task_runner: bool,
-    /// Whether the paths may be relative to a directory other than that of the step.
+    /// Whether the script changes directory, so that `files` may not be relative to where it
+    /// started.
     pub(super) changes_directory: bool,
 }
 
 impl ScriptCalls {
     pub(super) fn find(script: &str) -> Self {
         let mut calls = Self::default();
-        // the splitter skips the commands in `$(…)`
+        // `split_commands` skips command substitutions, so extract the first command of each one
+        // separately.
         let substitutions = script
             .split("$(")
             .skip(1)
@@ -70,10 +77,11 @@ impl ScriptCalls {
         } else if COMMAND_PREFIXES.contains(program) {
             operands.find(|word| word.contains('/'))
         } else {
-            // other programs are installed on the runner
+            // A bare name or an absolute path refers to a program installed on the runner.
             Some(program).filter(|path| path.contains('/') && !path.starts_with('/'))
         };
-        // a name with such an extension counts anywhere, because any program can start it
+        // A word with a script extension is included wherever it appears, because any program might
+        // run it.
         let named = words.iter().filter(|word| {
             let is_script =
                 has_extension(word, SHELL_EXTENSIONS) || has_extension(word, OTHER_EXTENSIONS);
@@ -84,7 +92,8 @@ impl ScriptCalls {
     }
 }
 
-/// Whether a shell runs a file.
+/// Whether a file is a shell script, judging by its shebang line or, if it has none, by its
+/// extension.
 pub(super) fn is_shell_script(path: &str, text: &str) -> bool {
     match text.lines().next().and_then(|line| line.strip_prefix("#!")) {
         Some(command) => command.split(['/', ' ']).any(|word| SHELLS.contains(&word)),

@@ -1,5 +1,9 @@
-//! Reads the scripts and actions of the repository that a job runs, to find the inputs that they may
-//! set. Only shell scripts and composite actions are read. Other code may set any environment variable.
+//! Follows a GitHub Actions job into the repository's own scripts and local actions, to see how
+//! they may affect Terraform's inputs. They can set environment variables, generate `.tfvars` files
+//! or run Terraform themselves.
+//!
+//! Only shell scripts and composite actions are analyzed. Any other code is assumed to be able to
+//! set any environment variable and to run Terraform in any directory.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -23,21 +27,23 @@ static ACTION_PATH: LazyLock<Regex> = LazyLock::new(|| {
         .unwrap()
 });
 
-/// An expression of GitHub. The group is set if it is the path of `GITHUB_ENV`.
+/// Matches a `${{ … }}` expression. The group captures `github.env`, which is the path of the
+/// `GITHUB_ENV` file.
 static EXPRESSION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\{\{\s*(github\.env\b)?.*?\}\}").unwrap());
 
-/// The effects of a script or an action on the inputs of later steps.
+/// The ways in which a script or action may affect Terraform's inputs.
 #[derive(Clone, Default)]
 pub(super) struct ScriptEffects {
     pub(super) variables: EarlierSteps,
     pub(super) generated_files: BTreeSet<UnknownSource>,
-    /// The directories in which it may run Terraform.
+    /// The directories in which the script or action may run Terraform.
     pub(super) reached: BTreeSet<CommandDirectory>,
 }
 
 impl ScriptEffects {
-    /// The effects of code that is not read.
+    /// Returns the effects assumed for code we can't analyze: it may set any environment variable
+    /// and run Terraform anywhere.
     fn unread() -> Self {
         let mut effects = Self::default();
         effects.variables.may_set_any = true;
@@ -52,7 +58,8 @@ impl ScriptEffects {
     }
 }
 
-/// The text of each file that was needed, by its absolute path. `None` if it could not be read.
+/// The contents of every script and action file that a workflow needed, keyed by absolute path.
+/// Unreadable files are stored as `None`, so that we notice when they become readable.
 #[derive(Default)]
 pub(super) struct ScriptFiles(BTreeMap<PathBuf, Option<Arc<Source>>>);
 
@@ -86,14 +93,16 @@ fn is_too_large(path: &Path) -> bool {
     metadata.is_ok_and(|it| it.len() > Limit::ScriptSize.maximum() as u64)
 }
 
+/// Reads the scripts and local actions used by one workflow, and caches their effects.
 pub(super) struct ScriptReader<'a> {
-    /// The root of the repository.
+    /// The repository root.
     root: &'a Path,
     pub(super) files: ScriptFiles,
-    /// By the path of a script and the directory in which it runs, or by the path of an action.
+    /// The effects computed so far. A script is keyed by its path and working directory, and an
+    /// action by its path alone.
     effects: HashMap<(PathBuf, Option<PathBuf>), ScriptEffects>,
     depth: usize,
-    /// The limits that the workflow has exceeded so far.
+    /// The limits exceeded so far while reading the workflow.
     pub(super) exceeded_limits: BTreeSet<Limit>,
 }
 
@@ -109,7 +118,8 @@ impl<'a> ScriptReader<'a> {
     }
 
     fn read(&mut self, path: PathBuf) -> Option<Arc<Source>> {
-        // Only scripts and actions count for the limit. A compiled program is not read at any size.
+        // Only report the limit for scripts and actions. A compiled program wouldn't be analyzed at
+        // any size.
         let is_text = path
             .extension()
             .is_some_and(|it| it == "sh" || it == "yml" || it == "yaml");
@@ -119,8 +129,8 @@ impl<'a> ScriptReader<'a> {
         self.files.get(path)
     }
 
-    /// The effects of a shell script with the files that it runs. `directory` is `None` outside of the
-    /// repository.
+    /// Returns the effects of a shell script, including those of the files it runs. `directory` is
+    /// the working directory, or `None` if that's unknown or outside the repository.
     pub(super) fn follow_script(
         &mut self,
         script: &str,
@@ -159,7 +169,7 @@ impl<'a> ScriptReader<'a> {
         effects
     }
 
-    /// The effects of the `uses` of a step.
+    /// Returns the effects of the action that a step `uses`, if any.
     pub(super) fn follow_action(
         &mut self,
         step: &Expression,
@@ -183,8 +193,9 @@ impl<'a> ScriptReader<'a> {
         effects
     }
 
-    /// Finds the effects of the steps of a composite action. Returns `None` if the directory has no
-    /// composite action. `written` is its path on the runner.
+    /// Returns the combined effects of a composite action's steps, or `None` if `directory` doesn't
+    /// contain a readable composite action. `written` is the action's path on the runner, as given
+    /// in `uses`.
     fn follow_composite(
         &mut self,
         written: &str,
@@ -219,7 +230,8 @@ impl<'a> ScriptReader<'a> {
         Some(effects)
     }
 
-    /// Calls `follow` only once for each key. `follow` returns `None` for code that it cannot read.
+    /// Returns the cached effects for `key`, calling `follow` to compute them the first time.
+    /// `follow` returns `None` for code that it can't analyze.
     fn follow_once(
         &mut self,
         key: (PathBuf, Option<PathBuf>),
@@ -232,7 +244,8 @@ impl<'a> ScriptReader<'a> {
             self.exceeded_limits.insert(Limit::ScriptDepth);
             return ScriptEffects::unread();
         }
-        // A cycle ends here.
+        // Insert a pessimistic result first, so that a script that calls itself doesn't recurse
+        // forever.
         self.effects.insert(key.clone(), ScriptEffects::unread());
         self.depth += 1;
         let effects = follow(self).unwrap_or_else(ScriptEffects::unread);
@@ -242,13 +255,16 @@ impl<'a> ScriptReader<'a> {
     }
 }
 
-/// The path in the repository that a command names. `None` if it is unknown or outside.
+/// Resolves a path in a command to a path relative to the repository root. Returns `None` if it's
+/// unknown or outside the repository.
 fn locate(directory: &CommandDirectory, path: &str, checkouts: &[StepCheckout]) -> Option<PathBuf> {
     let located = directory.enter(path)?.in_repository(checkouts)?;
     (!located.may_be_below).then_some(located.path)
 }
 
-/// Finds the `.tfvars` files that a text names outside of `-var-file`. The text may create them.
+/// Finds lines that mention a `.tfvars` file without `-var-file`, since they may be generating it.
+/// The result distinguishes files that Terraform loads automatically from those that must be passed
+/// explicitly.
 pub(super) fn find_generated_files(text: &str) -> BTreeSet<UnknownSource> {
     without_hash_comments(text)
         .lines()

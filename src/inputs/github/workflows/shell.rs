@@ -1,19 +1,23 @@
-//! Splits a shell script into commands.
+//! Splits a shell script into commands and their words, so that we can find the Terraform commands
+//! in a workflow's `run` steps.
 //!
-//! Only what a script says literally is known. Expansions such as `$NAME` become [`UNKNOWN`].
+//! This is a tokenizer rather than an interpreter. It handles quotes, comments, redirections and
+//! heredocs, but ignores control flow. Expansions such as `$NAME`, `$(…)` and glob characters
+//! become [`UNKNOWN`].
 
 use std::iter::Peekable;
 use std::str::Chars;
 
-/// Stands for text that is known only when the workflow runs.
+/// A placeholder for text that isn't known until the workflow runs.
 pub const UNKNOWN: char = '\u{fffc}';
 
-/// Words that can stand before a command without changing it.
+/// Shell keywords that can precede a command without being part of it.
 const KEYWORDS: &[&str] = &[
     "if", "then", "elif", "else", "while", "until", "do", "!", "{", "time",
 ];
 
-/// The words of each command, without redirections, keywords and assignments before it.
+/// Splits a script into commands, each a non-empty list of words. Redirections are dropped, as are
+/// leading keywords and variable assignments.
 pub fn split_commands(script: &str) -> Vec<Vec<String>> {
     let mut splitter = CommandSplitter {
         rest: script.chars().peekable(),
@@ -31,7 +35,7 @@ pub fn split_commands(script: &str) -> Vec<Vec<String>> {
     commands
 }
 
-/// Whether a word is `NAME=value`.
+/// Whether a word has the form `NAME=value`.
 fn is_assignment(word: &str) -> bool {
     let name = word.split_once('=').map(|(name, _)| name);
     name.is_some_and(|name| {
@@ -41,7 +45,7 @@ fn is_assignment(word: &str) -> bool {
 
 struct CommandSplitter<'a> {
     rest: Peekable<Chars<'a>>,
-    /// The end markers of heredocs that begin on the next line.
+    /// The delimiters of the heredocs whose bodies start on the next line.
     heredocs: Vec<String>,
     commands: Vec<Vec<String>>,
 }
@@ -65,7 +69,7 @@ impl CommandSplitter<'_> {
                 next if next.is_whitespace() => _ = self.rest.next(),
                 _ => {
                     let word = self.read_word();
-                    // the file descriptor of `2>&1`
+                    // A number directly before a redirection is a file descriptor, as in `2>&1`.
                     let is_descriptor = word.chars().all(|c| c.is_ascii_digit());
                     if is_descriptor && matches!(self.rest.peek(), Some('<' | '>')) {
                         continue;
@@ -80,7 +84,8 @@ impl CommandSplitter<'_> {
         self.commands.push(Vec::new());
     }
 
-    /// Skips a backslash at the end of a line. Comments, heredocs and single quotes keep it.
+    /// Skips a backslash followed by a newline, and returns whether there was one. Line
+    /// continuations don't apply in comments, heredocs or single quotes.
     fn skip_continuation(&mut self) -> bool {
         self.rest.clone().take(2).eq(['\\', '\n']) && self.rest.nth(1).is_some()
     }
@@ -89,7 +94,8 @@ impl CommandSplitter<'_> {
         while self.rest.next_if(|next| *next != '\n').is_some() {}
     }
 
-    /// Skips `> file`, `2>&1`, `<<< word`, and notes the end marker of `<<END`.
+    /// Skips a redirection such as `> file`, `2>&1` or `<<< word`. For `<<END`, records the
+    /// delimiter so that the body can be skipped later.
     fn skip_redirection(&mut self) {
         let mut operator = String::new();
         while let Some(next) = self
@@ -114,7 +120,7 @@ impl CommandSplitter<'_> {
         }
     }
 
-    /// Skips the lines of the heredocs that begin here.
+    /// Skips the bodies of the heredocs opened on the previous line.
     fn skip_heredocs(&mut self) {
         for end in std::mem::take(&mut self.heredocs) {
             while self.rest.peek().is_some() {
@@ -159,7 +165,7 @@ impl CommandSplitter<'_> {
         word.extend(self.rest.by_ref().take_while(|next| *next != end));
     }
 
-    /// Reads the text up to the closing double quote.
+    /// Appends the rest of a double-quoted string to `word`, consuming the closing quote.
     fn read_quoted(&mut self, word: &mut String) {
         while let Some(next) = self.rest.next() {
             match next {
@@ -179,7 +185,8 @@ impl CommandSplitter<'_> {
         }
     }
 
-    /// Skips `$NAME`, `${…}` or `$(…)`, whose `$` was read.
+    /// Skips the rest of `$NAME`, `${…}` or `$(…)` after the `$`, and appends [`UNKNOWN`] to
+    /// `word`. A `$` that doesn't start an expansion is kept.
     fn skip_expansion(&mut self, word: &mut String) {
         let is_name = |next: &char| next.is_alphanumeric() || *next == '_';
         match self.rest.peek() {

@@ -1,4 +1,8 @@
-//! Finds calls of `tofu` and `terraform` in a script, and reads their options.
+//! Finds the `terraform` and `tofu` commands in a shell script, such as a workflow's `run` step,
+//! and parses the options that determine which stack is applied and with which variables.
+//!
+//! The surrounding script matters too. After `export TF_VAR_env=…` or `source env.sh`, for example,
+//! the values in the step's `env` can no longer be trusted.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -8,7 +12,7 @@ use regex::Regex;
 
 use super::shell::{UNKNOWN, split_commands};
 
-/// Options of `plan` and `apply` whose value can be the next word.
+/// The `plan` and `apply` options that accept their value as a separate word, as in `-out tfplan`.
 const OPTIONS_WITH_VALUE: &[&str] = &[
     "backup",
     "exclude",
@@ -31,28 +35,29 @@ const OPTIONS_WITH_VALUE: &[&str] = &[
 pub(super) const OPTION_VARIABLES: &[&str] =
     &["TF_CLI_ARGS", "TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"];
 
-/// Matches a `TF_` variable that a script may set. Every mention except `$NAME` and `${NAME}`
-/// counts as a write.
+/// Matches the name of a `TF_` variable that a script may set. Any occurrence other than `$NAME` or
+/// `${NAME}` is assumed to be a write.
 static WRITTEN_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?:^|[^${])\b(TF_[A-Za-z0-9_]+)").unwrap());
 
-/// A name such as `TF_VAR_$key`.
+/// Matches a variable name that is computed at run time, such as `TF_VAR_$key`.
 static COMPUTED_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(&format!(r#"TF_VAR_["']?[$%{{{UNKNOWN}]"#)).unwrap());
 
-/// A call that plans or applies a stack, or selects its state.
+/// A `terraform` or `tofu` command that plans or applies a stack, or selects its backend or
+/// workspace.
 #[derive(PartialEq, Debug)]
 pub struct TerraformCall {
-    /// The target of each earlier `cd` in the script.
+    /// The target of each `cd` that precedes the command in the script.
     pub(super) directory_changes: Vec<String>,
-    /// The value of `-chdir`, which can contain [`UNKNOWN`].
+    /// The value of `-chdir`, or an empty string without that option. It can contain [`UNKNOWN`].
     pub directory: String,
     pub command: TerraformCommand,
 }
 
 #[derive(Clone, PartialEq, Debug)]
 pub enum TerraformCommand {
-    /// `apply`, with its plan file if it has one.
+    /// `apply`, with the saved plan file if one is given.
     Apply(InputOptions, Option<String>),
     /// `plan -out=FILE`
     Plan(InputOptions, String),
@@ -62,22 +67,24 @@ pub enum TerraformCommand {
     SelectWorkspace(String),
 }
 
-/// The options and commands that override the `env` entries of a step.
+/// The command-line options and surrounding shell commands that may override a step's `env`
+/// entries.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct InputOptions {
-    /// The variables that `-var` or an assignment sets.
+    /// The input variables set by `-var`, or by assigning `TF_VAR_NAME` in the script.
     pub variables: BTreeSet<String>,
-    /// The files of `-var-file`.
+    /// The files passed with `-var-file`.
     pub variable_files: Vec<String>,
-    /// Whether an unknown option may set any variable.
+    /// Whether the command may receive unknown options, which could set any variable.
     pub may_set_any: bool,
     /// Whether the script may set environment variables with unknown names.
     pub may_export_any: bool,
-    /// Whether the script may remove `env` entries, or use them for another workspace.
+    /// Whether the script may unset `env` entries, or use them with a different workspace by
+    /// setting `TF_WORKSPACE`.
     pub(super) may_change_entries: bool,
 }
 
-/// The calls in a script, in order.
+/// Returns a script's `init`, `plan -out`, `apply` and workspace selection commands, in order.
 pub fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
     if !script.contains("terraform") && !script.contains("tofu") {
         return Vec::new();
@@ -116,7 +123,8 @@ pub fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
     calls
 }
 
-/// The target of a command such as `cd`.
+/// If the command is `cd` or similar, returns its target. The target is [`UNKNOWN`] unless there is
+/// exactly one argument.
 pub(super) fn read_directory_change(words: &[String]) -> Option<String> {
     let is_change = matches!(
         &*words[0],
@@ -128,8 +136,8 @@ pub(super) fn read_directory_change(words: &[String]) -> Option<String> {
     })
 }
 
-/// Reads the words of a command as a call of `terraform` or `tofu`. `options` has the effects of
-/// the script around the call.
+/// Parses a command's words as a `terraform` or `tofu` invocation. `options` describes the effects
+/// of the surrounding script.
 fn read_call(
     words: &[String],
     directory_changes: &[String],
@@ -164,7 +172,8 @@ fn read_call(
     })
 }
 
-/// The values that the words of a command pass with an option, such as `var-file`.
+/// Returns every value that a command passes for an option such as `var-file`. Both `-option=value`
+/// and `-option value` are accepted, with one or two dashes.
 pub fn option_values<'a>(words: &'a [String], option: &'a str) -> impl Iterator<Item = &'a str> {
     words.iter().enumerate().filter_map(move |(at, word)| {
         match word
@@ -178,8 +187,8 @@ pub fn option_values<'a>(words: &'a [String], option: &'a str) -> impl Iterator<
     })
 }
 
-/// Reads the arguments of `plan` or `apply`. Returns `None` if the call destroys the stack, or
-/// plans without a plan file.
+/// Parses the arguments of `plan` or `apply`. Returns `None` for `-destroy`, and for a `plan`
+/// without `-out`, since its result can't be applied.
 fn read_plan_or_apply(
     command: &str,
     arguments: &[String],
@@ -190,7 +199,7 @@ fn read_plan_or_apply(
     let mut arguments = arguments.iter();
     while let Some(argument) = arguments.next() {
         let Some(option) = argument.strip_prefix('-') else {
-            // such as `$OPTIONS`
+            // An expansion such as `$OPTIONS` may contain options as well as a plan file.
             options.may_set_any |= argument.starts_with(UNKNOWN);
             applied_plan = Some(argument.clone());
             continue;

@@ -1,34 +1,37 @@
-//! Texts of a workflow, with `${{ … }}` expressions in them.
+//! Evaluates the strings in a GitHub Actions workflow, which may contain `${{ … }}` expressions, to
+//! find the directories and variable values that Terraform runs with.
 //!
-//! See <https://docs.github.com/en/actions/reference/workflows-and-actions/expressions>. Only
-//! references are evaluated, not functions and operators.
+//! References to `env` and `matrix` are substituted, while `vars.NAME` is kept as a reference to be
+//! looked up later. Functions and operators evaluate to unknown, except that `a || b` yields `a` if
+//! that isn't falsy. See
+//! <https://docs.github.com/en/actions/reference/workflows-and-actions/expressions>.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_language::syntax::{Expression, ExpressionKind, Name};
 
-/// A text as far as the workflow file defines it.
+/// A string from a workflow, evaluated as far as the workflow file alone allows.
 #[derive(Clone, PartialEq, Debug)]
 pub struct WorkflowText {
-    /// Adjacent parts can have the same kind.
+    /// The parts in order. Adjacent parts of the same kind aren't merged.
     pub parts: Vec<TextPart>,
-    /// Where it is written, without quotes.
+    /// The string's location in the source, excluding quotes.
     pub span: Span,
 }
 
 /// A part of a [`WorkflowText`].
 #[derive(Clone, PartialEq, Debug)]
 pub enum TextPart {
-    /// As written.
+    /// Text whose value is known.
     Literal(Box<str>),
-    /// `${{ vars.NAME }}`: the name, and the span of `vars.NAME`.
+    /// A `${{ vars.NAME }}` reference. Holds the name, with a span that covers all of `vars.NAME`.
     Variable(Name),
-    /// Known only when the workflow runs.
+    /// Text that isn't known until the workflow runs.
     Unknown,
 }
 
 impl TextPart {
-    /// Its memory, in bytes.
+    /// Returns the part's size in memory, in bytes.
     fn size(&self) -> usize {
         size_of::<Self>()
             + match self {
@@ -45,7 +48,7 @@ impl WorkflowText {
         Self { parts, span }
     }
 
-    /// The text, if all its expressions are known.
+    /// Returns the complete string, provided that every part is a literal.
     pub(super) fn as_literal(&self) -> Option<String> {
         let literal = |part: &TextPart| match part {
             TextPart::Literal(text) => Some(text.to_string()),
@@ -55,23 +58,24 @@ impl WorkflowText {
     }
 }
 
-/// Resolves the references in an expression.
+/// Resolves references to GitHub Actions contexts, such as `env` and `matrix`.
 pub(super) trait Contexts {
-    /// The value of `env.NAME` or `matrix.NAME.NAME`.
+    /// Returns the value of a reference, or `None` if it's unknown. For `matrix.stack.path`,
+    /// `context` is `matrix` and `names` holds the other two parts.
     fn resolve(&self, context: &str, names: &[&str]) -> Option<WorkflowText>;
 
-    /// Notes that a text exceeds [`Limit::WorkflowText`].
+    /// Called when expanding a string exceeds [`Limit::WorkflowText`].
     fn report_long_text(&self) {}
 }
 
-/// No context is known.
+/// Treats every context as unknown.
 impl Contexts for () {
     fn resolve(&self, _: &str, _: &[&str]) -> Option<WorkflowText> {
         None
     }
 }
 
-/// Evaluates a scalar. Lists and objects are unknown.
+/// Evaluates a YAML scalar as a string. Lists and maps evaluate to unknown.
 pub(super) fn evaluate(
     value: &Expression,
     source: &Source,
@@ -85,7 +89,8 @@ pub(super) fn evaluate(
     match &value.kind {
         ExpressionKind::Null => literal(""),
         ExpressionKind::Bool(value) => literal(&value.to_string()),
-        // GitHub writes numbers in their shortest form
+        // GitHub formats numbers in their shortest form, so only trust a number that is already
+        // written that way.
         ExpressionKind::Number(number) => match number.parse::<f64>() {
             Ok(parsed) if parsed.to_string() == **number => literal(number),
             _ => WorkflowText::unknown(span),
@@ -116,7 +121,7 @@ fn evaluate_text(
     let mut start = 0;
     let mut inserted = 0;
     for range in expression_ranges(text) {
-        // the text before `${{`
+        // Keep the literal text before `${{`.
         if start < range.start - 3 {
             parts.push(TextPart::Literal(text[start..range.start - 3].into()));
         }
@@ -136,7 +141,8 @@ fn evaluate_text(
     parts
 }
 
-/// The ranges between `${{` and `}}`. The last one may be unclosed.
+/// Returns the byte ranges between each `${{` and its `}}`. An unclosed expression extends to the
+/// end of the string.
 pub(super) fn expression_ranges(text: &str) -> Vec<std::ops::Range<usize>> {
     let mut ranges = Vec::new();
     let mut from = 0;
@@ -164,7 +170,8 @@ fn evaluate_expression(
     if range.end == text.len() {
         return unknown();
     }
-    // `a || b` is `a` unless that is empty. A variable of GitHub is never empty.
+    // `a || b` evaluates to `a` unless `a` is falsy. GitHub doesn't allow empty variables, so the
+    // fallback is ignored for `vars.NAME`.
     let (operand, has_default) = match text[range.clone()].split_once("||") {
         Some((first, _)) => (first, true),
         None => (&text[range.clone()], false),

@@ -1,4 +1,9 @@
-//! Finds the module of a call: in the workspace, in `.terraform/modules`, or in a stored package.
+//! Resolves a `module` block to the module it calls. That can be a local directory, a copy that
+//! `terraform init` installed in `.terraform/modules`, or a package that `refresh --modules`
+//! downloaded.
+//!
+//! A remote module may be available from both of the last two, and either may be stale. We pick the
+//! copy most likely to match the next apply, and mark it as outdated if it may not.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -12,27 +17,27 @@ use crate::project::loading::manifest::Manifest;
 use super::computed_calls::ModuleRequest;
 use super::module_sources::source_directory;
 
-/// The modules that one stack can call.
+/// The places in which one stack's module calls are looked up.
 pub(crate) struct AvailableModules<'a> {
-    /// The modules of the workspace and the installed ones, by directory.
+    /// The workspace's own modules and those installed by `init`, keyed by directory.
     pub modules: &'a HashMap<Arc<Path>, Arc<Module>>,
     pub manifest: Option<&'a Manifest>,
     pub packages: &'a PackageStore,
 }
 
-/// The module of one call.
+/// The module that a call resolves to.
 #[derive(Clone, Copy)]
 pub(super) struct CalledModule<'a> {
     pub(super) module: &'a Arc<Module>,
-    /// Whether `init` may install another one.
+    /// Whether the next `init` may install a different module than this one.
     pub(super) is_outdated: bool,
-    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    /// The download time, if this is a downloaded copy of a branch or version range.
     pub(super) current_at: Option<SystemTime>,
 }
 
 impl<'a> AvailableModules<'a> {
-    /// Finds the local, installed or stored module for a call. `call_path` gives the names of the
-    /// calls from the root module, joined with dots.
+    /// Finds the local, installed or downloaded module for a call. `call_path` returns the names of
+    /// the module calls leading here from the root module, joined with dots.
     pub(super) fn find(
         &self,
         caller: &Module,
@@ -43,7 +48,8 @@ impl<'a> AvailableModules<'a> {
         let version = request.version.as_deref();
         let find_installed = || self.manifest?.find(&call_path());
         if let Some(directory) = source.and_then(|it| source_directory(caller, it)) {
-            // The last `init` shows which module the stack really calls.
+            // If the source is a guess, only trust it if the last `init` resolved the call to the
+            // same directory.
             let is_outdated =
                 request.is_guess && find_installed().is_none_or(|it| it.directory != directory);
             return self.find_in_directory(&directory, is_outdated);
@@ -54,7 +60,8 @@ impl<'a> AvailableModules<'a> {
             self.find_in_directory(&entry.directory, is_outdated)
         });
         let stored = self.find_stored(request);
-        // A branch, a range or a moved tag gives other files over time, so the newer copy wins.
+        // A branch, version range or moved tag resolves to different files over time, so prefer the
+        // newer copy.
         let times = stored.zip(entry.and_then(|it| it.installed_at));
         let is_stored_newer =
             times.is_some_and(|(copy, installed_at)| copy.fetched_at > installed_at);

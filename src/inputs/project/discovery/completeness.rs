@@ -1,4 +1,9 @@
-//! How much of a stack is known: its files, its inputs and its state.
+//! Assesses how much we know about a stack's files, variable values and state, so that checks don't
+//! draw conclusions from missing information.
+//!
+//! For example, a resource's name may depend on a variable's default, but that default proves
+//! nothing if a pipeline passes its own values. This module also decides whether a stack is
+//! deployed, merely tentative (such as a scratch folder), or an example.
 
 use std::path::Path;
 
@@ -9,60 +14,69 @@ use crate::project::{
 };
 use crate::settings::{Settings, StackScopes};
 
-/// How much of a stack is known. No finding may depend on a part that is missing.
+/// How much is known about a stack. Findings must not depend on the parts that are missing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Completeness {
-    /// Whether all blocks of the root module are known.
+    /// Whether all of the root module's blocks are known.
     pub files: Extent<MissingFiles>,
-    /// Whether the stack is applied with the known values, and otherwise with the defaults.
+    /// Whether the stack is applied with just the variable values we know, and the defaults for the
+    /// rest.
     pub inputs: Extent<InputsGap>,
-    /// Whether the recorded rows are all rows of the real state.
+    /// Whether the state we've read contains every resource instance in the real state.
     pub state: Extent<RowsGap>,
-    /// Whether the user says where the stack is applied, so that it is no example.
+    /// Whether the user has set a scope (such as an account) for this particular stack, which shows
+    /// that it's really deployed.
     has_own_scope: bool,
-    /// Whether the stack looks like an example, a test or a module, or Terragrunt skips it.
+    /// Whether the stack looks like an example, test or reusable module, or is excluded by
+    /// Terragrunt.
     is_sample: bool,
-    /// Whether only a backend file that other directories can use too shows that the stack exists.
+    /// Whether the only evidence that the stack exists is a backend file that other directories
+    /// could use as well.
     pub(crate) has_only_shared_file: bool,
 }
 
-/// How much of one part of a stack is known.
+/// Whether one aspect of a stack is fully known and, if not, why.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Extent<Reason> {
     Complete,
     Partial(Reason),
 }
 
-/// Why variables may get values that are not known here. The first reason that applies counts.
+/// Why a stack's variables may receive values we don't know about. If several reasons apply, the
+/// first is used.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum InputsGap {
-    /// It has no state, backend or provider, so other repositories may call it as a module. Or it
-    /// is a unit without a state that Terragrunt skips.
+    /// The stack has no state, backend or provider configuration, so it may be a module that other
+    /// repositories call. This also covers an excluded Terragrunt unit without state.
     MayBeModule,
-    /// The pipeline passes other values for each backend file, and `var_files` does not name them.
+    /// The stack comes from a backend file, so its pipeline presumably passes values specific to
+    /// that environment, but the `var_files` setting doesn't say which.
     MissingVarFiles,
-    /// It is one of several environments of a directory, `DIRECTORY@NAME`, and no variable file is
-    /// known to tell them apart.
+    /// The stack is one environment of a directory (`DIRECTORY@NAME`), but no variable file is
+    /// known to belong to that environment.
     Environment,
-    /// A pipeline completes the backend, or a service runs the stack. They usually
-    /// set variables too.
+    /// A pipeline completes the backend configuration, or a service such as HCP Terraform runs the
+    /// stack. Both usually set variables too.
     ConfiguredElsewhere,
-    /// The command may get a `.tfvars` file from another directory, or unknown options of a workflow.
+    /// Terraform may be run with a `.tfvars` file from another directory, or with unknown options
+    /// from a workflow.
     CommandLine,
 }
 
-/// Why the real state may have more rows than were read. The first reason that applies counts.
+/// Why the real state may contain rows (resource instances) that we haven't read. If several
+/// reasons apply, the first is used.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum RowsGap {
-    /// The state is remote, and there is no copy of it.
+    /// The state is remote and hasn't been fetched.
     NotFetched,
-    /// It has neither a readable state nor a remote backend, like an example or a test.
+    /// The stack has neither readable state nor a remote backend, as is typical of examples and
+    /// tests.
     NoLocalState,
-    /// Another version of the state cannot be read.
+    /// Part of the state, or another version of it, can't be read.
     Unreadable,
-    /// The copy of a remote state can be outdated.
+    /// We only have a copy of the remote state, which may be out of date.
     RemoteCopy,
-    /// A missing file may have a remote backend.
+    /// A configuration file that we couldn't read may declare a remote backend.
     UnknownBackend,
 }
 
@@ -98,19 +112,20 @@ impl Completeness {
         }
     }
 
-    /// Whether the configuration is applied as it is, without a caller that gives it values.
+    /// Whether the configuration is applied directly, rather than possibly being a module whose
+    /// caller supplies its variables.
     pub fn is_root_module(self) -> bool {
         self.inputs != Extent::Partial(InputsGap::MayBeModule)
     }
 
-    /// Whether it is one environment of a directory, and its own values are not known. No default
-    /// counts then, not even in a tag.
+    /// Whether the stack comes from a backend file and its environment's variable files are
+    /// unknown. In that case no default can be trusted, not even in a tag.
     pub fn lacks_var_files(self) -> bool {
         self.inputs == Extent::Partial(InputsGap::MissingVarFiles)
     }
 
-    /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
-    /// examples and tests have one too.
+    /// Whether there's evidence that the stack creates real objects: state, a remote backend or a
+    /// scope of its own. A `provider` block isn't enough, because examples and tests have one too.
     pub fn is_deployed(self) -> bool {
         self.state != Extent::Partial(RowsGap::NoLocalState) || self.has_own_scope
     }
@@ -156,9 +171,9 @@ fn find_missing_inputs(
     (needs_var_files && stack.var_files.is_none()).then_some(InputsGap::MissingVarFiles)
 }
 
-/// Whether only backend files outside of the stack's directory name its environment. A pattern such
-/// as `../backends/*.hcl` gives a directory each environment of the repository, although a script
-/// may apply it in only one.
+/// Whether the stack's environment is only named by backend files outside its directory. A pattern
+/// such as `../backends/*.hcl` pairs a directory with every environment in the repository, even
+/// though a script may only apply it in one of them.
 fn has_only_shared_file(stack: &StackDefinition) -> bool {
     let mut files = stack
         .backend_files
@@ -171,7 +186,7 @@ fn has_only_shared_file(stack: &StackDefinition) -> bool {
         && !has_own_var_file(stack)
 }
 
-/// Whether `var_files` has a file for the environment of the stack alone.
+/// Whether `var_files` includes a file whose path names the stack's environment.
 fn has_own_var_file(stack: &StackDefinition) -> bool {
     stack
         .var_files
@@ -187,7 +202,8 @@ fn names_environment(stack: &StackDefinition, path: &Path) -> bool {
         .any(|step| step.to_string_lossy().contains(name))
 }
 
-/// Whether a backend file has the most specific argument, such as `key`. It then serves one directory.
+/// Whether a backend file supplies the backend's most specific argument, such as `key`. If so, the
+/// file is meant for a single directory.
 fn gets_key_from_file(
     stack: &StackDefinition,
     module: Option<&Module>,
@@ -211,7 +227,8 @@ fn common_depth(one: &Path, other: &Path) -> usize {
 }
 
 fn has_sample_path(stack: &StackDefinition) -> bool {
-    // Discovery doesn't skip `test`, which is also a common name for a deployed environment.
+    // `test` isn't one of the sample directories that discovery skips, because it's also a common
+    // name for a deployed environment.
     let mut steps = stack.base_name().split('/');
     steps.any(|step| ["test", "modules"].contains(&step) || is_sample_directory(step))
 }
@@ -220,8 +237,9 @@ fn is_excluded(stack: &StackDefinition) -> bool {
     stack.unit.as_ref().is_some_and(|unit| unit.is_excluded)
 }
 
-/// Whether a `stack` block confirms that the stack is applied. A block that only lists backend
-/// files does not give their values.
+/// Whether a `stack` block confirms that the stack is applied. A stack that comes from a backend
+/// file needs a block with its exact name, because merely listing the backend files says nothing
+/// about their variable values.
 fn is_confirmed_by_settings(stack: &StackDefinition, settings: &Settings) -> bool {
     settings.stack.layers().any(|layer| {
         stack.origin.find_block(layer).is_some_and(|block| {
@@ -236,15 +254,16 @@ fn find_overriding_inputs(
     backend: Option<&BackendConfig>,
     variables: &InputVariables,
 ) -> Option<InputsGap> {
-    // With `var_files = []`, only `terraform.workspace` tells the workspaces apart.
+    // With `var_files = []`, the workspaces differ only in `terraform.workspace`.
     let needs_no_file = stack.is_declared && stack.var_files.as_deref() == Some(&[]);
     if stack.origin.suffix().is_some() && !has_own_var_file(stack) && !needs_no_file {
         Some(InputsGap::Environment)
     } else if stack.state.is_some() {
-        // The recorded rows are better evidence. The planner compares them with the defaults.
+        // The state is better evidence, and the planner compares it with the defaults.
         None
     } else if backend.is_some_and(|it| is_configured_elsewhere(stack, it))
-        // `var_files` can lack a file that git ignores.
+        // A variable without a value suggests that `var_files` is missing a file, such as one that
+        // Git ignores.
         || stack.has_backend_options() && variables.unset_names(module).next().is_some()
     {
         Some(InputsGap::ConfiguredElsewhere)

@@ -1,4 +1,9 @@
-//! Evaluates the `source` and `version` of module calls with the variables of one stack.
+//! Evaluates module calls whose `source` or `version` is an expression, such as
+//! `source = "../modules/${var.engine}"`.
+//!
+//! Stacks in the same directory can set different variables and therefore call different modules,
+//! so each of them needs its own module tree. Every call is evaluated both with and without the
+//! variables' defaults, to detect results that rely on a default which the stack may override.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -13,17 +18,17 @@ use super::module_sources::SourcePattern;
 use super::stack_trees::build_tree;
 use crate::project::{InputVariables, ModuleNode, StackInput, Workspace};
 
-/// The module that a call asks for.
+/// The evaluated `source` and `version` of a module call.
 #[derive(Default)]
 pub(crate) struct ModuleRequest {
-    /// `None` if it is missing or unknown.
+    /// The source, or `None` if it's missing or unknown.
     pub source: Option<ArcStr>,
     pub version: Option<ArcStr>,
-    /// Whether `source` or `version` depends on a value that is not known.
+    /// Whether `source` or `version` depends on an unknown value.
     pub is_unknown: bool,
-    /// Whether the source or the version depends on a default that this stack may not use.
+    /// Whether `source` or `version` depends on a default that this stack may override.
     pub(super) is_guess: bool,
-    /// The directories that the source may name with other values.
+    /// The directories that the source could refer to with other variable values.
     pub(super) alternatives: Option<SourcePattern>,
 }
 
@@ -37,14 +42,15 @@ impl ModuleRequest {
     }
 }
 
-/// Evaluates the computed calls of one stack.
+/// Evaluates computed module sources and versions with one stack's variables.
 pub(crate) struct CallEvaluator<'a> {
     stack: &'a StackInput,
     without_defaults: InputVariables,
 }
 
 impl CallEvaluator<'_> {
-    /// The request of the call `name`. `path` leads from the root module to the caller.
+    /// Evaluates the module call `name`. `path` lists the nodes from the root module down to the
+    /// calling module.
     pub(super) fn evaluate(&self, path: &[&ModuleNode], name: &str) -> Option<ModuleRequest> {
         let caller = &path.last()?.module;
         let call = caller.calls.get(name)?;
@@ -69,8 +75,9 @@ impl CallEvaluator<'_> {
         })
     }
 
-    /// Whether the stack seems to get other values, or has recorded rows in the called module. A
-    /// default does not show which module made these rows.
+    /// Whether the defaults can't be trusted for this call, because the stack may receive unknown
+    /// values or its state already has resources in the called module. A default doesn't prove
+    /// which module created those resources.
     fn may_override_defaults(&self, path: &[&ModuleNode], name: &str) -> bool {
         let calls = || path[1..].iter().map(|node| &*node.name).chain([name]);
         let records = self.stack.temporary_records();
@@ -83,7 +90,8 @@ impl CallEvaluator<'_> {
     }
 }
 
-/// The scope of the last node of a path, from the scope of the first.
+/// Follows the module calls along `path`, starting from the root module's evaluation scope, and
+/// returns the scope of the last node.
 fn enter<'a>(root: StaticScope<'a>, path: &[&'a ModuleNode]) -> StaticScope<'a> {
     let calls = path
         .iter()
@@ -92,7 +100,8 @@ fn enter<'a>(root: StaticScope<'a>, path: &[&'a ModuleNode]) -> StaticScope<'a> 
 }
 
 impl StackInput {
-    /// Gives the stack its own tree if the variables can decide which modules it calls.
+    /// Rebuilds the stack's module tree using its own variables, if any module call has a computed
+    /// source or version.
     pub fn with_computed_calls(
         mut self,
         workspace: &Workspace,

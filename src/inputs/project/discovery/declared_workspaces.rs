@@ -1,5 +1,8 @@
-//! The Terraform workspaces that `gantrycd.hcl` declares, with `workspaces` or with an exact label
-//! `DIRECTORY@NAME`. They are stacks also without a state.
+//! Creates stacks for the Terraform workspaces declared in `gantrycd.hcl`, either in a `workspaces`
+//! list or by an exact label such as `stack "live/web@prod"`.
+//!
+//! A directory's configuration doesn't reveal which workspaces it's applied in. Declaring them lets
+//! each one be analyzed as a stack even when no state is available.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
@@ -9,10 +12,11 @@ use gantrycd_base::files::relative;
 use super::discover::FoundStack;
 use crate::project::{DEFAULT_WORKSPACE, StackOrigin, Workspace};
 
-/// The workspaces that the labels give a directory.
+/// Returns the Terraform workspaces that `stack` labels of the form `DIRECTORY@NAME` declare for a
+/// directory.
 pub(super) fn find_labelled(workspace: &Workspace, directory: &Path) -> BTreeSet<Box<str>> {
     let base = relative(&workspace.root, directory);
-    // The `@` can also belong to the name of another folder.
+    // The `@` may instead be part of another folder's name.
     let is_folder = |name: &str| {
         let folder = workspace.root.join(format!("{base}@{name}"));
         workspace.has_module_in(&folder) || workspace.unit(&folder).is_some()
@@ -25,10 +29,12 @@ pub(super) fn find_labelled(workspace: &Workspace, directory: &Path) -> BTreeSet
     names.map(Box::from).collect()
 }
 
-/// Adds the declared workspaces to the stacks of one directory. The first stack is that of `default`.
+/// Marks the declared workspaces among one directory's stacks, and adds a stack for each one that
+/// is missing. The first element of `stacks` must be the `default` workspace.
 pub(super) fn add_declared(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     let default = &stacks[0];
-    // Beside backend files, `DIRECTORY@NAME` is the stack of such a file.
+    // If the directory has backend files, `DIRECTORY@NAME` refers to one of those rather than to a
+    // workspace.
     if stacks.iter().any(|it| it.origin.is_backend_file())
         || default
             .backend(workspace)
@@ -56,8 +62,8 @@ pub(super) fn add_declared(workspace: &Workspace, stacks: &mut Vec<FoundStack>) 
     }
 }
 
-/// Removes `default` beside listed workspaces, unless it is in use. It would seem to create all
-/// their objects again.
+/// Removes the `default` workspace of each directory that has a `workspaces` list, unless it's in
+/// use. Otherwise it would appear to create the other workspaces' objects a second time.
 pub(super) fn remove_unused_defaults(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     let declared = stacks.iter().filter(|it| it.is_declared);
     let directories: HashSet<_> = declared.map(|it| it.directory.clone()).collect();
@@ -69,17 +75,18 @@ pub(super) fn remove_unused_defaults(workspace: &Workspace, stacks: &mut Vec<Fou
 }
 
 fn is_default_used(workspace: &Workspace, stack: &FoundStack) -> bool {
-    // Other units read the outputs of a unit in `default`.
+    // A Terragrunt unit keeps its `default` workspace, because that's where other units read its
+    // outputs.
     if stack.is_declared || has_content(stack) || workspace.unit(&stack.directory).is_some() {
         return true;
     }
     let blocks = workspace.layout.blocks_at(&stack.directory);
-    // A label names one workspace. Only a list says that there is no other.
+    // A label only declares one workspace. It takes a `workspaces` list to rule out the others.
     blocks.listed_workspaces(&stack.name).is_none()
 }
 
-/// Whether the state of a stack has rows or outputs, or cannot be read. Some backends create an
-/// empty state in `default` during `init`.
+/// Whether a stack's state contains resources or outputs, or is unreadable. Existence alone isn't
+/// enough, because some backends create empty state in `default` during `init`.
 fn has_content(stack: &FoundStack) -> bool {
     let mut states = stack.state.iter().map(|it| &it.file);
     !stack.unreadable.is_empty()

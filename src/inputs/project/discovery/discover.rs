@@ -1,4 +1,11 @@
-//! Finds the stacks of a workspace, and the state of each.
+//! Finds the stacks in a workspace and matches each one with its state.
+//!
+//! A root module or Terragrunt unit yields one stack per Terraform workspace or backend file, and a
+//! state file without configuration can be a stack too. State may come from a local `.tfstate`
+//! file, an inventory (state cached in `.gantrycd/state`), the organization index or a saved plan.
+//!
+//! [`discover`] collects the candidates, attaches the best state to each, and drops backups and
+//! other copies, whose resources would otherwise all be reported as duplicates.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -30,7 +37,8 @@ use crate::project::{
     UnusedDirectory, Workspace,
 };
 
-/// A possible stack. It may still get another state, or turn out to be a copy.
+/// A candidate stack during discovery. Its state may still be replaced, or it may turn out to be a
+/// copy of another stack.
 pub(crate) struct FoundStack<'a> {
     pub origin: StackOrigin,
     pub name: Box<str>,
@@ -59,12 +67,12 @@ impl<'a> FoundStack<'a> {
         }
     }
 
-    /// Whether it has a state, readable or not.
+    /// Whether the stack has a state file, even an unreadable one.
     pub(crate) fn has_state_file(&self) -> bool {
         self.state.is_some() || !self.unreadable.is_empty()
     }
 
-    /// The backend as it is written, without the options of `init`.
+    /// Returns the backend as written in the configuration, without any `-backend-config` options.
     pub(super) fn backend(&self, workspace: &'a Workspace) -> Option<&'a BackendConfig> {
         match workspace.unit(&self.directory) {
             Some(unit) => unit.backend.as_deref(),
@@ -72,8 +80,8 @@ impl<'a> FoundStack<'a> {
         }
     }
 
-    /// Builds the definition of a found stack. `in_directory` is `None` for a stack without
-    /// configuration.
+    /// Converts the candidate into its final definition. `in_directory` is `None` for a stack
+    /// without configuration.
     fn define(
         self,
         workspace: &Workspace,
@@ -118,10 +126,10 @@ impl<'a> FoundStack<'a> {
     }
 }
 
-/// The facts that the stacks with configuration in one directory share.
+/// Information shared by all stacks that use one directory's configuration.
 struct DirectoryStacks {
     backend_files: BackendFiles,
-    /// The Terraform workspace of each stack.
+    /// The Terraform workspace of each stack in the directory.
     workspaces: Vec<Box<str>>,
 }
 
@@ -139,16 +147,19 @@ impl DirectoryStacks {
     }
 }
 
-/// Each directory with resources is in one of these lists, unless a module or a unit uses it.
+/// The result of stack discovery. Every directory that declares resources appears in at least one
+/// of these lists, unless it's used by a module call or a Terragrunt unit.
 pub struct Discovery {
-    /// Sorted by name.
+    /// The stacks, sorted by name.
     pub stacks: Vec<StackDefinition>,
-    /// Sorted by path.
+    /// The directories that are neither a stack nor a called module, sorted by path.
     pub unused_directories: Vec<UnusedDirectory>,
-    /// The directories that git ignores, and that would otherwise have stacks.
+    /// The Git-ignored directories whose stacks were dropped as likely copies.
     pub skipped_directories: BTreeSet<Arc<Path>>,
 }
 
+/// Finds all stacks in the workspace and attaches their state and plans. `modules` contains the
+/// parsed module of each directory.
 pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>) -> Discovery {
     let mut states = states_by_directory(workspace, modules);
     let root_modules = RootModules::new(workspace, modules);
@@ -164,7 +175,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
         let is_root = workspace.unit(directory).is_some()
             || module.is_some_and(|it| root_modules.contains(it));
         let is_module = !is_root && module.is_none_or(|it| root_modules.is_called(it));
-        // `show -json` beside a called module belongs to one of its callers.
+        // `show -json` output in a called module's directory belongs to one of its callers.
         if is_module && states.main.is_none() {
             states.show_json.clear();
         }
@@ -209,8 +220,8 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     }
 }
 
-/// The stacks of one directory: its own, and one for each backend file, Terraform workspace and
-/// other state file.
+/// Returns the candidate stacks in one directory: the default one, plus one for each backend file,
+/// Terraform workspace and additional state file.
 fn find_in_directory<'a>(
     workspace: &Workspace,
     directory: &Arc<Path>,
@@ -232,7 +243,8 @@ fn find_in_directory<'a>(
         stacks.push(new_stack(origin, Default::default()));
     }
     for (name, (path, file)) in &states.workspaces {
-        // A state with the name of a backend file is left from a `local` backend.
+        // Skip workspace state named after a backend file, since it's left over from a `local`
+        // backend.
         if !backend_files.contains_key(&**name) {
             let origin = StackOrigin::Workspace {
                 directory: base.clone(),
@@ -253,12 +265,14 @@ fn find_in_directory<'a>(
         FoundStack::new(origin, directory, None, to_stack_state(path, file))
     });
     stacks.extend(named.filter(FoundStack::has_state_file));
-    // An inventory may later replace the state that these files are copies of.
+    // Remove copies right away, because an inventory may later replace the state they were copied
+    // from.
     remove_copies(&mut stacks);
     stacks
 }
 
-/// Gives each stack its id, and the files that the user passes to it.
+/// Sorts the stacks by name, assigns their IDs, and resolves the backend and variable files passed
+/// to each.
 fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<StackDefinition> {
     let mut by_directory = HashMap::new();
     for stack in &stacks {
@@ -285,14 +299,16 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
     definitions
 }
 
-/// The directories that modules of this workspace call, or may call through a computed source.
+/// Returns the directories that the workspace's modules call, or may call through a computed
+/// source.
 pub fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<PathBuf> {
     let calls = modules.par_iter();
     let calls = calls.flat_map_iter(|(_, module)| local_directories(module).into_values());
     let mut called: HashSet<_> = calls.collect();
     let patterns = modules.values().flat_map(|module| source_patterns(module));
     let patterns: Vec<_> = patterns.filter(|it| it.is_selective()).collect();
-    // A computed source can also match root modules, which usually configure a provider.
+    // A computed source can also match root modules. Those usually configure a provider, so exclude
+    // any module that does.
     let possible = modules.values().filter(|module| {
         patterns.iter().any(|it| it.matches(&module.directory))
             && !module.configures_provider()
@@ -302,7 +318,8 @@ pub fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<
     called
 }
 
-/// The root module of the stacks in a directory. That of a Terragrunt unit can have other files.
+/// Returns the root module for the stacks in a directory. A Terragrunt unit's root module may
+/// consist of files from elsewhere.
 fn find_root_module<'a>(
     workspace: &'a Workspace,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
@@ -312,9 +329,10 @@ fn find_root_module<'a>(
     of_unit.or_else(|| modules.get(directory)).map(Arc::as_ref)
 }
 
-/// Attaches an `errored.tfstate`. Terraform writes it beside the configuration, for every workspace
-/// and backend, so it replaces an older state of the same lineage. If no stack has this lineage, it
-/// becomes the state of the default stack, unless that already has one.
+/// Attaches an `errored.tfstate`, which Terraform writes next to the configuration when it can't
+/// save state, regardless of workspace or backend. It replaces an older state with the same
+/// lineage. If no stack has that lineage, it becomes the default stack's state, unless that stack
+/// already has one.
 fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack<'a>>) {
     let Some(errored) = default.state.clone() else {
         return;
@@ -335,7 +353,8 @@ fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack
     };
     match &stack.state {
         None => stack.state = Some(errored),
-        // A state without a lineage may belong to another stack.
+        // The current state has no lineage, so we can't tell whether the two belong to the same
+        // stack.
         Some(main) if main.file.lineage.is_none() => {}
         Some(_) => stack.unreadable.push(UnreadableState {
             path: errored.path,
@@ -346,7 +365,7 @@ fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack
     }
 }
 
-/// Attaches each cached inventory to the stack that it names, or creates that stack.
+/// Attaches each inventory (cached state) to the stack it names, creating the stack if necessary.
 fn attach_inventories<'a>(
     workspace: &'a Workspace,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
@@ -355,7 +374,7 @@ fn attach_inventories<'a>(
     if workspace.listing.inventories.is_empty() {
         return;
     }
-    // Of several stacks with one name, the first gets the inventory.
+    // If several stacks share a name, the inventory goes to the first.
     let names = stacks
         .iter()
         .map(|stack| stack.name.clone())
@@ -367,7 +386,7 @@ fn attach_inventories<'a>(
             continue;
         };
         let (state, mut unreadable) = to_stack_state(path, file);
-        // Terraform leaves empty states, but an inventory always has content.
+        // Terraform can leave empty state files behind, but an empty inventory is an error.
         if state.is_none() && unreadable.is_empty() {
             unreadable.push(UnreadableState {
                 path: path.clone(),
@@ -410,7 +429,8 @@ fn attach_inventories<'a>(
     }
 }
 
-/// The name of the stack that an inventory belongs to. The names in a nested repository start at its root.
+/// Returns the name of the stack that an inventory belongs to. Inventories in a nested repository
+/// use names relative to that repository, so its path is prepended.
 fn name_inventory(workspace: &Workspace, path: &Path, state: Option<&StackState>) -> Box<str> {
     let root = workspace
         .repositories()
@@ -422,19 +442,21 @@ fn name_inventory(workspace: &Workspace, path: &Path, state: Option<&StackState>
     qualify_stack(&relative(&workspace.root, root), &name).into()
 }
 
-/// Whether an inventory replaces a state from the stack's own directory.
+/// Whether the inventory `cached` should replace `own`, the state found for the stack so far.
+/// `is_local` says whether the stack uses a local backend.
 fn replaces(cached: &State, own: &State, is_local: bool) -> bool {
     if let (Some(new), Some(old)) = (cached.cached_at, own.cached_at) {
-        // A repository and the directory above it have both stored the state.
+        // Both a repository and a directory above it have cached the state, so the newer copy wins.
         new >= old
     } else if cached.is_absent {
-        // The user may not have moved the state to a new backend yet.
+        // The backend has no state, but the user may not have migrated the local state to it yet.
         own.lineage.is_none() && own.managed_rows().next().is_none()
     } else if own.lineage == cached.lineage {
         let was_moved_here = is_local && cached.address.is_some() && own.serial == cached.serial;
         own.serial <= cached.serial && !was_moved_here
     } else {
-        // A new local state replaces whatever was cached before.
+        // With a local backend, a state file with a new lineage supersedes whatever was cached
+        // before.
         !is_local || own.lineage.is_none()
     }
 }

@@ -1,6 +1,9 @@
-//! Tells generated stacks from copies in the directories that git ignores.
+//! Decides whether a Git-ignored directory contains a real stack or just a copy of one.
 //!
-//! CDKTF writes real stacks there. An editor's history or a backup has the backend of its original.
+//! Ignored directories can't simply be skipped, because tools such as CDKTF generate real stacks
+//! there. But they also hold backups and editor history, which would duplicate every resource of
+//! the original. A copy gives itself away by having the same backend or state as a stack that isn't
+//! ignored.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -11,27 +14,29 @@ use gantrycd_base::files::{file_name, relative};
 use crate::config::{BackendConfig, Module};
 use crate::project::{DEFAULT_WORKSPACE, StackDefinition, StateAddress, Workspace};
 
-/// A sign of the state that a stack has.
+/// A way of identifying which state a stack uses.
 #[derive(PartialEq, Eq, Hash)]
 enum StateIdentifier<'a> {
     Address(StateAddress),
     Lineage(&'a str),
-    /// A state without a readable lineage.
+    /// The path of a state file that has no readable lineage.
     File(&'a Path),
-    /// A backend with a part of an address, or with a path that a copy resolves in another way.
+    /// The backend configuration itself. This is the fallback if the state address is incomplete,
+    /// or is a path that would resolve differently in a copy.
     Backend(Arc<BackendConfig>),
 }
 
-/// The ignored directories that are no stacks.
+/// The Git-ignored directories whose stacks were dropped.
 #[derive(Default)]
 pub(super) struct IgnoredCopies {
     pub skipped: BTreeSet<Arc<Path>>,
-    /// Those of them that may have a remote state of their own.
+    /// The subset of `skipped` that only looks like a copy, and may actually have its own remote
+    /// state.
     pub unproven: BTreeSet<Arc<Path>>,
 }
 
-/// Removes the stacks of each ignored directory that has no state of its own, and that nothing
-/// names.
+/// Removes the stacks in each Git-ignored directory, unless it has state of its own or is
+/// referenced by a `stack` block, a plan or a Terragrunt dependency.
 pub(super) fn remove_ignored_copies(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,
@@ -56,7 +61,8 @@ pub(super) fn remove_ignored_copies(
     for stack in ignored {
         let is_own_stack = match list_identifiers(workspace, modules, stack).next() {
             Some(identifier) if !taken.contains(&identifier) => true,
-            // A pipeline can complete two equal backends with different keys.
+            // Identical backend blocks don't prove a copy, because a pipeline can pass each a
+            // different key.
             Some(StateIdentifier::Backend(backend)) if !backend.is_local() => {
                 unproven.insert(stack.directory.clone());
                 !has_path_of_copy(workspace, stack, &others)
@@ -81,8 +87,8 @@ pub(super) fn remove_ignored_copies(
     }
 }
 
-/// Whether a stack is in a hidden folder, such as the `.history` of an editor, or has the name of another
-/// stack, as in `backup/shop` and `shop.old`.
+/// Whether a stack's path suggests a copy: it's in a hidden folder such as an editor's `.history`,
+/// or is named after another stack, as in `backup/shop` or `shop.old`.
 fn has_path_of_copy(
     workspace: &Workspace,
     stack: &StackDefinition,
@@ -96,7 +102,8 @@ fn has_path_of_copy(
     path.split('/').any(|step| step.starts_with('.')) || others.iter().any(is_original)
 }
 
-/// Whether the user passes a plan for a stack, or has a `stack` block for its ignored tree.
+/// Whether the user explicitly refers to an ignored stack, by passing a plan for it or with a
+/// `stack` block whose label points into the ignored directory tree.
 fn is_named(workspace: &Workspace, stack: &StackDefinition) -> bool {
     let ignored = &workspace.listing.ignored_directories;
     let blocks = workspace.layout.blocks_at(&stack.directory);
@@ -111,8 +118,8 @@ fn is_named(workspace: &Workspace, stack: &StackDefinition) -> bool {
         || has_block && tree.is_some_and(|it| blocks.has_label_in(&relative(&workspace.root, it)))
 }
 
-/// Lists the signs of which state a stack has, such as its address and its lineage. The strongest
-/// sign comes first.
+/// Lists the identifiers of a stack's state, such as its address and lineage, starting with the
+/// most reliable.
 fn list_identifiers<'a>(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,
@@ -130,7 +137,8 @@ fn list_identifiers<'a>(
         });
     }
     let remote = backend.as_ref().filter(|it| !it.is_local());
-    // A copy need not have the Terraform workspaces of its original.
+    // Compare the `default` workspace's address, because a copy may not have the same Terraform
+    // workspaces as its original.
     let address = remote.and_then(|it| StateAddress::new(it, DEFAULT_WORKSPACE, &stack.directory));
     let state = stack.local_state().map(|it| {
         it.lineage()

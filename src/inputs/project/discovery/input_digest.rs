@@ -1,6 +1,8 @@
-//! The digest of the inputs of a stack, which is the key of its cached results.
+//! Hashes a stack's inputs, such as its modules, variables and state. The digest is the cache key
+//! for the stack's results, so a later run can reuse them if nothing has changed.
 //!
-//! The patterns name every field, so that a new input cannot be forgotten.
+//! The structs are destructured without `..` on purpose: adding a field causes a compile error
+//! here, so a new input can't be forgotten.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -12,7 +14,8 @@ use gantrycd_identity::UserFile;
 use crate::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
 
 impl Workspace {
-    /// The digest of the inputs that all stacks share.
+    /// Returns a digest of the inputs shared by all stacks: the settings files, provider rules and
+    /// provider schemas.
     pub fn settings_digest(&self) -> Digest {
         let files = self.workspace_file.with_nested().flat_map(|it| &it.file);
         let settings: Vec<_> = files.map(|file| file.digest()).collect();
@@ -22,8 +25,8 @@ impl Workspace {
 }
 
 impl StackInput {
-    /// Like `==`, but a module that was parsed again still counts as the same. The caller must compare
-    /// the files that expressions read.
+    /// Like `==`, but compares modules by content, so that a reparsed module is still equal. The
+    /// caller must separately compare any files that expressions read.
     pub fn has_same_content(&self, other: &Self) -> bool {
         let mut alike = Self {
             tree: self.tree.clone(),
@@ -37,7 +40,7 @@ impl StackInput {
             definition.unit = Some(own.clone());
         }
         if definition.assumed.is_some() {
-            // That state follows from the assumptions.
+            // Assumed state is derived from the assumptions, so comparing those is enough.
             definition.state.clone_from(&self.state);
         }
         let digest = |input: &Self| {
@@ -47,8 +50,12 @@ impl StackInput {
         *self == alike && digest(self) == digest(other)
     }
 
-    /// Leaves out the toolchain, the settings, and the files and states that expressions read. `None` if
-    /// the stack has a real plan or rows that stand in for a state, or if a file is too new.
+    /// Returns a digest of the stack's inputs, excluding the toolchain, the shared settings, and
+    /// the files and remote state that expressions read.
+    ///
+    /// Returns `None` if the stack can't be cached, for example because it has a saved plan, uses a
+    /// substitute for missing state, or depends on a file modified too recently for its timestamp
+    /// to be trusted.
     pub fn digest(&self, cache: &Cache) -> Option<Digest> {
         let Self {
             definition,

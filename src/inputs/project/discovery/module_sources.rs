@@ -1,4 +1,8 @@
-//! The directories that the sources of module calls name.
+//! Resolves the `source` of a module call to a local directory, which tells us which directories
+//! are called modules and which stacks depend on them.
+//!
+//! A source that depends on variables, such as `"../modules/${var.engine}"`, can refer to several
+//! directories. A [`SourcePattern`] describes them by the known start and end of the path.
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
@@ -8,8 +12,8 @@ use gantrycd_base::files::{normalize, relative};
 
 use crate::config::{Module, SourceEnds};
 
-/// The directories that a module calls, by their source. Many calls usually share one. A computed
-/// source counts with the defaults of its variables.
+/// Returns the local directories that a module calls, keyed by source, since many calls usually
+/// share one. Computed sources are evaluated with the variables' defaults.
 pub fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
     let literals = caller.call_sources().map(|source| source.as_str());
     let computed = caller.computed_sources().values();
@@ -22,16 +26,17 @@ pub fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
     directories
 }
 
-/// The directory that a source names. `None` for a module that `init` downloads.
+/// Returns the directory that a source refers to, or `None` for a remote module that `init` has to
+/// download.
 pub fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
     if is_local(source) {
-        // The tools accept the separator of Windows on each system.
+        // Terraform and OpenTofu accept backslashes as separators on every platform.
         return Some(normalize(&caller.directory.join(source.replace('\\', "/"))));
     }
     is_path(source).then(|| normalize(&caller.directory.join(source)))
 }
 
-/// Whether a source names a directory, so that it needs no download.
+/// Whether a source is a relative or absolute path, and so doesn't need downloading.
 pub fn is_path(source: &str) -> bool {
     is_local(source) || Path::new(source).is_absolute()
 }
@@ -44,19 +49,19 @@ pub fn is_local(source: &str) -> bool {
         || matches!(source, "." | "..")
 }
 
-/// The directories that a source with an unknown part may name.
+/// Matches the directories that a partly unknown module source may refer to.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SourcePattern {
-    /// They are all below this directory. Empty if the source starts with the unknown part.
+    /// The directory that contains all matches. Empty if the source's known prefix has no slash.
     parent: PathBuf,
-    /// The start and the end of their paths below `parent`.
+    /// The known prefix of the path relative to `parent`. `end` is the known suffix.
     start: String,
     end: String,
 }
 
 impl SourcePattern {
-    /// Builds the pattern of the directories that a computed `source` may name. Returns `None` if
-    /// the source is certainly no path.
+    /// Builds the pattern for a computed `source` from its known prefix and suffix. Returns `None`
+    /// if the source is certainly not a path.
     pub(crate) fn new(caller: &Module, ends: &SourceEnds) -> Option<Self> {
         let (parent, start) = match ends.start.rfind('/') {
             Some(slash) => {
@@ -66,7 +71,7 @@ impl SourcePattern {
             None if "..".starts_with(&ends.start) => (PathBuf::new(), ""),
             None => return None,
         };
-        // `..` can undo any step before it.
+        // Only keep what follows the last `./`, because `..` can cancel any segment before it.
         let end = ends.end.rsplit("./").next().unwrap_or_default();
         Some(Self {
             parent,
@@ -75,7 +80,7 @@ impl SourcePattern {
         })
     }
 
-    /// Whether it excludes any directory.
+    /// Whether the pattern rules out any directories, rather than matching all of them.
     pub(super) fn is_selective(&self) -> bool {
         !self.parent.as_os_str().is_empty() || !self.end.is_empty()
     }
@@ -89,7 +94,7 @@ impl SourcePattern {
     }
 }
 
-/// The patterns of the sources in a module that depend on its variables.
+/// Returns a pattern for each of a module's sources that depends on variables and may be a path.
 pub fn source_patterns(caller: &Module) -> impl Iterator<Item = SourcePattern> {
     caller
         .computed_sources()
@@ -97,11 +102,11 @@ pub fn source_patterns(caller: &Module) -> impl Iterator<Item = SourcePattern> {
         .filter_map(|source| SourcePattern::new(caller, source.ends.as_ref()?))
 }
 
-/// The modules that a stack may call with other values of its variables.
+/// The modules that a stack could call if its variables had different values.
 #[derive(Clone, Default, Debug)]
 pub struct PossibleModules {
     patterns: Vec<SourcePattern>,
-    /// The directories that the modules of these patterns call, at any depth.
+    /// The directories called, directly or indirectly, by the modules that match `patterns`.
     called: Vec<PathBuf>,
 }
 
@@ -128,7 +133,8 @@ impl PossibleModules {
         }
     }
 
-    /// Whether a directory may have one of these modules, or had one before it was deleted.
+    /// Whether a directory may contain one of these modules. The directory needn't exist, so this
+    /// also works for deleted modules.
     pub fn contains(&self, directory: &Path) -> bool {
         self.patterns.iter().any(|it| it.matches(directory))
             || self.called.iter().any(|it| it == directory)

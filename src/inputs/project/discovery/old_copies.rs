@@ -1,5 +1,9 @@
-//! Distrusts the stored copy of a branch or of a range of versions if the state is newer. The last
-//! apply may have used a later version, whose new resources the copy would seem to destroy.
+//! Marks a downloaded module as outdated if it isn't pinned and the stack's state is newer than the
+//! download.
+//!
+//! Suppose `refresh --modules` fetched `?ref=main` on Monday and the stack was applied on Tuesday.
+//! That apply may have used a later commit with additional resources, and comparing the state with
+//! Monday's copy would wrongly predict that they get destroyed.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -10,13 +14,15 @@ use crate::project::{ModuleNode, ModuleTree, NodeId, StackDefinition, StackInput
 use crate::terragrunt::Unit;
 
 impl StackDefinition {
-    /// The latest time at which the last apply may have run. A fetch of the same state leaves it alone.
+    /// Returns the latest time at which the last apply could have run. Fetching the same state
+    /// again doesn't change it.
     fn recorded_at(&self) -> Option<SystemTime> {
         let state = self.state.as_ref()?;
         state.file.first_cached_at.or(state.modified)
     }
 
-    /// A unit as it counts for this stack: with a gap if its root module is an old copy.
+    /// Returns the version of a Terragrunt unit to use for this stack. If the unit's root module is
+    /// an unpinned download older than the state, the result is marked as outdated.
     pub fn view_unit<'a>(&self, unit: &'a Arc<Unit>) -> &'a Arc<Unit> {
         if is_older(unit.current_at, self.recorded_at()) {
             unit.with_outdated_download()
@@ -27,7 +33,9 @@ impl StackDefinition {
 }
 
 impl StackInput {
-    /// Gives the stack its own tree if an old copy may have recorded rows. That copy is outdated.
+    /// Marks unpinned module downloads as outdated if they're older than the state and the state
+    /// may have resources in them. The stack gets its own copy of the tree, since other stacks may
+    /// share the original.
     pub fn with_old_copies_outdated(mut self) -> Self {
         let recorded_at = self.recorded_at();
         let is_old = |node: &ModuleNode| is_older(node.current_at, recorded_at);
@@ -51,7 +59,8 @@ impl StackInput {
         self
     }
 
-    /// The called modules with a recorded row, at any depth.
+    /// Returns the called modules that have a resource instance in the state, either directly or in
+    /// a nested module.
     fn find_nodes_with_rows(&self, tree: &ModuleTree) -> FxHashSet<NodeId> {
         let records = self.temporary_records();
         let paths = records.unpack_all().iter().flat_map(|record| {

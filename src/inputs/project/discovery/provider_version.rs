@@ -1,12 +1,17 @@
-//! Finds the version of a provider that the next apply of a stack uses.
+//! Determines which provider version a stack's next apply will use, since a provider's behavior can
+//! differ between versions.
+//!
+//! The version comes from `.terraform.lock.hcl` if it's locked there. Otherwise, it's estimated
+//! from the `required_providers` constraints of all modules in the stack.
 
 use gantrycd_identity::ProviderRules;
 use gantrycd_identity::replacement::ProviderVersion;
 
 use crate::project::{StackInput, Toolchain};
 
-/// The locked version. Without a lock, `init` installs the newest one that the modules allow.
-/// `known` is the version that the tables come from.
+/// Returns a provider's locked version or, if it isn't locked, the newest version that the modules
+/// allow, since that's what `init` installs. `known` is the version that our provider tables were
+/// built from.
 pub fn find_provider_version(
     stack: &StackInput,
     toolchain: &Toolchain,
@@ -28,8 +33,8 @@ pub fn find_provider_version(
     choose_version(constraints, known)
 }
 
-/// Chooses the newest provider version that the constraints allow. A newer major version than
-/// `known` may not exist, so only a lower bound selects one.
+/// Chooses the newest provider version that the constraints allow. A major version after `known`
+/// may not exist, so it's only chosen if a lower bound requires it.
 pub fn choose_version<'a>(
     constraints: impl Iterator<Item = &'a str>,
     known: ProviderVersion,
@@ -47,15 +52,15 @@ pub fn choose_version<'a>(
 const LOWEST: ProviderVersion = ProviderVersion([0; 3]);
 const HIGHEST: ProviderVersion = ProviderVersion([u64::MAX; 3]);
 
-/// The oldest and the newest version that one part of a constraint allows. `None` for `!=`, and for
-/// a part that cannot be read.
+/// Returns the oldest and newest versions allowed by one condition of a constraint, such as
+/// `~> 5.1`. Returns `None` for `!=` and for conditions that can't be parsed.
 fn read_bounds(part: &str) -> Option<[ProviderVersion; 2]> {
     let (operator, text) = part.split_at(part.find(|it: char| it.is_ascii_digit())?);
     let written: Vec<u64> = text
         .split('.')
         .map(|it| it.parse().ok())
         .collect::<Option<_>>()?;
-    // The first `count` numbers, and `rest` for the others.
+    // Keeps the first `count` components and fills the remaining ones with `rest`.
     let complete = |count: usize, rest: u64| {
         let kept = &written[..count];
         ProviderVersion([0, 1, 2].map(|at| kept.get(at).copied().unwrap_or(rest)))
@@ -66,7 +71,7 @@ fn read_bounds(part: &str) -> Option<[ProviderVersion; 2]> {
         ">" | ">=" => [exact, HIGHEST],
         "<=" => [LOWEST, exact],
         "<" => [LOWEST, find_predecessor(exact)?],
-        // For a provider, both tools read `~> 5` as `~> 5.0`.
+        // For providers, both Terraform and OpenTofu treat `~> 5` as `~> 5.0`.
         "~>" => [exact, complete((written.len() - 1).max(1), u64::MAX)],
         _ => return None,
     })

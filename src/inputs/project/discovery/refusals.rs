@@ -1,5 +1,8 @@
-//! Finds the `moved`, `removed` and `import` blocks, and the repeated declarations, for which Terraform
-//! refuses to plan.
+//! Detects configuration errors that make Terraform refuse to plan: invalid `moved`, `removed` and
+//! `import` blocks, and resources that are declared twice.
+//!
+//! For example, a `removed` block is rejected while the resource it names is still declared. A
+//! stack with one of these errors can't be applied as written.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -9,7 +12,8 @@ use crate::config::{BlockRef, MoveEndpoint, MovedBlock};
 
 use super::tree::{ModuleTree, NodeId};
 
-/// A reason why the plan fails. The address is relative to the module of the block.
+/// A reason why Terraform refuses to plan. The address is relative to the module that contains the
+/// offending block.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub enum Refusal {
     #[error("the `moved` blocks for {} are ambiguous", quote(.0))]
@@ -29,7 +33,8 @@ pub enum Refusal {
 }
 
 impl ModuleTree {
-    /// Finds only certain refusals: a module that was not read may declare anything.
+    /// Finds the errors that will certainly make the plan fail. Nothing is assumed about modules
+    /// that weren't read, since they could declare anything.
     pub fn find_refusals(&self) -> BTreeSet<Refusal> {
         let mut refusals: BTreeSet<_> = self.find_refused_moves().into_iter().collect();
         let mut imported = HashSet::new();
@@ -56,7 +61,8 @@ impl ModuleTree {
         refusals
     }
 
-    /// The `moved`, the `removed` or the `import` blocks of all modules.
+    /// Returns the blocks of one type (`moved`, `removed` or `import`) from all modules that aren't
+    /// outdated.
     pub fn refactoring_blocks(&self, keyword: &str) -> impl Iterator<Item = (NodeId, &BlockRef)> {
         let nodes = self.current_nodes();
         let blocks =
@@ -64,7 +70,9 @@ impl ModuleTree {
         blocks.filter(move |(_, block)| block.block().keyword == keyword)
     }
 
-    /// An address as the module of `node` writes it, then as each called module on its path does.
+    /// Yields `address` relative to the module of `node`, and then relative to each called module
+    /// along its path. For example, `module.a.aws_vpc.main` is followed by `aws_vpc.main` in the
+    /// node for `module.a`.
     pub fn relative_addresses(
         &self,
         node: NodeId,
@@ -91,7 +99,7 @@ impl ModuleTree {
         if self.declares(node, &to) == Some(false) {
             return Some(Refusal::ImportWithoutTarget(to.to_string()));
         }
-        // `for_each` may be empty.
+        // Blocks with `for_each` are exempt, because the collection may be empty.
         let body = block.body();
         let is_repeated = body.attribute("for_each").is_none()
             && !imported.insert(MoveEndpoint::from_expression(body.attribute("to")?)?);
@@ -105,7 +113,8 @@ impl ModuleTree {
             .collect();
         let mut refusals = Vec::new();
         for (node, moved) in &moves {
-            // The block stays if only one instance of it, or of a call above it, is gone.
+            // The block can remain declared if only one of its instances, or one instance of an
+            // enclosing module call, is moved.
             let is_whole_block = !moved.moves_instance() && !moved.from.has_call_key();
             if is_whole_block && self.declares(*node, &moved.from) == Some(true) {
                 refusals.push(Refusal::MovedButDeclared(moved.from.to_string()));
@@ -122,8 +131,8 @@ impl ModuleTree {
         refusals
     }
 
-    /// Finds the addresses from which moves lead to two different ones. A move of one instance does
-    /// not compete with that of a whole block.
+    /// Finds addresses that `moves` map to two different addresses. Moving a single instance
+    /// doesn't conflict with moving the whole block.
     fn find_forks<'a>(
         &self,
         moves: impl Iterator<Item = (NodeId, bool, [&'a MoveEndpoint; 2])> + Clone,
@@ -147,7 +156,8 @@ impl ModuleTree {
         forks
     }
 
-    /// Whether the block of a resource or a call exists. `None` if its module was not read.
+    /// Whether the resource or module call at `address` is declared, or `None` if its module is
+    /// outdated or wasn't fully read.
     pub fn declares(&self, node: NodeId, address: &MoveEndpoint) -> Option<bool> {
         let (node, address) = self.relative_addresses(node, address).last()?;
         let node = &self.nodes()[node];

@@ -1,4 +1,10 @@
-//! Decides which directories without a state are root modules, and so are stacks.
+//! Decides which directories are root modules, and therefore stacks, when there's no state to prove
+//! it.
+//!
+//! Terraform doesn't distinguish root modules from reusable ones, and mistaking a module or an
+//! example for a stack leads to false duplicates. A backend, a provider with a lock file, or a
+//! `stack` block that names the directory normally settles the question. Otherwise we guess from
+//! the directory's path and files, and from whether anything calls it.
 
 use std::cell::OnceCell;
 use std::collections::{HashMap, HashSet};
@@ -17,23 +23,26 @@ use super::module_sources::local_directories;
 use crate::project::Workspace;
 use crate::project::loading::paths::is_editable;
 
-/// The directories with these names, and those below them, show or test modules.
+/// The names of directories that, along with their subdirectories, demonstrate or test modules.
 pub(super) const EXAMPLE_DIRECTORIES: [&str; 3] = ["example", "examples", "testdata"];
 
-/// The facts about one module that decide whether it is a root module.
+/// The properties of a module that indicate whether it's a root module.
 #[derive(PartialEq)]
 pub struct RootEvidence {
     has_backend: bool,
-    /// As in `backend "s3" {}`, which modules keep from old versions of Terragrunt.
+    /// Whether the backend block is empty, as in `backend "s3" {}`. Older Terragrunt versions
+    /// required this, so reusable modules often still have one.
     has_empty_backend: bool,
     has_provider: bool,
     configures_provider: bool,
-    /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
-    /// shared files has none.
+    /// Whether the module contains a `resource`, `data` or `module` block, or a refactoring block
+    /// such as `import`. A folder of shared files has none of these.
     pub has_resources: bool,
-    /// An encrypted file may have the backend.
+    /// Whether a file is unreadable, for instance because it's encrypted, and so may hide a
+    /// backend.
     has_missing_files: bool,
-    /// Whether it has `variables.tf` and `outputs.tf`, as the registries recommend for a module.
+    /// Whether the module has both `variables.tf` and `outputs.tf`, as the registries recommend for
+    /// reusable modules.
     has_standard_files: bool,
 }
 
@@ -56,18 +65,19 @@ impl RootEvidence {
     }
 }
 
-/// The facts about all modules that decide which of them are root modules.
+/// Classifies modules as root modules or not, using information gathered from the whole workspace.
 pub(super) struct RootModules<'a> {
     workspace: &'a Workspace,
     called: HashSet<PathBuf>,
-    /// The repositories with backends or units. There, a directory without one is usually an unused module.
+    /// The repositories that contain backends or Terragrunt units. In these, a directory with
+    /// neither is usually an unused module.
     with_backends: HashSet<&'a Path>,
-    /// The directories with a file to which another directory links.
+    /// The directories containing a file that is symlinked from another directory.
     linked: HashSet<&'a Path>,
-    /// The directories that collect called modules.
+    /// The directories that serve as module libraries, such as `modules`.
     libraries: HashSet<PathBuf>,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
-    /// The labels of the `stack` blocks that match a directory with a backend.
+    /// The labels of the `stack` blocks that match at least one directory with a backend.
     backend_labels: OnceCell<HashSet<&'a str>>,
 }
 
@@ -103,6 +113,7 @@ impl<'a> RootModules<'a> {
         self.called.contains(&*module.directory)
     }
 
+    /// Whether `module` should be treated as a root module.
     pub(crate) fn contains(&self, module: &Module) -> bool {
         let Workspace {
             root,
@@ -114,7 +125,7 @@ impl<'a> RootModules<'a> {
             return false;
         }
         let evidence = RootEvidence::new(module);
-        // A lock file alone proves nothing, because users also run `init` in modules.
+        // A lock file alone proves nothing, because people also run `init` in reusable modules.
         let is_locked = listing.locked_directories.contains(&*module.directory);
         let is_leftover =
             evidence.has_empty_backend && self.is_called(module) && !self.has_stack_files(module);
@@ -129,12 +140,13 @@ impl<'a> RootModules<'a> {
                 if is_leftover || block.label == layer.local_name(&name) {
                     return true;
                 }
-                // A glob that completes the backends of others says nothing about a directory without one.
+                // A glob that exists to complete other directories' backends says nothing about a
+                // directory without one.
                 has_glob |= !block.completes_backend() || !self.matches_backend(&block.label);
             }
         }
-        // The rest is a guess, because a script may copy a backend into each directory. A lock file
-        // or a matching glob outweighs the signs of a module.
+        // From here on we have to guess, because a script may copy a backend into each directory. A
+        // lock file or a matching glob outweighs indications that this is a reusable module.
         let top = self.workspace.top_of(&module.directory);
         let path = relative(top, &module.directory);
         let uses_backends = self.with_backends.contains(top);
@@ -150,7 +162,8 @@ impl<'a> RootModules<'a> {
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }
 
-    /// Whether `init` has configured a backend in its directory, or a file there may complete one.
+    /// Whether the module's directory looks like it's applied directly: `init` has configured a
+    /// backend there, or it contains an extra file that may complete one.
     fn has_stack_files(&self, module: &Module) -> bool {
         let following = self
             .workspace
@@ -179,7 +192,7 @@ impl<'a> RootModules<'a> {
         labels.contains(label)
     }
 
-    /// Whether its path or its files mark a directory as an example, or as a module of a library.
+    /// Whether a directory's path or files suggest that it's an example or a reusable module.
     fn is_reusable(&self, module: &Module, name: &str, evidence: &RootEvidence) -> bool {
         let has_values = || {
             let path = module.directory.join("terraform.tfvars");
@@ -190,7 +203,7 @@ impl<'a> RootModules<'a> {
             || is_module && !evidence.has_provider && !has_values()
     }
 
-    /// Whether a directory has files for other stacks, or lies among called modules.
+    /// Whether other directories link to this directory's files, or its parent is a module library.
     pub(super) fn is_shared(&self, directory: &Path) -> bool {
         self.linked.contains(directory)
             || directory
@@ -203,8 +216,9 @@ fn is_in_library(name: &str) -> bool {
     name.split('/').any(|step| step == "modules")
 }
 
-/// Finds the directories such as `modules`. At least half of their modules are called. The others
-/// call none of these, and no module has a backend.
+/// Finds module libraries such as `modules`. A directory qualifies if at least half of the modules
+/// directly inside it are called, the uncalled ones don't call their siblings, and none has a
+/// backend.
 fn find_libraries(
     tops: &[&Path],
     modules: &HashMap<Arc<Path>, Arc<Module>>,

@@ -1,4 +1,8 @@
-//! The id of a stack.
+//! A small, copyable identifier for a stack.
+//!
+//! IDs are interned names rather than indices into a list, so they remain valid when stacks are
+//! added or removed and can be cached between runs. Stacks from other repositories, which we know
+//! through the organization index, have IDs too.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -8,40 +12,42 @@ use gantrycd_base::text::{describe_root_stack, describe_stack, stack_label};
 use internment::Intern;
 use serde::{Deserialize, Serialize};
 
-/// Identifies a stack. It stays the same when other stacks are added or removed, and in another
-/// process. Ids are ordered by name.
+/// Identifies a stack. An ID is stable across processes and when other stacks are added or removed.
+/// IDs are ordered by name.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StackId(Intern<NumberedName>);
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct NumberedName {
     name: Box<str>,
-    /// Keeps stacks with one name apart, such as the directory `a` and the file `a.tfstate`.
+    /// Distinguishes stacks with the same name, such as the directory `a` and the file `a.tfstate`.
     number: u32,
-    /// Stands for both.
+    /// The precomputed hash of `name` and `number`.
     hash: u64,
 }
 
-/// Marks the number of a stack of another repository.
+/// The bit that is set in `number` for a stack in another repository.
 const ELSEWHERE: u32 = 1 << 31;
 
 impl StackId {
-    /// The id of the first stack with this name.
+    /// Returns the ID of the first stack called `name`.
     pub fn new(name: &str) -> Self {
         Self::numbered(name, 0)
     }
 
-    /// The id of a stack of another repository. `number` keeps equal names apart.
+    /// Returns the ID of a stack in another repository. `number` distinguishes stacks with the same
+    /// name.
     pub fn elsewhere(name: &str, number: u32) -> Self {
         Self::numbered(name, number | ELSEWHERE)
     }
 
-    /// Whether the stack is in another repository. Only its facts are known, and no snapshot lists it.
+    /// Whether the stack is in another repository. We only know the facts published about such a
+    /// stack, and it doesn't appear in a snapshot's list of stacks.
     pub fn is_elsewhere(self) -> bool {
         self.0.number & ELSEWHERE != 0
     }
 
-    /// The id of the next stack with the same name.
+    /// Returns the ID for the next stack with the same name.
     pub(super) fn next_with_same_name(self) -> Self {
         Self::numbered(self.name(), self.0.number + 1)
     }
@@ -52,17 +58,18 @@ impl StackId {
         Self(Intern::new(NumberedName { name, number, hash }))
     }
 
-    /// The exact name, for commands, settings, JSON and hashes.
+    /// Returns the exact name, for use in commands, settings, JSON and hashes.
     pub fn name(self) -> &'static str {
         &self.0.as_ref().name
     }
 
-    /// The unquoted name, for places where it stands alone, such as a tree or a table.
+    /// Returns the unquoted name for display on its own, such as in a tree or table.
     pub fn label(self) -> String {
         stack_label(self.name())
     }
 
-    /// ``the deleted stack `live/web` ``, or `the deleted root stack`.
+    /// Describes the stack as deleted: ``the deleted stack `live/web` ``, or `the deleted root
+    /// stack`.
     pub fn describe_deleted(self) -> String {
         match describe_root_stack(self.name()) {
             Some(words) => words.replacen("root", "deleted root", 1),
@@ -71,7 +78,7 @@ impl StackId {
     }
 }
 
-/// The hash is the same in every process, so that it can be part of a cache's key.
+/// The hashed value is the same in every process, so an ID can be part of a cache key.
 impl Hash for StackId {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         hasher.write_u64(self.0.hash);
@@ -80,7 +87,7 @@ impl Hash for StackId {
 
 impl Ord for StackId {
     fn cmp(&self, other: &Self) -> Ordering {
-        // Equal ids have equal pointers, which saves the comparison of their names.
+        // IDs are interned, so a pointer comparison detects equality without comparing the names.
         if self == other {
             return Ordering::Equal;
         }

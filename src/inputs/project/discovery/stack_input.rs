@@ -1,4 +1,8 @@
-//! The inputs of a stack: a root module, one of its states, and the values of its variables.
+//! Bundles everything needed to predict one stack's next apply: its module tree, backend, variable
+//! values, provider schemas and state. This is what discovery hands to the planner.
+//!
+//! Because the prediction is determined by these inputs, the analysis can compare them to tell
+//! which stacks need to be planned again after an edit.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -28,42 +32,45 @@ use super::tool::{StackTool, Toolchain, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
 
 index_vec::define_index_type! {
-    /// A row, by its position in its stack. The recorded rows come first, in the order of the state.
+    /// Identifies a row (a resource instance) by its position within its stack. The rows in the
+    /// state come first, in their original order.
     pub struct RowId = u32;
 }
 
-/// A definition with the contents of the files that it names. Equal inputs give an equal
-/// [`Stack`](gantrycd_plan::Stack).
+/// A stack's definition together with the contents of the files it refers to. Equal inputs produce
+/// an equal [`Stack`](gantrycd_plan::Stack).
 #[derive(Clone, PartialEq, Debug)]
 pub struct StackInput {
     pub definition: Arc<StackDefinition>,
-    /// `None` for a stack without configuration.
+    /// The module tree, or `None` for a stack without configuration.
     pub tree: Option<Arc<ModuleTree>>,
-    /// Where the state is stored. `None` without a `backend` or `cloud` block.
+    /// Where the state is stored, or `None` if no backend is configured.
     pub backend: Option<Arc<BackendConfig>>,
     pub state_selection: StateSelection,
     pub completeness: Completeness,
-    /// The cached schemas of its providers.
+    /// The cached schemas of the stack's providers.
     pub schemas: Box<[Arc<ProviderSchema>]>,
-    /// The values of its root variables.
+    /// The values of the root module's variables.
     pub input_variables: Arc<InputVariables>,
     pub readable_states: ReadableStates,
-    /// It follows from the other fields, and is known before any stack is planned.
+    /// The outputs that contain the address of a cluster or server. They're derived from the other
+    /// fields before any stack is planned.
     pub address_outputs: Option<Arc<AddressOutputs>>,
-    /// Only for a trial: the values that data sources return after the applies of other stacks.
+    /// The values that data sources will return once other stacks have been applied. This is only
+    /// set when simulating those applies.
     pub read_values: Option<Arc<BTreeMap<Address, Value>>>,
-    /// The root of the workspace.
+    /// The workspace root.
     pub root: Arc<Path>,
-    /// The tool that `gantrycd.hcl` sets for the stack.
+    /// Whether `gantrycd.hcl` selects Terraform or OpenTofu for the stack.
     pub tool_setting: Option<Tool>,
-    /// The versions of the files that its expressions read.
+    /// The file versions to use when an expression reads a file.
     pub overlay: Overlay,
-    /// The evaluator records each read here: for the plan, and for every later query.
+    /// A log of the files that the evaluator reads, both while planning and in later queries.
     pub read_log: ReadLog,
     pub scopes: StackScopes,
 }
 
-/// The fields of the definition can be used like those of the input.
+/// Makes the definition's fields and methods available directly on the input.
 impl Deref for StackInput {
     type Target = StackDefinition;
 
@@ -77,17 +84,19 @@ impl StackInput {
         FileBoundary::new(&self.root, find_repository_root(&self.root))
     }
 
-    /// Reads from files which tool applies the stack. `None` if only `PATH` decides.
+    /// Determines from the settings and the files on disk whether Terraform or OpenTofu applies the
+    /// stack. Returns `None` if that depends only on `PATH`.
     pub fn read_tool(&self) -> Option<StackTool> {
         StackTool::find(self.tool_setting, &self.root, &self.directory)
     }
 
-    /// Whether `required_version` or a version file asks for Terraform 0.11 or older.
+    /// Whether `required_version` or a version file requires Terraform 0.11 or older.
     pub fn uses_old_syntax(&self) -> bool {
         self.needs_tool_older_than((0, 12))
     }
 
-    /// Whether `required_version` or a version file rules out this version and all later ones.
+    /// Whether `required_version` or a version file restricts Terraform or OpenTofu to releases
+    /// before `version`.
     pub fn needs_tool_older_than(&self, version @ (major, minor): (u32, u32)) -> bool {
         let mut required = self
             .module()
@@ -97,14 +106,16 @@ impl StackInput {
             || self.read_tool().is_some_and(|it| it.is_older_than(version))
     }
 
-    /// Whether the lock file or `required_providers` rules out this version and all later ones.
+    /// Whether the lock file or `required_providers` restricts a provider to releases before
+    /// `version`.
     pub fn needs_provider_older_than(&self, rules: &ProviderRules, version: &str) -> bool {
         ProviderVersion::parse(version).is_some_and(|version| {
             find_provider_version(self, &self.read_toolchain(), rules, version) < version
         })
     }
 
-    /// Whether a resource without a row certainly is not applied yet.
+    /// Whether we know the stack's real state, so that a resource missing from it can be treated as
+    /// not yet applied.
     pub fn knows_all_rows(&self) -> bool {
         self.plan.is_some() || self.local_state().is_some() || self.is_never_applied()
     }
@@ -116,39 +127,42 @@ impl StackInput {
         }
     }
 
-    /// The files that decide which tool applies the stack, if they exist.
+    /// Returns the paths of the version files and lock file that would select Terraform or
+    /// OpenTofu. The files needn't exist.
     pub fn tool_files(&self) -> Vec<PathBuf> {
         tool_files(&self.root, &self.directory)
     }
 
-    /// Drops the parsed bodies of the root module's blocks.
+    /// Frees the parsed block bodies of the root module to save memory.
     pub fn drop_root_bodies(&self) {
         for file in self.module().into_iter().flat_map(|it| &it.files) {
-            // Otherwise the check for syntax errors would parse the bodies again.
+            // Compute the syntax errors now, or checking for them later would parse the bodies
+            // again.
             file.syntax_errors();
             file.drop_bodies();
         }
     }
 
-    /// Drops the parsed bodies of all modules' blocks.
+    /// Frees the parsed block bodies of every module in the stack to save memory.
     pub fn drop_parsed_bodies(&self) {
         let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
         let files = modules.flat_map(|module| &module.files);
         files.for_each(|it| it.drop_bodies());
     }
 
-    /// The block of a resource.
+    /// Returns the block that declares a resource.
     pub fn resource(&self, resource_id: ResourceId) -> &MergedBlock {
         &self.node_module(resource_id.module_node).resources()[resource_id.position()]
     }
 
-    /// The module of a node in the stack's tree.
+    /// Returns the module at a node in the stack's tree. Panics if the stack has no configuration.
     pub fn node_module(&self, node: NodeId) -> &Module {
         let tree = self.tree.as_ref().expect("a node belongs to a tree");
         &tree.nodes()[node].module
     }
 
-    /// Whether an ignore comment opts out the resource with this address.
+    /// Whether the resource at `address` has an ignore comment that opts it out of having an
+    /// identity.
     pub fn has_ignore_comment(&self, address: &Address) -> bool {
         let node = self.tree.as_ref().and_then(|it| it.find(&address.module));
         let module = node.map(|node| self.node_module(node));
@@ -157,8 +171,9 @@ impl StackInput {
         resource.is_some_and(|resource| resource.base().is_opted_out())
     }
 
-    /// The Terraform workspace, if it is certain. A state of a remote backend may belong to any
-    /// workspace, and HCP Terraform has no workspace called `default`.
+    /// Returns the value of `terraform.workspace`, if it's certain. With a remote backend, the
+    /// stack could be applied in any workspace, so this requires real state or a declaration in the
+    /// settings. HCP Terraform has no workspace called `default`.
     pub fn known_workspace(&self) -> Option<&str> {
         let is_used = self.is_declared || self.state.is_some() && self.assumed.is_none();
         let is_known = match &self.backend {
@@ -170,7 +185,8 @@ impl StackInput {
         is_known.then_some(&*self.workspace)
     }
 
-    /// The rows of its state. Those that the caller unpacks are freed with the result.
+    /// Returns the resource instances in the stack's state. Any that the caller unpacks are freed
+    /// along with the result instead of staying in memory.
     pub fn temporary_records(&self) -> RecordedRows {
         match &self.state {
             Some(state) => state.file.rows.temporary(),
@@ -178,23 +194,24 @@ impl StackInput {
         }
     }
 
-    /// The number of recorded rows. It unpacks none of them.
+    /// Returns the number of resource instances in the state, without unpacking them.
     pub fn record_count(&self) -> usize {
         self.state.as_ref().map_or(0, |state| state.file.rows.len())
     }
 
-    /// Whether the stack has a root module, and all files of it were read.
+    /// Whether the stack has a root module and all of that module's files were read.
     pub fn has_all_files(&self) -> bool {
         self.tree.is_some() && !self.completeness.files.is_partial()
     }
 
-    /// The root module.
+    /// Returns the root module, or `None` for a stack without configuration.
     pub fn module(&self) -> Option<&Arc<Module>> {
         Some(self.tree.as_ref()?.root_module())
     }
 
-    /// The location for problems with the stack's state: its backend block, or the first line of
-    /// its first file. A unit shares these with others, so it has its own location.
+    /// Returns where to report problems with the stack's state: the backend block, or else the
+    /// first line of the root module's first file. A Terragrunt unit may share those files with
+    /// other units, so its own location is used unless the backend block is in its directory.
     pub fn backend_location(&self) -> Option<Location> {
         let module = self.module()?;
         if let Some(unit) = &self.unit
@@ -217,7 +234,8 @@ impl StackInput {
         Some(Location::new(&first_file.path, Span::new(0, line.len())))
     }
 
-    /// The backend block or the first file. If the stack has no configuration, its state.
+    /// Returns a location that represents the stack: [`Self::backend_location`], or the state file
+    /// if the stack has no configuration.
     pub fn location(&self) -> Option<Location> {
         self.backend_location().or_else(|| {
             let state = self.state.as_ref().map(|state| &state.path);

@@ -1,4 +1,9 @@
-//! Where a stack comes from. Its name is printed from this.
+//! Describes what a stack corresponds to, such as a directory, a Terraform workspace or a lone
+//! state file, and derives the stack's name from that.
+//!
+//! For example, `live/web` is the default workspace of that directory, while `live/web@prod` is
+//! either its `prod` workspace or the stack defined by its `prod` backend file. Since names can be
+//! ambiguous, code should inspect the [`StackOrigin`] rather than parse them.
 
 use std::fmt;
 
@@ -9,24 +14,24 @@ use crate::settings::{StackBlocks, StackSettings, label_directory};
 /// The Terraform workspace that always exists.
 pub const DEFAULT_WORKSPACE: &str = "default";
 
-/// Where a stack comes from. Paths are relative to the workspace root, and can contain `@` and `:`.
+/// What a stack corresponds to. Each variant documents the format of the resulting stack name.
+/// Paths are relative to the workspace root and may themselves contain `@` and `:`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum StackOrigin {
-    /// The default Terraform workspace of a directory: `DIRECTORY`.
+    /// A directory's default Terraform workspace, named `DIRECTORY`.
     Directory(Box<str>),
-    /// Another Terraform workspace: `DIRECTORY@NAME`.
+    /// A non-default Terraform workspace, named `DIRECTORY@NAME`.
     Workspace { directory: Box<str>, name: Box<str> },
-    /// One of the backend files of a directory, or one of its `backend_environments`:
-    /// `DIRECTORY@NAME`.
+    /// One of a directory's backend files or `backend_environments`, named `DIRECTORY@NAME`.
     BackendFile { directory: Box<str>, name: Box<str> },
-    /// A state file that belongs to no directory: its path without the extension.
+    /// A state file with no associated configuration, named after its path without the extension.
     StateOnly(Box<str>),
-    /// A state that an `external` block names: `BLOCK:NAME`.
+    /// State listed in an `external` block of the settings, named `BLOCK:NAME`.
     External { block: Box<str>, name: Box<str> },
 }
 
 impl StackOrigin {
-    /// A Terraform workspace of a directory.
+    /// Returns the origin for a Terraform workspace in a directory.
     pub fn in_workspace(directory: &str, workspace: &str) -> Self {
         match workspace {
             DEFAULT_WORKSPACE => Self::Directory(directory.into()),
@@ -37,8 +42,9 @@ impl StackOrigin {
         }
     }
 
-    /// Parses the name of an unknown stack, from the user or an inventory. The longest known
-    /// directory decides which `@` starts the Terraform workspace.
+    /// Parses a stack name that came from the user or from cached state, and doesn't match a known
+    /// stack. Directories can contain `@` too, so the longest prefix that satisfies `is_directory`
+    /// is taken as the directory, and the rest as the Terraform workspace.
     pub fn parse(name: &str, is_directory: impl Fn(&str) -> bool) -> Self {
         let prefixes = name.rmatch_indices('@').map(|(at, _)| &name[..at]);
         let directory = std::iter::once(name)
@@ -54,7 +60,7 @@ impl StackOrigin {
         }
     }
 
-    /// The directory in which Terraform runs.
+    /// Returns the directory in which Terraform runs, or `None` for a lone or external state file.
     pub fn directory(&self) -> Option<&str> {
         match self {
             Self::Directory(directory)
@@ -64,7 +70,8 @@ impl StackOrigin {
         }
     }
 
-    /// The same stack for a workspace whose root is the directory `base`. `None` if it is outside.
+    /// Returns the origin with its path made relative to the directory `base`, or `None` if the
+    /// stack isn't inside `base`.
     pub fn below(&self, base: &str) -> Option<Self> {
         let mut origin = self.clone();
         match &mut origin {
@@ -80,7 +87,7 @@ impl StackOrigin {
         Some(origin)
     }
 
-    /// The `NAME` of `DIRECTORY@NAME`.
+    /// Returns the `NAME` part of `DIRECTORY@NAME`.
     pub fn suffix(&self) -> Option<&str> {
         match self {
             Self::Workspace { name, .. } | Self::BackendFile { name, .. } => Some(name),
@@ -88,7 +95,8 @@ impl StackOrigin {
         }
     }
 
-    /// The Terraform workspace.
+    /// Returns the name of the Terraform workspace, which is `default` for all other kinds of
+    /// origin.
     pub(crate) fn workspace(&self) -> &str {
         match self {
             Self::Workspace { name, .. } => name,
@@ -96,8 +104,8 @@ impl StackOrigin {
         }
     }
 
-    /// Whether the block of its directory also applies to a stack `DIRECTORY@NAME`. It says nothing
-    /// about a Terraform workspace that `workspaces` does not list.
+    /// Whether the `stack` block for `DIRECTORY` also applies to this `DIRECTORY@NAME` stack. It
+    /// does for backend files, and for Terraform workspaces that are listed in `workspaces`.
     pub fn uses_directory_block(&self, blocks: &StackBlocks) -> bool {
         match self {
             Self::Workspace { directory, name } => {
@@ -108,7 +116,7 @@ impl StackOrigin {
         }
     }
 
-    /// The `stack` block of the stack.
+    /// Finds the `stack` block in the settings that applies to this stack.
     pub fn find_block<'a>(&self, blocks: &'a StackBlocks) -> Option<&'a StackSettings> {
         let name = self.to_string();
         match self {

@@ -1,4 +1,8 @@
-//! Builds the module trees of stacks.
+//! Builds and caches each stack's module tree, which is its root module plus all the modules it
+//! calls.
+//!
+//! Stacks in the same directory, such as its Terraform workspaces, normally share one tree. After
+//! an edit, trees from the previous analysis are reused as long as their modules haven't changed.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -17,14 +21,16 @@ use crate::project::{
     ModuleNode, ModuleTree, StackDefinition, StackInput, StackTool, Workspace, is_editable,
 };
 
-/// The module trees for one update. The stacks of one directory share their tree.
+/// The module trees built or reused during one update of the analysis. Stacks in the same directory
+/// share a tree.
 pub struct StackTrees<'a> {
     workspace: &'a Workspace,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
     trees: HashMap<TreeKey, Arc<ModuleTree>>,
 }
 
-/// The directory of a stack, that of its root module, and whether its unit has a gap.
+/// The stack's directory, its root module's directory, and whether its Terragrunt unit is only
+/// partly known.
 type TreeKey = (Arc<Path>, Arc<Path>, bool);
 
 impl<'a> StackTrees<'a> {
@@ -36,13 +42,15 @@ impl<'a> StackTrees<'a> {
         }
     }
 
-    /// Reuses the tree of an earlier stack whose modules have not changed.
+    /// Reuses a stack's tree from the previous analysis. The caller must know that its modules
+    /// haven't changed. A tree in which the stack's state has made downloads outdated isn't reused.
     pub fn reuse(&mut self, stack: &StackInput) {
         let tree = stack.tree.clone().filter(|it| !it.has_old_copies);
         self.trees.extend(tree_key(stack).zip(tree));
     }
 
-    /// Whether a module that is new in the workspace may belong to the tree of an earlier stack.
+    /// Whether a module newly added to the workspace could belong in a stack's existing tree,
+    /// because of a computed source or an unresolved call.
     pub fn may_gain_module(&self, stack: &StackInput) -> bool {
         let Some(tree) = &stack.tree else {
             return false;
@@ -56,7 +64,8 @@ impl<'a> StackTrees<'a> {
         })
     }
 
-    /// Reuses the tree of an earlier stack if it was built from the current modules.
+    /// Reuses a stack's tree from the previous analysis, provided that all of its modules are still
+    /// current.
     pub fn reuse_if_current(&mut self, stack: &StackInput) {
         let unit = self.workspace.unit(&stack.directory);
         let is_current = |node: &ModuleNode| {
@@ -73,7 +82,7 @@ impl<'a> StackTrees<'a> {
         }
     }
 
-    /// Builds trees in parallel, so that [`Self::get`] finds them.
+    /// Builds any missing trees for `stacks` in parallel, so that [`Self::get`] finds them ready.
     pub fn build_missing(&mut self, stacks: &[StackDefinition]) {
         let keyed = stacks.iter().filter_map(|it| Some((tree_key(it)?, it)));
         let missing: HashMap<_, _> = keyed.filter(|it| !self.trees.contains_key(&it.0)).collect();
@@ -84,8 +93,8 @@ impl<'a> StackTrees<'a> {
         self.trees.extend(built);
     }
 
-    /// The tree of a stack, without `.tofu` files if Terraform applies it. `None` for a stack
-    /// without configuration.
+    /// Returns a stack's tree, building it if necessary, or `None` for a stack without
+    /// configuration. `.tofu` files are left out if the stack is applied with Terraform.
     pub fn get(&mut self, stack: &StackDefinition) -> Option<Arc<ModuleTree>> {
         let key = tree_key(stack)?;
         let known = self.trees.get(&key).cloned();

@@ -1,4 +1,9 @@
-//! Finds the state files that make no stack: backups, downloads and outdated inventories.
+//! Recognizes state files that shouldn't become stacks of their own: backups, downloaded copies,
+//! and inventories (cached state) left behind by a rename. Otherwise, each of their resources would
+//! be reported as a duplicate of the original.
+//!
+//! Copies are detected by their lineage, their backend address or the objects they contain. When a
+//! directory has been renamed, its inventory is handed over to the stack with the new name.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
@@ -8,15 +13,15 @@ use crate::state::{ObjectSet, State};
 
 use super::discover::FoundStack;
 
-/// Removes each stack whose state is only a copy or an earlier version of another stack's state.
-/// With both, all its resources would be duplicates.
+/// Removes each stack whose state is just a copy or an earlier version of another stack's state.
+/// Keeping both would make all of their resources duplicates.
 pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
     let mut by_lineage: HashMap<&str, Vec<_>> = HashMap::new();
     for (position, stack) in stacks.iter().enumerate() {
         if let Some(state) = &stack.state
             && let Some(lineage) = state.lineage()
         {
-            // Of two equal versions, the first counts as newer.
+            // If two states have the same serial, treat the first as newer.
             let version = (state.file.serial, Reverse(position));
             by_lineage
                 .entry(lineage)
@@ -44,8 +49,8 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
     stacks.retain(|_| is_copy.next() == Some(false));
 }
 
-/// Gives the inventory of a renamed directory to the stack that has a plan, but no state yet. A plan
-/// has no lineage, so [`remove_copies`] cannot see that both show one state.
+/// Moves a renamed directory's inventory to the stack that has a saved plan but no state yet. A
+/// plan has no lineage, so [`remove_copies`] can't tell that the two describe the same state.
 pub(super) fn pass_copies_to_plans(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     for plan in &workspace.plans {
         let relocated_stack = plan
@@ -77,7 +82,9 @@ pub(super) fn pass_copies_to_plans(workspace: &Workspace, stacks: &mut Vec<Found
     }
 }
 
-/// Whether a copy is from the address of a stack. With a partial backend, only the objects show that.
+/// Whether `copy` is the state of `stack`, either because it was fetched from the same backend
+/// address or because it has the same objects as the plan's `prior` state. With a partial backend
+/// configuration, only the objects can be compared.
 fn is_state_of(workspace: &Workspace, copy: &State, stack: &FoundStack, prior: &State) -> bool {
     let address = stack.backend(workspace).and_then(|backend| {
         StateAddress::new(backend, stack.origin.workspace(), &stack.directory)?
@@ -90,8 +97,9 @@ fn is_state_of(workspace: &Workspace, copy: &State, stack: &FoundStack, prior: &
             && ObjectSet::new(copy).is_covered_by(&[ObjectSet::new(prior)])
 }
 
-/// Whether an inventory is left from a stack whose state was moved. `state push` to an empty address
-/// starts a new lineage, so only the objects show this.
+/// Whether a stack is just a leftover inventory whose state has since moved to other stacks.
+/// Running `state push` against an empty address starts a new lineage, so the objects have to be
+/// compared instead.
 fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
     let Some(copy) = stack.state.as_ref().map(|state| &state.file) else {
         return false;
@@ -100,7 +108,7 @@ fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
         return false;
     }
     if let Some(module) = stack.module {
-        // With a complete `backend` block, the user can still apply the stack.
+        // If the `backend` block is complete, the stack can still be applied, so keep it.
         let is_partial = module.backend().is_some_and(|block| {
             StateAddress::new(&block.config, stack.origin.workspace(), &stack.directory).is_none()
         });
@@ -114,7 +122,7 @@ fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
             let state = &other.state.as_ref()?.file;
             let may_own_copy = match stack.module {
                 Some(_) => other.origin.is_backend_file() && other.directory == stack.directory,
-                // Comparing the sizes first avoids loading the rows of each state.
+                // Compare the sizes first, to avoid loading the resources of every state.
                 None => other.module.is_some() && state.rows.len() == copy.rows.len(),
             };
             (may_own_copy && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
@@ -123,8 +131,8 @@ fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
     !owner_objects.is_empty() && ObjectSet::new(copy).is_covered_by(&owner_objects)
 }
 
-/// Decides between two stacks whose states have one lineage. A copied directory stays a stack,
-/// because the user can apply it.
+/// Whether `stack` is a copy of `other`, given that their states have the same lineage. A copied
+/// directory with configuration remains a stack, because it can still be applied.
 fn is_copy_of(stack: &FoundStack, other: &FoundStack, is_older: bool) -> bool {
     use StackOrigin::{BackendFile, External, StateOnly};
     let is_beside = stack.directory == other.directory;
@@ -132,22 +140,25 @@ fn is_copy_of(stack: &FoundStack, other: &FoundStack, is_older: bool) -> bool {
         (External { .. }, External { .. }) => is_older,
         (External { .. }, _) => true,
         (_, External { .. }) | (BackendFile { .. }, _) => false,
-        // A backup, a download, or the inventory of a directory that was renamed.
+        // State without configuration is a backup, a download, or the inventory of a renamed
+        // directory.
         _ if stack.module.is_none() && other.module.is_some() => true,
         (StateOnly(_), StateOnly(_)) => is_beside && is_older,
-        // Adding or renaming a backend file renames its stack, and leaves the old inventory.
+        // Adding or renaming a backend file changes the stack's name and leaves the old inventory
+        // behind.
         (StateOnly(_), _) | (_, BackendFile { .. }) => is_beside,
         _ => false,
     }
 }
 
-/// Gives the stored state of a deleted directory to the only stack that has its address now.
+/// Moves a deleted directory's cached state to the stack that now uses the same backend address, if
+/// there's exactly one such stack and it has no state yet.
 pub(super) fn follow_renamed_directories(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     let find_stored = |stack: &FoundStack| match stack.module {
         Some(_) => None,
         None => Some(stack.state.as_ref()?.file.address.as_ref()?.digest.clone()),
     };
-    // Few workspaces have such a state, and the others need no list of addresses.
+    // Such state is rare, so usually there's no need to compute the addresses.
     if stacks.iter().find_map(find_stored).is_none() {
         return;
     }

@@ -1,4 +1,9 @@
-//! Finds out whether OpenTofu or Terraform applies a stack, from files of the repository.
+//! Determines whether a stack is applied with Terraform or OpenTofu, and with which version. This
+//! affects whether `.tofu` files are read and which features, such as `removed` blocks, are
+//! available.
+//!
+//! Neither program is run. The answer comes from the settings, the nearest `.opentofu-version` or
+//! `.terraform-version` file, or the registry named in `.terraform.lock.hcl`, in that order.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,7 +16,8 @@ use crate::settings::Tool;
 
 const LOCK_FILE: &str = ".terraform.lock.hcl";
 
-/// The names of version files. In one directory, the first one counts.
+/// The supported version files, each with its tool and the wording used to explain the choice. If a
+/// directory has both, the first wins.
 const VERSION_FILES: [(&str, Tool, &str); 2] = [
     (
         ".opentofu-version",
@@ -25,25 +31,26 @@ const VERSION_FILES: [(&str, Tool, &str); 2] = [
     ),
 ];
 
-/// The programs that apply a stack, as far as its [files](tool_files) name them.
+/// The Terraform or OpenTofu release and the providers that apply a stack, as far as its
+/// [files](tool_files) specify them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Toolchain {
-    /// `None` if only `PATH` decides.
+    /// The tool, or `None` if that depends only on `PATH`.
     pub tool: Option<StackTool>,
     pub(crate) providers: Arc<[LockedProvider]>,
 }
 
-/// The tool that applies a stack.
+/// The program that applies a stack, either Terraform or OpenTofu, and its version if known.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct StackTool {
     pub tool: Tool,
-    /// The major and minor version, if a version file names them.
+    /// The major and minor version, if a version file specifies them.
     version: Option<(u32, u32)>,
 }
 
 impl StackTool {
-    /// The tool of the setting, else of a version file, else of the lock file. `None` if only `PATH`
-    /// decides.
+    /// Determines the tool from `setting`, falling back to a version file and then the lock file.
+    /// Returns `None` if none of them says, which leaves it up to `PATH`.
     pub(crate) fn find(setting: Option<Tool>, root: &Path, directory: &Path) -> Option<Self> {
         let tool = setting
             .or_else(|| Some(version_file_tool(root, directory)?.0))
@@ -52,19 +59,21 @@ impl StackTool {
         Some(Self { tool, version })
     }
 
-    /// Whether it accepts `removed` blocks with `destroy = false`.
+    /// Whether this version supports `removed` blocks with `destroy = false`. An unknown version is
+    /// assumed to support them.
     pub fn can_forget(self) -> bool {
         !self.is_older_than(first_forgetting_version(self.tool))
     }
 
-    /// Whether `required_version` allows a version that accepts such blocks.
+    /// Whether a `required_version` constraint allows a version that supports `removed` blocks with
+    /// `destroy = false`. Assumes Terraform if `tool` is `None`.
     pub fn may_forget_with(tool: Option<Self>, required_version: &str) -> bool {
         let (major, minor) = first_forgetting_version(tool.map_or(Tool::Terraform, |it| it.tool));
         !allows_only_older(required_version, &format!("{major}.{minor}.0"))
     }
 
-    /// Whether it moves the resources of a module call that gains or loses `count`. `None` if this is
-    /// unknown for its version.
+    /// Whether the tool automatically moves a module's resources when `count` is added to or
+    /// removed from its call. Returns `None` if that's unknown for this version.
     pub fn moves_counted_modules(self) -> Option<bool> {
         match self.tool {
             Tool::Terraform => Some(false),
@@ -84,7 +93,8 @@ fn first_forgetting_version(tool: Tool) -> (u32, u32) {
     }
 }
 
-/// The version in the nearest version file of a tool. `None` for a text such as `latest`.
+/// Reads the major and minor version from a tool's nearest version file. Returns `None` if there's
+/// no such file, or if it contains something like `latest`.
 fn read_version(tool: Tool, root: &Path, directory: &Path) -> Option<(u32, u32)> {
     let (name, ..) = VERSION_FILES.iter().find(|file| file.1 == tool)?;
     let read = |directory: &Path| files::read_text(&directory.join(name)).ok();
@@ -93,22 +103,23 @@ fn read_version(tool: Tool, root: &Path, directory: &Path) -> Option<(u32, u32)>
     Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
 }
 
-/// The files that decide which tool applies the stack in a directory, if they exist.
+/// Returns the paths of the version files and lock file that would select the tool for a stack in
+/// `directory`. The files needn't exist.
 pub(crate) fn tool_files(root: &Path, directory: &Path) -> Vec<PathBuf> {
     let version_files = directories_in(root, directory)
         .flat_map(|directory| VERSION_FILES.map(|(name, ..)| directory.join(name)));
     version_files.chain([directory.join(LOCK_FILE)]).collect()
 }
 
-/// The directory and those above it in the workspace.
+/// Yields `directory` and its ancestors, up to and including `root`.
 fn directories_in<'a>(root: &'a Path, directory: &'a Path) -> impl Iterator<Item = &'a Path> {
     directory
         .ancestors()
         .take_while(move |it| it.starts_with(root))
 }
 
-/// The tool of the nearest version file, in the stack's directory or above it in the workspace,
-/// and the reason for it.
+/// Returns the tool selected by the nearest version file between `directory` and `root`, along with
+/// a phrase that explains the choice.
 pub fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'static str)> {
     directories_in(root, directory).find_map(|directory| {
         let (_, tool, reason) = VERSION_FILES
@@ -118,7 +129,8 @@ pub fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'stati
     })
 }
 
-/// The tool that wrote the lock file, according to the registry of the providers.
+/// Infers which tool wrote a directory's lock file from the registry host in its provider
+/// addresses.
 pub fn lock_file_tool(directory: &Path) -> Option<Tool> {
     let lock = files::read_text(&directory.join(LOCK_FILE)).ok()?;
     let has_registry = |registry: &str| {

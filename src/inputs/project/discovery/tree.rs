@@ -1,4 +1,9 @@
-//! The module tree of a stack: its root module and all module calls below it.
+//! A stack's module tree: the root module and every module it calls, directly or indirectly.
+//!
+//! The tree maps addresses such as `module.app.aws_s3_bucket.logs` to the blocks that declare them,
+//! and resolves provider configurations through module calls. There is one node per `module` block,
+//! regardless of `count` or `for_each`. A call whose module isn't available has no node, and a node
+//! is marked *outdated* if our copy of its module may differ from what the next apply uses.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -25,20 +30,20 @@ use super::module_sources::{PossibleModules, is_local, is_path};
 use crate::project::is_editable;
 
 index_vec::define_index_type! {
-    /// A module node, by its position in [`ModuleTree::nodes`].
+    /// Identifies a module in the tree by its index in [`ModuleTree::nodes`].
     pub struct NodeId = u32;
 }
 
 impl NodeId {
-    /// The root module.
+    /// The root module's node.
     pub const ROOT: Self = Self::from_raw_unchecked(0);
 }
 
-/// A resource block, by its module in the stack's tree.
+/// Identifies a resource block within a stack's module tree.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ResourceId {
     pub module_node: NodeId,
-    /// Position in the module's resources.
+    /// The block's index among its module's resources.
     position: u32,
 }
 
@@ -55,53 +60,60 @@ impl ResourceId {
     }
 }
 
+/// A stack's root module and all the modules it calls. The nodes are stored in a flat list, in
+/// which callers precede the modules they call and siblings are contiguous.
 #[derive(Clone, Debug)]
 pub struct ModuleTree {
     nodes: IndexVec<NodeId, ModuleNode>,
-    /// Whether the directory of a module has `.tofu` files, so that the tree depends on the tool.
+    /// Whether any module has `.tofu` files, in which case the tree differs between Terraform and
+    /// OpenTofu.
     pub has_tofu_files: bool,
     /// The tool that the tree was built for. Terraform skips `.tofu` files.
     pub(crate) tool: Tool,
-    /// The first node whose calls were left out, and the reason.
+    /// The first node whose calls were omitted because of a limit, and the limit in question.
     pub truncated_node: Option<(NodeId, Limit)>,
-    /// Whether a source or a version is no literal, so that each stack needs its own tree.
+    /// Whether any call's `source` or `version` is an expression, in which case each stack needs
+    /// its own tree.
     pub(super) has_computed_calls: bool,
-    /// The modules that computed sources may name.
+    /// The modules that computed sources could refer to.
     pub possible_modules: PossibleModules,
-    /// The sources and versions of remote calls, without the literal ones in downloaded modules.
+    /// The source and version of each remote module call, for `refresh --modules` to download.
+    /// Literal calls inside downloaded child modules aren't included.
     pub remote_calls: Vec<(ArcStr, Option<ArcStr>)>,
-    /// Whether the state of one stack has made nodes outdated, so that no other can use the tree.
+    /// Whether nodes were marked outdated because one stack's state is newer than their download.
+    /// Other stacks can't share such a tree.
     pub(super) has_old_copies: bool,
 }
 
-/// A tree equals only itself. The analysis reuses it until one of its modules changes.
+/// Trees are compared by pointer. That's sufficient because the analysis reuses a tree until one of
+/// its modules changes.
 impl PartialEq for ModuleTree {
     fn eq(&self, other: &Self) -> bool {
         std::ptr::eq(self, other)
     }
 }
 
-/// A module in a stack's tree. The instances of `count` and `for_each` share one node.
+/// A module in a stack's tree. All instances of a call with `count` or `for_each` share one node.
 #[derive(Clone, Debug)]
 pub struct ModuleNode {
     pub module: Arc<Module>,
-    /// The calling node, and its `module` block. `None` for the root module.
+    /// The calling node and the `module` block in it, or `None` for the root module.
     pub caller: Option<(NodeId, MergedBlock)>,
-    /// The name of the call. Empty for the root module.
+    /// The name of the module call. Empty for the root module.
     pub name: CompactString,
-    /// The nodes that it calls, sorted by name.
+    /// The nodes of the modules that this one calls, sorted by name.
     pub(crate) children: Range<NodeId>,
-    /// The source of the call, if it is known.
+    /// The call's `source`, if known.
     pub source: Option<ArcStr>,
-    /// Whether this may not be the called module, here or in a caller. The module that the next `init`
-    /// installs is unknown.
+    /// Whether this module, or one of its callers, may differ from the one that the next `init`
+    /// installs.
     pub is_outdated: bool,
-    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    /// The download time, if this is a downloaded copy of a branch or version range.
     pub(super) current_at: Option<SystemTime>,
 }
 
 impl ModuleNode {
-    /// The nodes that it calls, sorted by name.
+    /// Returns the nodes of the modules that this one calls, sorted by name.
     pub fn children(&self) -> impl Iterator<Item = NodeId> + use<> {
         (self.children.start.index()..self.children.end.index()).map(NodeId::new)
     }
@@ -159,7 +171,7 @@ impl ModuleTree {
                 continue;
             }
             let first_child = tree.nodes.next_idx();
-            // Many calls usually share a source.
+            // Many calls usually share a source, so look up each local one only once.
             let mut by_local_source = FxHashMap::default();
             for (name, call) in module.calls.iter() {
                 let Some(mut request) = tree.read_call(at, name, evaluator) else {
@@ -206,7 +218,8 @@ impl ModuleTree {
         tree
     }
 
-    /// The request of the call `name` in the module of `node`.
+    /// Returns the source and version of the call `name` in the module of `node`. Returns `None` if
+    /// they're computed and there is no `evaluator`.
     fn read_call(
         &mut self,
         node: NodeId,
@@ -223,7 +236,8 @@ impl ModuleTree {
         evaluator?.evaluate(&path, name)
     }
 
-    /// Adds a request to [`Self::remote_calls`] if it belongs there.
+    /// Records a call in [`Self::remote_calls`] if its source is known and remote, unless it's a
+    /// literal call inside a downloaded child module.
     fn add_remote_call(&mut self, node: NodeId, name: &str, request: &ModuleRequest) {
         let caller = &self.nodes[node].module;
         let source = request.source.as_ref().filter(|it| !is_path(it));
@@ -238,11 +252,12 @@ impl ModuleTree {
         }
     }
 
-    /// The same tree, in which these nodes and all below them are outdated. `old` is sorted.
+    /// Returns a copy of the tree in which the `old` nodes and their descendants are marked
+    /// outdated. `old` must be sorted.
     pub(super) fn with_old_copies(&self, old: &[NodeId]) -> Self {
         let mut tree = self.clone();
         tree.has_old_copies = true;
-        // A caller precedes the nodes that it calls.
+        // One pass is enough, because callers precede the nodes they call.
         for id in self.nodes.indices() {
             let caller = self.nodes[id].caller.as_ref();
             let is_below_old = caller.is_some_and(|(it, _)| tree.nodes[*it].is_outdated);
@@ -251,7 +266,8 @@ impl ModuleTree {
         tree
     }
 
-    /// The same tree with a new version of one module, which has the same calls.
+    /// Returns a copy of the tree with a new version of one module. The new version must make the
+    /// same module calls.
     pub fn with_module(&self, module: &Arc<Module>) -> Self {
         let mut tree = self.clone();
         let uses_module = |node: &ModuleNode| node.module.directory == module.directory;
@@ -271,8 +287,11 @@ impl ModuleTree {
         tree
     }
 
-    /// The same tree with the new version of each module, and without the calls that these lack. `root`
-    /// is the new root module of a unit. `None` if a call is new or has another source.
+    /// Returns a copy of the tree with `edit` applied to each module, dropping the calls that no
+    /// longer exist. `root` replaces the root module of a Terragrunt unit.
+    ///
+    /// Returns `None` if the tree has to be rebuilt, for example because a call was added or its
+    /// source or version changed.
     pub fn with_edited_modules(
         &self,
         root: Option<&Arc<Module>>,
@@ -306,18 +325,18 @@ impl ModuleTree {
             tree.nodes[id].children = first_child..tree.nodes.next_idx();
             tree.nodes[id].module = module;
         }
-        // With fewer calls, a limit would cut the tree at another node.
+        // With fewer calls, a limit would truncate the tree at a different node.
         (self.truncated_node.is_none() || tree.nodes.len() == self.nodes.len()).then_some(tree)
     }
 
-    /// Whether the node is inside of the module, at any depth. Calling the module there would never
-    /// end.
+    /// Whether `node` or any of its callers is `module`, in which case calling `module` from there
+    /// would recurse forever.
     fn is_within(&self, node: NodeId, module: &Arc<Module>) -> bool {
         self.with_callers(node)
             .any(|it| Arc::ptr_eq(&it.module, module))
     }
 
-    /// Whether a file of the node or of one of its callers could not be read.
+    /// Whether the module at `node` or any of its callers may have files that weren't read.
     pub fn has_unread_files_above(&self, node: NodeId) -> bool {
         self.with_callers(node)
             .any(|it| it.module.missing_files.is_some())
@@ -336,8 +355,8 @@ impl ModuleTree {
         })
     }
 
-    /// A location in the module of `node`. If the user cannot edit it, the nearest `module` call
-    /// that the user can edit.
+    /// Given a location in the module of `node`, returns it if the user can edit that file. For a
+    /// downloaded module, returns the nearest enclosing `module` call that is editable instead.
     pub fn editable_location(&self, node: NodeId, location: Location) -> Option<Location> {
         let calls = self.with_callers(node).filter_map(|it| it.caller.as_ref());
         let calls = calls.map(|(_, call)| call.base().header_location());
@@ -346,7 +365,7 @@ impl ModuleTree {
             .find(|location| is_editable(&location.path))
     }
 
-    /// The block that declares a resource instance, with its position in the tree.
+    /// Finds the block that declares a resource instance, along with the block's ID.
     pub fn find_resource(&self, address: &Address) -> Option<(ResourceId, &MergedBlock)> {
         let node = self.find(&address.module)?;
         let module = &self.nodes[node].module;
@@ -358,19 +377,19 @@ impl ModuleTree {
         ))
     }
 
-    /// A node, its caller, and so on up to the root module.
+    /// Yields a node, then its caller, and so on up to the root module.
     pub fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
         std::iter::successors(Some(&self.nodes[node]), |called| {
             Some(&self.nodes[called.caller.as_ref()?.0])
         })
     }
 
-    /// All modules, the root module first.
+    /// Returns all nodes, starting with the root module.
     pub fn nodes(&self) -> &IndexSlice<NodeId, [ModuleNode]> {
         &self.nodes
     }
 
-    /// Each module once, the root module first.
+    /// Yields each module once, even if it's called several times, starting with the root module.
     pub fn distinct_modules(&self) -> impl Iterator<Item = &Arc<Module>> {
         let mut seen = FxHashSet::default();
         let modules = self.nodes.iter().map(|node| &node.module);
@@ -381,13 +400,13 @@ impl ModuleTree {
         &self.nodes[NodeId::ROOT].module
     }
 
-    /// The nodes whose module is up to date.
+    /// Yields the nodes that aren't marked outdated.
     pub fn current_nodes(&self) -> impl Iterator<Item = (NodeId, &ModuleNode)> {
         let nodes = self.nodes.iter_enumerated();
         nodes.filter(|(_, it)| !it.is_outdated)
     }
 
-    /// The names of the calls from the root module to a node.
+    /// Returns the names of the module calls leading from the root module to `node`.
     pub fn call_path(&self, node: NodeId) -> Vec<Box<str>> {
         let called = self.with_callers(node).filter(|it| it.caller.is_some());
         let mut names: Vec<Box<str>> = called.map(|it| it.name.as_str().into()).collect();
@@ -395,14 +414,14 @@ impl ModuleTree {
         names
     }
 
-    /// The node of a module path in the state.
+    /// Finds the node for a module path such as `module.app[0].module.db`, ignoring instance keys.
     pub fn find(&self, path: &ModulePath) -> Option<NodeId> {
         path.steps()
             .iter()
             .try_fold(NodeId::ROOT, |node, (name, _)| self.child(node, name))
     }
 
-    /// The node of a module call in the module of `node`.
+    /// Finds the node for the call `name` in the module of `node`.
     pub fn child(&self, node: NodeId, name: &str) -> Option<NodeId> {
         let children = &self.nodes[node].children;
         let found =
@@ -410,8 +429,9 @@ impl ModuleTree {
         Some(children.start + found.ok()?)
     }
 
-    /// The `import` or the `removed` blocks that may name an address, in its module and in those
-    /// above it. Those of the root module come first.
+    /// Returns the `import` or `removed` blocks, depending on `keyword`, that may refer to
+    /// `address`. Searches every module from the root down to the one that contains the resource,
+    /// in that order.
     pub fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
         let steps = address.module.steps();
         let mut found = Vec::new();
@@ -436,7 +456,7 @@ impl ModuleTree {
         found
     }
 
-    /// Whether a module path leads through the call of a remote module that is not installed.
+    /// Whether a module path goes through a remote module that isn't installed.
     pub fn needs_install(&self, path: &ModulePath) -> bool {
         let mut node = NodeId::ROOT;
         for (name, _) in path.steps() {
@@ -448,14 +468,14 @@ impl ModuleTree {
         false
     }
 
-    /// Whether the source of a call is a literal that needs a download.
+    /// Whether a call has a literal source that has to be downloaded.
     pub fn is_remote_call(&self, caller: NodeId, name: &str) -> bool {
         let source = self.nodes[caller].module.call_source(name);
         source.is_some_and(|it| !is_path(it))
     }
 
-    /// Whether the source of a call is a path to the download of another call, as in
-    /// `./.terraform/modules/lib/queue`, and the tool has not installed that one.
+    /// Whether a call's source points into another call's download, as in
+    /// `./.terraform/modules/lib/queue`, and `init` hasn't installed that other module.
     pub fn calls_into_download(&self, caller: NodeId, name: &str) -> bool {
         let source = self.nodes[caller].module.call_source(name);
         let path = source.and_then(|source| source.split_once(".terraform/modules/"));
@@ -468,20 +488,20 @@ impl ModuleTree {
         })
     }
 
-    /// Finds the provider configuration that serves a resource: a block in this module or in a
-    /// caller, by inheritance or `providers` maps.
+    /// Finds the provider configuration that a resource in `node` uses, following inheritance and
+    /// `providers` maps up through the calling modules.
     pub fn lookup_provider(&self, node: NodeId, wanted: ProviderRef) -> ProviderLookup {
         self.find_provider(node, wanted)
             .unwrap_or(ProviderLookup::Unknown)
     }
 
-    /// The block that a [`ProviderLookup::Block`] names.
+    /// Returns the `provider` block that a [`ProviderLookup::Block`] refers to.
     pub fn provider(&self, node: NodeId, position: usize) -> &MergedBlock {
         &self.nodes[node].module.providers()[position]
     }
 
     fn find_provider(&self, mut node: NodeId, wanted: ProviderRef) -> Option<ProviderLookup> {
-        // Each module has its own local names for providers.
+        // Match providers by source address, because each module has its own local names for them.
         let mut source = self.nodes[node].module.provider_source(&wanted.name)?;
         let mut alias = wanted.alias;
         let mut instance = wanted.instance;
@@ -522,8 +542,10 @@ impl ModuleTree {
     }
 }
 
-/// The configuration that the caller passes to the module. `None` if it is unknown. A `providers`
-/// map without the default configuration does not end its inheritance:
+/// Returns the provider configuration that `call` explicitly passes to `module` for a given source
+/// and alias. The result is `Some(None)` if it passes none, and `None` if that can't be determined.
+///
+/// A `providers` map that omits the default configuration doesn't stop it from being inherited:
 /// <https://github.com/hashicorp/terraform/issues/35781>.
 fn passed_provider(
     module: &Module,
@@ -544,21 +566,21 @@ fn passed_provider(
     Some(None)
 }
 
-/// The provider configuration that serves a resource.
+/// The result of looking up which provider configuration a resource uses.
 #[derive(Clone, Debug)]
 pub enum ProviderLookup {
-    /// A `provider` block.
+    /// The configuration comes from a `provider` block.
     Block {
-        /// The node with the block.
+        /// The node whose module contains the block.
         node: NodeId,
-        /// The position among the provider blocks of its module.
+        /// The block's index among that module's `provider` blocks.
         position: usize,
-        /// The instance of a block with `for_each`.
+        /// The selected instance, if the block uses `for_each`.
         instance: ProviderInstance,
     },
-    /// The default configuration without a block.
+    /// There's no `provider` block, so Terraform uses an empty default configuration.
     Implicit,
-    /// It cannot be determined.
+    /// The configuration can't be determined.
     Unknown,
 }
 

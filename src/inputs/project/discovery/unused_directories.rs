@@ -1,7 +1,9 @@
-//! The directories with resources that are no stack, and that no module calls.
+//! Tracks directories that declare resources but are neither a stack nor called as a module, and
+//! estimates what each one is for.
 //!
-//! Discovery only guesses which directories are applied. A script may copy the backend into each, so
-//! their resources must not vanish in silence.
+//! Discovery can only guess which directories are applied. A script may copy a backend into one
+//! just before running Terraform, for example. Listing these directories ensures that their
+//! resources don't go unchecked without the user knowing.
 
 use std::ops::Bound;
 use std::path::Path;
@@ -15,7 +17,8 @@ use crate::project::Workspace;
 
 use super::root_modules::{EXAMPLE_DIRECTORIES, RootEvidence, RootModules};
 
-/// Besides examples and modules, these directories have code that users do not apply as it is.
+/// The names of directories whose code isn't applied as is, in addition to those for examples and
+/// modules.
 const SAMPLE_DIRECTORIES: [&str; 4] = ["fixtures", "template", "templates", "tests"];
 
 /// Whether a directory with this name usually contains examples, tests or templates.
@@ -23,27 +26,29 @@ pub(super) fn is_sample_directory(name: &str) -> bool {
     EXAMPLE_DIRECTORIES.contains(&name) || SAMPLE_DIRECTORIES.contains(&name)
 }
 
+/// A directory that declares resources, but is neither a stack nor used by one.
 #[derive(Clone)]
 pub struct UnusedDirectory {
     pub module: Arc<Module>,
-    /// Whether its path, its neighbours or a link show that it serves other code.
+    /// Whether the directory's path, its neighbors or a symlink suggest that it's only there to
+    /// support other code.
     is_shared: bool,
     has_variable_file: bool,
 }
 
-/// What an unused directory probably is.
+/// Our best guess at the purpose of an unused directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LikelyRole {
     Stack,
-    /// It needs values that no file beside it has. A caller or a script may pass them. Or it
-    /// may be a copy of a stack.
+    /// The directory needs variable values but has no `.tfvars` file, so either a calling module or
+    /// a script may supply them. It could also be a copy of a stack.
     Unclear,
     Module,
 }
 
 impl UnusedDirectory {
-    /// Describes a directory with resources that no stack uses. Returns `None` if the module has no
-    /// resources, or if a module or a unit uses it.
+    /// Describes a directory that isn't a stack. Returns `None` if its module declares no
+    /// resources, or is used by a module call or a Terragrunt unit.
     pub(super) fn new(
         workspace: &Workspace,
         root_modules: &RootModules,
@@ -76,7 +81,8 @@ impl UnusedDirectory {
     pub fn role(&self) -> LikelyRole {
         let mut variables = self.module.variables.iter();
         if self.module.backend().is_some() {
-            // Only a possible copy that git ignores has a backend, and is no stack.
+            // A directory with a backend normally only ends up here if Git ignores it and it may be
+            // a copy.
             LikelyRole::Unclear
         } else if self.is_shared {
             LikelyRole::Module
@@ -89,7 +95,7 @@ impl UnusedDirectory {
         }
     }
 
-    /// Each `resource` block and each module call counts as one.
+    /// Counts the directory's `resource` blocks and module calls, ignoring `count` and `for_each`.
     pub fn count_resources(&self) -> usize {
         let modes = self
             .module

@@ -1,4 +1,8 @@
-//! Lists the files of a workspace that are worth reading.
+//! Sorts the files found in a workspace into the kinds we need to read: configuration, state, lock
+//! files, and the data in `.terraform` and `.gantrycd`.
+//!
+//! The resulting [`Listing`] mostly holds paths, and the files are parsed later. Directories that
+//! can't be listed are recorded too, so that we can tell the user what wasn't checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,7 +26,8 @@ use super::missing_content::find_unread_format;
 use super::state_links::{StateLinks, is_workspace_directory};
 use super::walk::Walk;
 
-/// Directories without the user's own files.
+/// Directories that are skipped during the walk, because they're managed by tools rather than by
+/// the user.
 pub(super) const SKIPPED_DIRECTORIES: &[&str] = &[
     ".git",
     "node_modules",
@@ -32,41 +37,43 @@ pub(super) const SKIPPED_DIRECTORIES: &[&str] = &[
     ".gantrycd",
 ];
 
-/// The files of a workspace, by kind.
+/// The paths of a workspace's files, grouped by kind.
 #[derive(Clone, Default, Debug)]
 pub struct Listing {
-    /// Also those of installed modules under `.terraform`.
+    /// The configuration files, including those of modules installed under `.terraform`.
     pub config_files: BTreeSet<PathBuf>,
-    /// Backend files and `var_files`. They are in `config_files` too.
+    /// The backend files and `var_files`, which are also included in `config_files`.
     pub passed_files: PassedFiles,
-    /// The configuration files in directories that git ignores.
+    /// The configuration files in Git-ignored directories.
     pub ignored_files: Arc<[Arc<Path>]>,
-    /// Targets of the configuration files that are symbolic links.
+    /// Maps each symlinked configuration file to its target.
     pub symlinks: BTreeMap<PathBuf, PathBuf>,
-    /// `*.tfstate`, and the output of `terraform show -json` beside configuration.
+    /// The `*.tfstate` files, and any `terraform show -json` output in a directory with
+    /// configuration.
     pub states: BTreeSet<PathBuf>,
-    /// The symbolic links with such a name. They are not in `states`.
+    /// The state files that are reached through symlinks. They aren't included in `states`.
     pub(crate) state_links: StateLinks,
-    /// Each `.terraform` and `.terraform/modules`.
+    /// The `.terraform` and `.terraform/modules` directories.
     pub(crate) data_directories: BTreeSet<PathBuf>,
-    /// Inventories in `.gantrycd/state`.
+    /// The inventories (cached state) in `.gantrycd/state`.
     pub(crate) inventories: BTreeSet<PathBuf>,
-    /// Provider schemas in `.gantrycd/schemas`.
+    /// The provider schemas in `.gantrycd/schemas`.
     pub(crate) schemas: BTreeSet<PathBuf>,
-    /// `.terraform/modules/modules.json`.
+    /// The `.terraform/modules/modules.json` files.
     pub(crate) manifests: BTreeSet<PathBuf>,
-    /// The Terraform workspace in `.terraform/environment`, by directory.
+    /// The Terraform workspace selected in each directory, according to `.terraform/environment`.
     pub(crate) selected_workspaces: BTreeMap<PathBuf, Box<str>>,
-    /// Directories with a dependency lock file.
+    /// The directories that contain a `.terraform.lock.hcl`.
     pub(crate) locked_directories: BTreeSet<PathBuf>,
-    /// Whether there is a unit or a stack file. Then `config_files` has all files for Terragrunt.
+    /// Whether the workspace contains a Terragrunt unit or stack file. If so, `config_files` also
+    /// includes every file that may be Terragrunt configuration.
     pub(crate) uses_terragrunt: bool,
-    /// The names of the formats of other tools, which are not read.
+    /// The names of other tools' formats that occur in the workspace but that we can't read.
     pub(crate) unread_formats: BTreeSet<&'static str>,
     pub(crate) directories: BTreeSet<PathBuf>,
-    /// Those of them that git ignores.
+    /// The subset of `directories` that Git ignores.
     pub(crate) ignored_directories: BTreeSet<PathBuf>,
-    /// Directories that could not be listed, and why.
+    /// The directories that couldn't be listed, each with the reason.
     pub(crate) unreadable_directories: BTreeMap<PathBuf, String>,
 }
 
@@ -167,7 +174,8 @@ impl Listing {
         self.schemas.append(&mut schemas);
     }
 
-    /// The directories without the ignored trees that have neither configuration nor states.
+    /// Returns all directories, except Git-ignored ones with no configuration or state anywhere
+    /// below them.
     pub(crate) fn relevant_directories(&self) -> impl Iterator<Item = &Path> {
         let has_files = |directory: &PathBuf| {
             [&self.config_files, &self.states].iter().any(|files| {
@@ -181,7 +189,7 @@ impl Listing {
             .map(PathBuf::as_path)
     }
 
-    /// Records the target if the file is a link. Returns its path.
+    /// Returns a configuration file's path, first recording its target if it's a symlink.
     fn add_config_file(&mut self, root: &Path, entry: DirEntry) -> PathBuf {
         if entry.path_is_symlink()
             && let Some(real) = real_path(root, entry.path())
@@ -199,11 +207,11 @@ impl Listing {
         }
     }
 
-    /// Adds a JSON file if it may be the output of `show -json`.
+    /// Adds a JSON file to the state files if it looks like the output of `show -json`.
     fn add_show_output(&mut self, root: &Path, entry: DirEntry) {
         let may_be_state = match files::open(entry.path()) {
             Ok(file) => may_be_show_output(file),
-            // If the content cannot be read, only the name can show that the file is a state.
+            // The file can't be opened, so its name is all we have to go on.
             Err(_) => entry.file_name().to_string_lossy().contains("state"),
         };
         if may_be_state {
@@ -211,7 +219,8 @@ impl Listing {
         }
     }
 
-    /// Adds the files that Terraform has written into `.terraform`.
+    /// Records the module manifest and the selected Terraform workspace from a directory's
+    /// `.terraform` folder.
     fn add_data_directory(&mut self, directory: &Path) {
         let data = directory.join(".terraform");
         if !data.is_dir() {
@@ -230,10 +239,12 @@ impl Listing {
         }
     }
 
-    /// Lists the JSON files below a cache directory. Unfinished files have no `.json` name yet.
+    /// Lists the JSON files below a cache directory. Files that are still being written are
+    /// skipped, since they don't have a `.json` extension yet.
     fn list_cache(&mut self, directory: &Path) -> BTreeSet<PathBuf> {
         let mut found = BTreeSet::new();
-        // The walk itself reports a missing or unreadable directory.
+        // There's no need to check the directory first, because the walk yields an error if it's
+        // missing or unreadable.
         let walk = WalkBuilder::new(directory)
             .standard_filters(false)
             .follow_links(true)
@@ -257,13 +268,13 @@ impl Listing {
         found
     }
 
-    /// Whether a known link now has another target, or is no link anymore.
+    /// Whether a known symlink's target has changed, or the path is no longer a symlink.
     pub(super) fn has_new_target(&self, root: &Path, link: &Path) -> bool {
         let known = self.symlinks.get(link);
         known.is_some() && known != real_path(root, link).as_ref()
     }
 
-    /// A path, and the configuration files that are symbolic links to it.
+    /// Returns the configuration files that are symlinks to `path`, followed by `path` itself.
     pub(crate) fn with_links(&self, path: &Path) -> Vec<PathBuf> {
         let links = self.symlinks.iter().filter(|(_, target)| *target == path);
         links
@@ -272,7 +283,8 @@ impl Listing {
             .collect()
     }
 
-    /// Whether the links, inventories, lock files or unread formats differ.
+    /// Whether two listings differ in their auxiliary entries, such as symlinks, inventories, lock
+    /// files or selected workspaces. `config_files` and `states` aren't compared.
     pub(super) fn other_files_differ(&self, other: &Self) -> bool {
         self.symlinks != other.symlinks
             || self.ignored_files != other.ignored_files
@@ -284,7 +296,7 @@ impl Listing {
             || self.unread_formats != other.unread_formats
     }
 
-    /// Directories with configuration.
+    /// Returns the directories that contain Terraform configuration files.
     fn config_directories(&self) -> BTreeSet<PathBuf> {
         let modules = self
             .config_files
@@ -296,13 +308,14 @@ impl Listing {
     }
 }
 
-/// Whether a path, relative to the root, is in a directory that the listing covers.
+/// Whether a path, given relative to the workspace root, is in a location that the listing covers.
 pub(crate) fn is_walked(below: &Path) -> bool {
     let mut names = below.components().map(|it| it.as_os_str());
     match names.find(|part| SKIPPED_DIRECTORIES.iter().any(|name| *part == *name)) {
         None => !is_in_download(below),
         Some(name) if name == ".gantrycd" => match names.next() {
-            // The files of a package never change, so only the records count.
+            // A downloaded package's files never change, so only the records and the package
+            // directories themselves matter.
             Some(part) if part == "modules" => {
                 let is_record = below.extension().is_some_and(|it| it == "json");
                 names.count() <= usize::from(is_record)
@@ -316,15 +329,15 @@ pub(crate) fn is_walked(below: &Path) -> bool {
     }
 }
 
-/// Whether a path is in a directory without the user's own files.
+/// Whether any component of a path is one of the [`SKIPPED_DIRECTORIES`].
 pub(super) fn is_skipped(path: &Path) -> bool {
     SKIPPED_DIRECTORIES
         .iter()
         .any(|skipped| path.iter().any(|name| name == *skipped))
 }
 
-/// Whether an entry is a file or a link to one. A broken link counts as a file that cannot be read.
-/// Pipes, sockets and devices are skipped.
+/// Whether an entry is a regular file or a symlink to one, as opposed to a directory, pipe, socket
+/// or device. A broken symlink is treated as an unreadable file.
 pub(crate) fn may_be_file(entry: &DirEntry) -> bool {
     if entry.path_is_symlink() {
         fs::metadata(entry.path()).map_or(true, |it| it.is_file())
@@ -333,8 +346,8 @@ pub(crate) fn may_be_file(entry: &DirEntry) -> bool {
     }
 }
 
-/// Skips entries that were removed during a walk. Records the paths at which it failed for another
-/// reason, so that the user learns which files were not read.
+/// Unwraps an entry from a directory walk. Entries deleted during the walk are silently skipped,
+/// while other I/O errors are recorded in `unreadable` so that the user learns what wasn't read.
 pub fn check_entry(
     entry: Result<DirEntry, ignore::Error>,
     unreadable: &mut BTreeMap<PathBuf, String>,
@@ -347,13 +360,13 @@ pub fn check_entry(
     let path = error_path(&error)?;
     let is_absent = matches!(kind, ErrorKind::NotFound | ErrorKind::NotADirectory);
     if !is_absent || path.is_symlink() {
-        // The error's own text repeats the path.
+        // Use the error's kind, because its full message repeats the path.
         unreadable.insert(path.to_path_buf(), kind.to_string());
     }
     None
 }
 
-/// The path at which a walk failed.
+/// Returns the path that a walk error refers to.
 fn error_path(error: &ignore::Error) -> Option<&Path> {
     match error {
         ignore::Error::WithPath { path, .. } => Some(path),
@@ -362,14 +375,15 @@ fn error_path(error: &ignore::Error) -> Option<&Path> {
     }
 }
 
-/// The target of a symbolic link. If it is below `root`, its path starts with `root`.
+/// Resolves a symlink to its target. A target inside `root` is returned with `root` as its prefix,
+/// even if `root` itself isn't canonical.
 pub fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
     let real = canonical_path(link).ok()?;
     let below = real.strip_prefix(canonical_path(root).ok()?);
     Some(below.map_or(real.clone(), |it| root.join(it)))
 }
 
-/// The configuration files directly in a directory.
+/// Lists the configuration files directly in a directory, sorted by path.
 pub(super) fn config_files_in(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let files = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_configuration));
