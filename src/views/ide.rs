@@ -1,5 +1,9 @@
-//! The features of the language server, without its protocol: each takes a snapshot, a file and an
-//! offset in bytes.
+//! Editor features such as hover, completion, go to definition and rename, independent of LSP
+//! types.
+//!
+//! Most entry points take a `Snapshot` (the analyzed configuration and state of every stack), a
+//! file and a byte offset, and return plain data. The `lsp` crate converts requests and results to
+//! and from the protocol.
 
 pub(crate) mod action;
 mod completion;

@@ -1,4 +1,9 @@
-//! Renders the graph for Mermaid: <https://mermaid.js.org/syntax/flowchart.html>.
+//! Renders the stack dependency graph as a [Mermaid
+//! flowchart](https://mermaid.js.org/syntax/flowchart.html), which GitHub can display in comments.
+//!
+//! An arrow points from a stack to the stack it reads from, and ends in a circle if it only uses
+//! that stack's IDs or names. A dotted line joins two stacks that manage the same or overlapping
+//! objects.
 
 use std::fmt::Write;
 
@@ -6,7 +11,7 @@ use gantrycd_base::text::escape_control_characters;
 
 use super::Graph;
 
-/// Renders the graph with owners to the left of their readers.
+/// Renders the graph with upstream stacks to the left of their consumers.
 pub(super) fn render(graph: &Graph) -> String {
     let mut out = String::from("flowchart RL\n");
     for (at, node) in graph.stacks.iter().enumerate() {
@@ -55,7 +60,8 @@ pub(super) fn render(graph: &Graph) -> String {
     out
 }
 
-/// Styles lines by their position in the text. Mermaid does not accept a style without lines.
+/// Writes a `linkStyle` statement for `links`, which are edges numbered in the order they were
+/// written. Writes nothing for an empty list, because Mermaid would reject the statement.
 fn style_links(out: &mut String, links: impl Iterator<Item = usize>, style: &str) {
     let links: Vec<_> = links.map(|at| at.to_string()).collect();
     if !links.is_empty() {
@@ -63,8 +69,8 @@ fn style_links(out: &mut String, links: impl Iterator<Item = usize>, style: &str
     }
 }
 
-/// Escapes text in quotes, where Mermaid reads HTML, entities, Markdown, formulas and `%%{`
-/// directives.
+/// Escapes a quoted label, in which Mermaid would otherwise interpret HTML, entities, Markdown,
+/// formulas and `%%{` directives.
 fn escape(name: &str) -> String {
     let mut out = String::new();
     for c in escape_control_characters(name).chars() {

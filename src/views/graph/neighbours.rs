@@ -1,4 +1,10 @@
-//! The stacks of other repositories that have a line to a stack of the graph.
+//! Adds stacks from other repositories to the dependency graph, if they are directly connected to a
+//! selected stack.
+//!
+//! These neighbors are known only from the organization index, the database that repositories
+//! publish their stacks to. A *hidden* stack is one whose repository and name the index withholds.
+//! A *line* is the list of stacks that one dependency or conflict connects, and `at` is an index
+//! into `Graph::stacks`.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +15,8 @@ use serde_json::{Value, json};
 
 use super::Graph;
 
-/// The node that stands for a stack. All hidden stacks with one contact share a node.
+/// Returns the ID of the graph node that represents `stack`. Hidden stacks with the same contact
+/// share one node.
 pub(super) fn node_id(snapshot: &Snapshot, stack: StackId) -> StackId {
     let published = snapshot.first_row_elsewhere(stack).map(|row| &row.stack);
     match published
@@ -21,7 +28,7 @@ pub(super) fn node_id(snapshot: &Snapshot, stack: StackId) -> StackId {
     }
 }
 
-/// The lines without their stacks of other repositories.
+/// Removes the stacks in other repositories from each line.
 pub(super) fn lines_within_workspace(lines: &[Vec<StackId>]) -> Vec<Vec<StackId>> {
     let within = |line: &Vec<StackId>| {
         line.iter()
@@ -32,7 +39,8 @@ pub(super) fn lines_within_workspace(lines: &[Vec<StackId>]) -> Vec<Vec<StackId>
     lines.iter().map(within).collect()
 }
 
-/// The nodes of other repositories on the lines that touch a selected stack.
+/// Finds the stacks in other repositories that share a line with a selected stack. The result may
+/// contain repeats.
 pub(super) fn find_neighbours(
     lines: &[Vec<StackId>],
     selected: &BTreeSet<StackId>,
@@ -52,17 +60,19 @@ impl<'a> Graph<'a> {
         self.stacks[at].stack.is_elsewhere()
     }
 
-    /// A row of a visible stack of another repository.
+    /// Returns the first record that the node's stack published to the organization index. `None`
+    /// for a stack in the workspace, and for a node that groups hidden stacks.
     fn published_row(&self, at: usize) -> Option<&'a IndexRow> {
         self.snapshot.first_row_elsewhere(self.stacks[at].stack)
     }
 
-    /// The link of a node of another repository.
+    /// Returns the URL that a node from another repository links to.
     pub(super) fn url(&self, at: usize) -> Option<String> {
         self.published_row(at)?.url()
     }
 
-    /// Has the members of a stack of the workspace, and `elsewhere`.
+    /// Builds the JSON for a node from another repository. It has the same fields as a stack in the
+    /// workspace, mostly empty, plus `elsewhere`.
     pub(super) fn neighbour_json(&self, at: usize) -> Value {
         let hidden = || json!({ "repository": null, "stack": null, "url": null });
         json!({

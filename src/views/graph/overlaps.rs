@@ -1,4 +1,8 @@
-//! The overlaps in a graph. They share the lines of duplicates, because both are conflicts.
+//! Adds overlaps to the stack dependency graph.
+//!
+//! An overlap is a conflict between resources that manage different objects, for example two stacks
+//! that each set the only policy of one bucket. It is drawn with the same kind of line as a
+//! duplicate (one object managed twice), since both are conflicts.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +15,8 @@ use serde_json::{Value, json};
 use super::json::stack_and_row_json;
 use super::{DuplicateLine, Graph, Selection};
 
-/// The overlaps that a selection may show, sorted by their cause.
+/// Finds the overlaps that pass the selection's realm filter, sorted by the resource instance that
+/// causes them.
 pub(super) fn find_overlaps<'a>(
     snapshot: &Snapshot,
     claims: &'a ClaimIndex,
@@ -37,7 +42,7 @@ pub(super) fn find_overlaps<'a>(
     overlaps
 }
 
-/// The stacks of an overlap, sorted.
+/// Returns the distinct stacks involved in an overlap, sorted.
 pub(super) fn overlap_stacks(overlap: &Conflict) -> Vec<StackId> {
     let mut stacks: Vec<_> = overlap.parties().map(|row| row.stack).collect();
     stacks.sort_unstable();
@@ -46,7 +51,8 @@ pub(super) fn overlap_stacks(overlap: &Conflict) -> Vec<StackId> {
 }
 
 impl<'a> Graph<'a> {
-    /// Joins the cause of each overlap with the other stacks. New lines follow those with duplicates.
+    /// Connects the stack that causes each overlap to the other stacks involved. If two stacks
+    /// already have a line for their duplicates, it is reused. Otherwise a new line is appended.
     pub(super) fn add_overlaps(&mut self, overlaps: Vec<&'a Conflict>) {
         let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
         for overlap in overlaps {
@@ -75,7 +81,8 @@ impl<'a> Graph<'a> {
             }));
     }
 
-    /// `slot overlap caused by aws_s3_bucket_policy.logs in live/web`
+    /// Describes the overlap at `index`, for example `slot overlap caused by
+    /// aws_s3_bucket_policy.logs in live/web`.
     pub(super) fn describe_overlap(&self, index: usize) -> String {
         let overlap = self.overlaps[index];
         let relation = relation_name(overlap);
@@ -89,7 +96,7 @@ impl<'a> Graph<'a> {
 }
 
 impl DuplicateLine {
-    /// `2 duplicates, 1 overlap`
+    /// Formats the line's label, such as `2 duplicates, 1 overlap`.
     pub(super) fn label(&self) -> String {
         let counts = [
             (self.duplicates.len(), "duplicate"),

@@ -1,9 +1,11 @@
-//! Renders the graph as one HTML page with a drawing, data and a script.
+//! Renders the stack dependency graph as an interactive, self-contained HTML page, which embeds the
+//! SVG drawing, the graph's JSON data and a script.
 //!
-//! The page loads nothing: its content security policy only allows its own script and style sheet,
-//! by their hashes. In a webview of VS Code, where the function `acquireVsCodeApi` exists, a click
-//! on a source sends `{type: 'open', path, line, character}` to the extension. A click on a
-//! remedy sends `{type: 'refresh', argument}`.
+//! The page makes no requests: its content security policy allows only its own script and style
+//! sheet, identified by their hashes. In a VS Code webview, detected by the presence of
+//! `acquireVsCodeApi`, clicking a source location sends `{type: 'open', path, line, character}` to
+//! the extension, and clicking a button that fetches missing data sends
+//! `{type: 'refresh', argument}`.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -18,7 +20,7 @@ use super::json::graph_json;
 use super::layout::Layout;
 use super::svg::{drawing, summary};
 
-/// The script is in a block, so that its variables are not global.
+/// The page's script, wrapped in a block to keep its variables out of the global scope.
 const SCRIPT: &str = concat!(
     "\"use strict\";\n{\n",
     include_str!("page/stacks.js"),
@@ -35,11 +37,12 @@ const STYLE: &str = concat!(
     include_str!("page/drawing.css")
 );
 
-/// The default template for links to sources. `{path}` is absolute, `{relative}` is relative to the
-/// workspace root, `{line}` and `{column}` count from 1.
+/// The default URL template for links to source files. In a template, `{path}` is the absolute
+/// path, `{relative}` is the path relative to the workspace root, and `{line}` and `{column}` are
+/// 1-based.
 pub const DEFAULT_LINKS: &str = "file://{path}";
 
-/// Renders the page. `links` is the template for links to sources.
+/// Renders the page. `links` is the URL template for source locations, such as [`DEFAULT_LINKS`].
 pub(super) fn render(graph: &Graph, links: &str) -> String {
     let layout = Layout::new(graph);
     let needs_root = links.contains("{path}");
@@ -67,14 +70,14 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         width = layout.size.x,
         height = layout.size.y,
         drawing = drawing(graph, &layout, false),
-        // a name could otherwise close the script element
+        // Escape `<` so that a name can't close the `<script>` element.
         data = escape_output(&data.to_string(), OutputSyntax::Json).replace('<', "\\u003c"),
         script = SCRIPT,
     )
 }
 
-/// A hash source of a content security policy:
-/// <https://www.w3.org/TR/CSP3/#grammardef-hash-source>.
+/// Formats the hash of `text` as a content security policy [hash
+/// source](https://www.w3.org/TR/CSP3/#grammardef-hash-source).
 fn csp_hash(text: &str) -> String {
     let digest = Sha256::digest(text.as_bytes());
     format!("sha256-{}", BASE64_STANDARD.encode(digest))

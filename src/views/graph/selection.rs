@@ -1,4 +1,9 @@
-//! Selects a part of a workspace's graph.
+//! Narrows the stack dependency graph to the part that the user asked for, since a large workspace
+//! is hard to read as a whole.
+//!
+//! Stacks are selected by name, together with everything within a given number of hops. Connections
+//! can also be limited to one realm, the tag that tells apart objects with the same ID. A *line* is
+//! one connection between stacks: a dependency or a conflict.
 
 use std::collections::BTreeSet;
 
@@ -9,23 +14,24 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::{InvalidGlob, compile_glob};
 use globset::GlobMatcher;
 
-/// The default of `depth`.
+/// By default, the graph includes the direct neighbors of the matching stacks.
 pub const DEFAULT_DEPTH: usize = 1;
 
-/// Selects a part of a workspace's graph. The default selects everything.
+/// A filter for the graph. The default value selects the whole workspace.
 #[derive(Clone, Default, Debug)]
 pub struct Selection {
-    /// Globs for the names of stacks. Without any, all stacks are selected.
+    /// Glob patterns for stack names. If empty, stacks aren't filtered by name.
     stacks: Vec<GlobMatcher>,
-    /// The longest distance of other stacks from a selected one, in lines.
+    /// How many lines to follow outward from the matching stacks.
     depth: usize,
-    /// Only lines about objects of this realm. An empty text stands for objects without a realm.
+    /// If set, only lines that concern objects in this realm are shown. The empty string selects
+    /// objects without a realm.
     realm: Option<Box<str>>,
-    /// Whether the direct neighbours in other repositories are selected too.
+    /// Whether to include directly connected stacks from other repositories.
     pub has_neighbours: bool,
 }
 
-/// Why nothing can be selected.
+/// Why a [`Selection`] is invalid or matches nothing.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SelectionError {
     #[error(transparent)]
@@ -37,10 +43,11 @@ pub enum SelectionError {
 }
 
 impl Selection {
-    /// Selects stacks by globs, their neighbours up to a distance, and lines by realm.
+    /// Selects the stacks that match the globs in `stacks`, and those up to `depth` hops away. If
+    /// `realm` is given, only lines in that realm are included.
     ///
     /// # Errors
-    /// If a glob is invalid.
+    /// Fails if a glob is invalid.
     pub fn new(
         stacks: &[String],
         depth: usize,
@@ -55,13 +62,16 @@ impl Selection {
         })
     }
 
-    /// Whether lines about objects of a realm are selected.
+    /// Whether the selection includes lines that concern objects in `realm`.
     pub(super) fn includes_realm(&self, realm: Option<&Realm>) -> bool {
         let selected = self.realm.as_deref();
         selected.is_none_or(|selected| selected == realm.map_or("", Realm::as_str))
     }
 
-    /// The selected stacks. `lines` has the stacks that each line connects.
+    /// Resolves the selection to a set of stacks. Each element of `lines` lists the stacks that one
+    /// line connects.
+    ///
+    /// Fails if a glob matches no stack, or if no object is in the selected realm.
     pub(super) fn select_stacks(
         &self,
         snapshot: &Snapshot,
@@ -111,8 +121,8 @@ impl Selection {
     }
 }
 
-/// Whether any object is in a realm, recorded or planned. Always true for an empty text, which
-/// stands for objects without a realm.
+/// Whether any object is in `realm`, either in the state or after the next apply. Always true for
+/// the empty string, which stands for objects without a realm.
 fn has_realm(snapshot: &Snapshot, realm: &str) -> bool {
     let is_in_realm = |found: &Realm| found.as_str() == realm;
     realm.is_empty()

@@ -1,6 +1,10 @@
-//! Renders the graph as an SVG picture, or as the drawing in an HTML page.
+//! Draws the stack dependency graph as SVG, either as a standalone image or for embedding in the
+//! HTML page.
 //!
-//! Groups have colours as attributes, for programs that do not support CSS variables.
+//! `Layout` computes the positions, and this module writes the markup: a box for each stack, an
+//! arrow for each dependency, and a dashed line between stacks that manage the same or overlapping
+//! objects. The `<g>` elements also set their colors as attributes, for viewers that don't support
+//! CSS variables.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -34,7 +38,8 @@ stroke=\"#818b98\"/></marker>
 </defs>
 ";
 
-/// The width of a letter in a name, and in the directory above it.
+/// The width of one character in a stack's name, and in the smaller directory caption above the
+/// name.
 const LETTER_WIDTHS: (f64, f64) = (LETTER_WIDTH, LETTER_WIDTH * 5.0 / 6.0);
 
 pub(super) fn render(graph: &Graph) -> String {
@@ -49,7 +54,7 @@ pub(super) fn render(graph: &Graph) -> String {
     )
 }
 
-/// Describes the graph for screen readers.
+/// Summarizes the graph in one line for screen readers.
 pub(super) fn summary(graph: &Graph) -> String {
     let mut dependencies = count_noun(graph.dependencies.len(), "dependency");
     if let count @ 1.. = graph.unowned_readers().len() {
@@ -88,8 +93,9 @@ pub(super) fn summary(graph: &Graph) -> String {
     text
 }
 
-/// The content of the picture. Each element of a stack or line has its index in the graph as
-/// `data-at`. With `has_links`, a stack of another repository is a link.
+/// Renders the contents of the `<svg>` element. Each stack and line carries its index in the graph
+/// as a `data-at` attribute. If `has_links` is set, stacks in other repositories are wrapped in
+/// links.
 pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String {
     let mut out = String::from(MARKERS);
     out.push_str("<g id=\"lines\" fill=\"none\" stroke=\"#818b98\" stroke-width=\"1.4\">\n");
@@ -161,7 +167,8 @@ fn draw_dependency(
     );
 }
 
-/// `web depends on network: reads the state and uses 2 objects`
+/// Builds a dependency's tooltip, such as `web depends on network: reads the state and uses 2
+/// objects`.
 fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
     let reads = &dependency.reads;
     let read = match reads.iter().filter_map(|read| read.owner.row()).count() {
@@ -265,7 +272,8 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
     out.push_str("</g>\n");
 }
 
-/// Removes letters from the middle, because names differ at both ends.
+/// Shortens `text` to `max_letters` by eliding the middle, because stack names can differ at either
+/// end.
 fn shorten(text: &str, max_letters: usize) -> String {
     let letters = text.chars().count();
     if letters <= max_letters {
@@ -277,7 +285,7 @@ fn shorten(text: &str, max_letters: usize) -> String {
     start.chain(['…']).chain(end).collect()
 }
 
-/// A line as the data of an SVG path. It leaves and reaches each point horizontally.
+/// Converts a route to SVG path data. The curve leaves and enters each point horizontally.
 fn path_data(route: &Route) -> String {
     let mut out = format!("M{:.1} {:.1}", route[0].x, route[0].y);
     for hop in route.windows(2) {
@@ -288,7 +296,7 @@ fn path_data(route: &Route) -> String {
             continue;
         }
         let (a, b) = if from.x == to.x {
-            // within one column, the line is an arc beside the stacks
+            // Both ends are in the same column, so draw an arc beside the stacks.
             let width = 24.0 + (to.y - from.y).abs().min(400.0) * 0.12;
             (from.x + width, to.x + width)
         } else {
@@ -304,7 +312,8 @@ fn path_data(route: &Route) -> String {
     out
 }
 
-/// Escapes text in elements and attributes, and replaces characters that XML does not allow.
+/// Escapes text for use in XML content or attribute values, and replaces characters that XML
+/// doesn't allow.
 pub(super) fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in escape_control_characters(text).chars() {

@@ -1,4 +1,9 @@
-//! The blocks that read a state, but have no line in the graph.
+//! Finds the dependencies that the graph can't draw because their upstream stack (the *owner*) is
+//! unknown.
+//!
+//! For example, a `terraform_remote_state` block may read a state that no known stack writes. Such
+//! blocks, and Terragrunt dependencies with the same problem, are reported as unresolved so that
+//! the graph doesn't look more complete than it is.
 
 use gantrycd_inputs::project::{ResourceId, StackId};
 use gantrycd_language::eval::Location;
@@ -9,22 +14,24 @@ use crate::report::MissingOwner;
 
 use super::Graph;
 
-/// A block of one stack with an instance that reads no known stack.
+/// A remote state block or Terragrunt dependency that can't be matched to a known stack. For a
+/// block with several instances, one unmatched instance is enough.
 pub struct UnownedReader {
     pub(super) stack: StackId,
     pub(super) location: Location,
-    /// Never empty.
+    /// Why no owner was found. Never empty.
     pub(super) reasons: Vec<MissingOwner>,
 }
 
 impl Graph<'_> {
-    /// Returns the readers without an owner, sorted by stack.
+    /// Returns the unresolved dependencies, sorted by stack. They are computed on first use.
     pub fn unowned_readers(&self) -> &[UnownedReader] {
         self.unowned_readers
             .get_or_init(|| self.find_unowned_readers())
     }
 
-    /// Evaluates each block again.
+    /// Collects the unresolved dependencies, which requires reevaluating every block that reads
+    /// remote state.
     fn find_unowned_readers(&self) -> Vec<UnownedReader> {
         let stacks = (0..self.stacks.len())
             .into_par_iter()

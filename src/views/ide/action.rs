@@ -1,4 +1,10 @@
-//! Code actions: the fixes of findings, opting a resource out, and all safe fixes of a file.
+//! Computes code actions: quick fixes for findings, the ignore comment that opts a resource out of
+//! having an identity, and "fix all" for a file.
+//!
+//! A finding can be shown at several source locations, called *anchors*, and the findings caused by
+//! one edit are grouped into a *problem*. Findings may come from an analysis of the branch merged
+//! with its base, so their spans and edits are mapped back to the *checkout*, the files that the
+//! user actually has open.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -16,17 +22,18 @@ use gantrycd_language::eval::Location;
 use crate::report::ResourceReport;
 use crate::setup::scope_blocks::list_group_fixes;
 
-/// An action that the editor offers.
+/// A code action offered to the editor.
 #[derive(Debug)]
 pub struct OfferedFix<'a> {
-    /// Its title and edits.
+    /// The action's title and edits.
     pub fix: Fix,
-    /// The finding that it fixes; `None` for an action that opts a resource out.
+    /// The finding that the action fixes, or `None` if the action opts a resource out.
     pub finding: Option<&'a Finding>,
 }
 
-/// The actions for the problems and blocks that `cursor` touches, and for the problems at the `named`
-/// spans, with different titles. All spans refer to `checkout`.
+/// Lists the code actions for the problems and blocks that `cursor` touches, and for the problems
+/// located exactly at one of the `named` spans. Each action has a unique title. All spans refer to
+/// `checkout`.
 pub fn actions<'a>(
     checkout: &Snapshot,
     file: &FileProblems<'a>,
@@ -34,7 +41,8 @@ pub fn actions<'a>(
     named: &[Span],
 ) -> Vec<OfferedFix<'a>> {
     let mut actions = list_fixes(file, &select_anchors(file, cursor, named));
-    // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
+    // Opt-outs go last: where a block was deleted, the opt-out would apply to the neighboring
+    // block, and the user is more likely to want a fix.
     let opt_outs = list_opt_outs(checkout, file, cursor);
     actions.extend(
         opt_outs
@@ -48,7 +56,9 @@ pub fn actions<'a>(
     actions
 }
 
-/// The anchors that the user means. A problem can be shown at an edited line of their block.
+/// Selects the anchors at `cursor` or at one of the `named` spans. This includes all anchors of a
+/// problem shown there, because a problem may be displayed on an edited line instead of at its
+/// anchors.
 pub fn select_anchors<'a, 'f>(
     file: &'f FileProblems<'a>,
     cursor: Span,
@@ -58,7 +68,7 @@ pub fn select_anchors<'a, 'f>(
     let line_start = source.map(|source| source.line_start(cursor.start));
     let is_meant = |location: &Location| {
         let span = file.span_in_checkout(location);
-        // The mark of a deleted block has no width, so it stands for its whole line.
+        // The marker for a deleted block has zero width, so match it anywhere on its line.
         span.is_empty() && Some(span.start) == line_start
             || touch(span, cursor)
             || named.contains(&span)
@@ -113,8 +123,9 @@ fn list_fixes<'a>(file: &FileProblems<'a>, selected: &[&Anchor<'a>]) -> Vec<Offe
     actions
 }
 
-/// The ignore comments for the resources at the cursor. An assumed row is no reason for one, so they come
-/// from the checkout.
+/// Builds the fixes that add an ignore comment to the resources at the cursor. They are computed
+/// from the checkout, because a resource instance that is only assumed to exist from the base
+/// revision doesn't justify one.
 fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> Vec<Fix> {
     let Some(file) = checkout.file(&problems.path) else {
         return Vec::new();
@@ -147,7 +158,8 @@ fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> 
     fixes
 }
 
-/// Adds line and column to titles that occur twice. `reviewed` is the snapshot with the findings.
+/// Appends the line and column to titles that occur more than once, and drops any actions that
+/// still share a title. `reviewed` is the snapshot that the findings came from.
 fn make_titles_unique(checkout: &Snapshot, reviewed: &Snapshot, actions: &mut Vec<OfferedFix>) {
     let mut title_counts: HashMap<String, usize> = HashMap::new();
     for action in &*actions {
@@ -167,7 +179,7 @@ fn make_titles_unique(checkout: &Snapshot, reviewed: &Snapshot, actions: &mut Ve
     actions.retain(|action| titles.insert(action.fix.title.clone()));
 }
 
-/// Merges all safe fixes that change only this file. If two overlap, the first one wins.
+/// Combines all safe fixes that only edit this file into one. If two fixes overlap, the first wins.
 pub fn fix_all(file: &FileProblems) -> Option<Fix> {
     let mut lister = FixLister::new(file.snapshot);
     let own = file.anchors.iter().filter(|anchor| anchor.is_own());
@@ -184,7 +196,8 @@ pub fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix>
             let overlaps = |old: &Edit| {
                 let old = old.location.span;
                 let new = new.location.span;
-                // the order of two insertions at one offset would be undefined
+                // Equal starts also conflict, because two insertions at one offset have no defined
+                // order.
                 old.start == new.start || (old.start < new.end && new.start < old.end)
             };
             *new.location.path == *path && !edits.iter().any(overlaps)

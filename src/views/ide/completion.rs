@@ -1,4 +1,8 @@
-//! Completion: settings in `gantrycd.hcl`, gantrycd tags, comments and outputs elsewhere.
+//! The entry point for completion, which picks the completers that apply to a file.
+//!
+//! In Terraform and Terragrunt files, it completes gantrycd's own tags and comments, and the output
+//! names of other stacks. General Terraform completion is left to other language servers. It also
+//! covers `gantrycd.hcl`, the GitHub settings file and workflows.
 
 mod allow_comment;
 mod heredoc;
@@ -18,24 +22,24 @@ use super::settings;
 /// A completion item.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Completion {
-    /// The text in the list, also used as filter.
+    /// The label shown in the list, which the editor also filters on.
     pub name: String,
-    /// Its kind, which decides the icon.
+    /// Determines the item's icon.
     pub kind: CompletionKind,
-    /// A few words behind the name.
+    /// A short description shown after the name.
     pub detail: Option<String>,
-    /// Its documentation, in Markdown.
+    /// The item's documentation, in Markdown.
     pub documentation: String,
-    /// The text that it replaces, on one line, in bytes of the file.
+    /// The byte range to replace, which lies within one line.
     pub span: Span,
-    /// The new text.
+    /// The text to insert.
     pub new_text: String,
-    /// The new text with cursor stops (`$1`), for editors that support snippets.
+    /// An alternative to `new_text` with tab stops (`$1`), for editors that support snippets.
     pub snippet: Option<String>,
 }
 
 impl Completion {
-    /// An item that inserts its name.
+    /// Creates an item that replaces `span` with `name`.
     pub(super) fn new(name: &str, kind: CompletionKind, documentation: &str, span: Span) -> Self {
         Self {
             name: name.to_owned(),
@@ -52,19 +56,19 @@ impl Completion {
 /// The kind of a [`Completion`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CompletionKind {
-    /// A block.
+    /// A block type.
     Block,
-    /// A setting or a tag.
+    /// The name of a setting, tag or output.
     Key,
-    /// The value of a setting or a tag.
+    /// A value, for example of a setting or a tag.
     Value,
     /// The name of a stack.
     Stack,
-    /// A comment.
+    /// A comment directive, such as `gantrycd-ls: allow`.
     Comment,
 }
 
-/// The completions at byte `offset` of a file, the best first.
+/// Returns the completions at byte `offset` of a file, best first.
 pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completion> {
     if let Some(file) = snapshot.settings_file(path) {
         return settings::complete(snapshot, file, offset);
@@ -85,18 +89,19 @@ pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completi
     completions
 }
 
-/// Whether [`completion`] needs more than the inputs of the stacks that use the file.
+/// Whether [`completion`] at `offset` may depend on stacks other than those that use the file. The
+/// server can answer other completion requests while the workspace is still loading.
 pub fn completes_from_other_stacks(snapshot: &Snapshot, path: &Path, offset: u32) -> bool {
     snapshot.file(snapshot.used_path(path)).is_none_or(|file| {
         path.ends_with(WORKSPACE_FILE)
-            // A state that is not loaded yet can make a directory a stack.
+            // The directory may turn out to be a stack once its state has been loaded.
             || snapshot.stacks_affected_by(path).is_empty()
             || tags::follows_realm_key(snapshot, file, offset)
             || outputs::find_states(snapshot, file, offset).is_some()
     })
 }
 
-/// The name that a cursor touches. It can be empty.
+/// Returns the span of the identifier that touches `offset`, which may be empty.
 pub(super) fn name_at(text: &str, offset: u32) -> Option<Span> {
     let is_letter = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');
     let (before, after) = text.split_at_checked(offset as usize)?;
@@ -104,7 +109,7 @@ pub(super) fn name_at(text: &str, offset: u32) -> Option<Span> {
     Some(Span::new(before.trim_end_matches(is_letter).len(), end))
 }
 
-/// The texts that close the open brackets around a cursor, the innermost first.
+/// Returns the delimiters that would close the brackets open at the cursor, innermost first.
 fn closers(cursor: &CursorContext) -> impl Iterator<Item = &'static str> {
     let brackets = cursor.open_brackets.iter().rev();
     brackets.map(|open| match open.bracket {

@@ -1,5 +1,8 @@
-//! Go to definition: from a data source, an id or a name to the resource of another stack that owns the
-//! object, and from a path in a Terragrunt file to its target.
+//! Go to definition across stacks, which Terraform's own references can't express.
+//!
+//! It jumps from a data source, or a hard-coded ID or name, to the resource that manages the object
+//! (its *owner*), and from a remote state output to its `output` block. In Terragrunt files, it
+//! follows dependencies and paths.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,17 +20,20 @@ use super::remote_output::output_definition;
 use super::target::{NavigationTarget, targets};
 use super::unit_paths::path_definition;
 
-/// The definition of an object.
+/// The result of go to definition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Definition {
-    /// The text that names the object, in bytes of the file.
+    /// The byte range of the reference under the cursor.
     pub span: Span,
-    /// The resources that own it, sorted.
+    /// The locations to jump to, sorted.
     pub targets: Vec<NavigationTarget>,
 }
 
-/// The owner of the object that is named at byte `offset` of a file: by the header of a data source,
-/// by one of its arguments, or by a pasted id or name. For an output of a remote state, its `output` block.
+/// Finds the definition of whatever is at byte `offset` of a file.
+///
+/// A data source's header or identifying argument, or a hard-coded ID or name, leads to the
+/// resource that manages the object. A remote state output leads to its `output` block, and a
+/// Terragrunt dependency or path leads to its target.
 pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Definition> {
     let file = snapshot.file(path)?;
     if let Some(repository) = snapshot.github().of_file(path) {
@@ -51,7 +57,8 @@ pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Defin
         .or_else(|| pasted_definition(snapshot, file, offset))
 }
 
-/// The owners of what a data source reads, if the cursor is at its header or at a naming argument.
+/// Finds the owners of what a data source reads, if the cursor is on its header or on an argument
+/// that identifies the object.
 fn data_source_owners(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Definition> {
     let is_data = |block: &BlockHeader| matches!(block.resource(), Some((Mode::Data, ..)));
     let block = file.block_at(offset).filter(is_data)?;
@@ -65,8 +72,8 @@ fn data_source_owners(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Op
     (!targets.is_empty()).then_some(Definition { span, targets })
 }
 
-/// The header or the path of the `dependency` block at the cursor, or the entry of `dependencies`, and the
-/// sorted units that it names.
+/// Resolves the Terragrunt dependency at the cursor: the header or path of a `dependency` block, or
+/// an entry in `dependencies`. Returns its span and the sorted units that it refers to.
 pub(super) fn declared_owners_at(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -91,7 +98,8 @@ pub(super) fn declared_owners_at(
     Some((span, owners.into_iter().collect::<Vec<_>>()))
 }
 
-/// The resources of other stacks that own what the data sources of a block read.
+/// Returns the resource instances in other stacks that manage the objects a data source block
+/// reads.
 pub(super) fn owners_of_block(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -110,8 +118,9 @@ fn dependencies_of_block(
     snapshot.dependencies_of_rows(&rows).copied().collect()
 }
 
-/// The argument at the cursor, if it names the object that the data source reads: its name or its
-/// literal value. Other language servers follow references in values.
+/// Returns the span of the argument name or literal value at the cursor, if that argument
+/// identifies the object that the data source reads. References in values are left to other
+/// language servers.
 fn find_naming_argument(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -147,7 +156,8 @@ fn find_naming_argument(
         .then_some(span)
 }
 
-/// Whether a text is an id, or a whole segment in the resource part of an ARN.
+/// Whether `text` is the identity's whole ID, or a part of it delimited by `:` or `/`. For an ARN,
+/// only the resource portion is searched for such a part.
 pub fn identity_has_name(identity: &Identity, text: &str) -> bool {
     let id = &*identity.id;
     let resource = if id.starts_with("arn:") {

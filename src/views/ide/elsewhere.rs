@@ -1,4 +1,7 @@
-//! The texts of lenses and hovers for stacks of other repositories.
+//! Formats the code lens titles and hover text that describe related stacks in other repositories.
+//!
+//! These stacks are known only from the organization index, the database that repositories publish
+//! to. The hover therefore says how old each record is and whom to contact.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +11,10 @@ use gantrycd_checks::{format_age, published_age};
 use crate::report::RelationElsewhere;
 use crate::report::markdown::{code, link, stack_with_noun};
 
-/// `read by 4 stacks, 3 outside this workspace`. `related` is not empty and has one relation, which
-/// `here` stacks of the workspace have too.
+/// Formats a lens title such as `read by 4 stacks, 3 outside this workspace`.
+///
+/// `related` must not be empty, and all its entries must have the same relation. `here` is the
+/// number of stacks in the workspace with that relation.
 pub(super) fn lens_title(related: &[RelationElsewhere], here: usize) -> String {
     let stacks: BTreeSet<_> = related.iter().map(|it| it.row.stack.state_key).collect();
     let who = match (here, stacks.len()) {
@@ -23,7 +28,8 @@ pub(super) fn lens_title(related: &[RelationElsewhere], here: usize) -> String {
     format!("{} {who}", related[0].relation.phrase())
 }
 
-/// One line of Markdown for each related resource. `None` if there is none.
+/// Formats the related resources as Markdown, one per line, or returns `None` if there are none.
+/// `outdated_by` is the age of the data if the index isn't responding.
 pub(super) fn hover_text(
     related: &[RelationElsewhere],
     outdated_by: Option<&str>,

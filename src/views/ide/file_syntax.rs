@@ -1,4 +1,9 @@
-//! The syntax tree of a whole file, in which each reference occurs once, and as an expression.
+//! Builds a normalized syntax tree of a whole file, for features such as rename that must see every
+//! reference exactly once.
+//!
+//! JSON and Terraform 0.11 write some references as strings, as in `depends_on = ["aws_vpc.main"]`,
+//! so these are parsed into expressions. JSON objects, which could be either arguments or nested
+//! blocks, are kept as only one of the two.
 
 use std::sync::Arc;
 
@@ -8,20 +13,22 @@ use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::terragrunt;
 use gantrycd_language::syntax::{Body, Expression, ExpressionKind, SyntaxPath, parse_expression};
 
-/// How Terraform reads the value of an argument.
+/// How Terraform interprets an argument's expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum ArgumentKind {
     Value,
-    /// References whose values do not matter, as in `depends_on`.
+    /// References whose values aren't used, as in `depends_on`.
     References,
-    /// Addresses, as in `moved`. Only their keys are evaluated.
+    /// Addresses, as in a `moved` block. Only their index keys are evaluated.
     Address,
-    /// Names of providers, attributes or types. Only their keys are evaluated.
+    /// Provider, attribute or type names, as in `ignore_changes`. Only their index keys are
+    /// evaluated.
     Names,
 }
 
 impl ArgumentKind {
-    /// `keywords` are those of the blocks around the argument.
+    /// Classifies the argument `name`. `keywords` are the types of the enclosing blocks, outermost
+    /// first.
     fn new(keywords: &[&str], name: &str) -> Self {
         match (keywords, name) {
             (["locals"], _) | (["variables"] | ["run", "variables"], _) => Self::Value,
@@ -47,6 +54,8 @@ impl ArgumentKind {
         }
     }
 
+    /// Classifies the expression at the end of `path`. An index key is an ordinary value in any
+    /// argument.
     pub(super) fn at(path: &SyntaxPath) -> Self {
         let is_key = path.steps().any(|(parent, child)| {
             matches!(&parent.kind, ExpressionKind::Index(_, key) if std::ptr::eq(&**key, child))
@@ -58,7 +67,7 @@ impl ArgumentKind {
     }
 }
 
-/// The arguments and blocks of a file.
+/// Parses the whole file into a normalized body.
 pub(super) fn read_body(file: &ConfigFile) -> Body {
     let mut body = if terragrunt::may_be_terragrunt_file(file_name(&file.path)) {
         terragrunt::parse_body(file)
@@ -71,7 +80,7 @@ pub(super) fn read_body(file: &ConfigFile) -> Body {
 }
 
 fn normalize(file: &ConfigFile, keywords: &[&str], body: &mut Body) {
-    // The parser of JSON lists each object both as an argument and as a block.
+    // The JSON parser lists each object as both an argument and a block, so keep only one of them.
     if file.syntax().is_none() && !keywords.is_empty() {
         (body.attributes).retain(|it| !is_block(keywords, &it.name.text));
         (body.blocks).retain(|it| is_block(keywords, &it.keyword.text));
@@ -87,7 +96,8 @@ fn normalize(file: &ConfigFile, keywords: &[&str], body: &mut Body) {
     }
 }
 
-/// Whether the language itself defines a nested block. Those of providers can count as arguments.
+/// Whether `name` is one of the nested blocks defined by Terraform itself that need special
+/// handling. Other blocks, including those defined by providers, can be treated as arguments.
 fn is_block(keywords: &[&str], name: &str) -> bool {
     match keywords {
         ["resource" | "data" | "ephemeral" | "provider"] => matches!(name, "lifecycle" | "dynamic"),
@@ -100,10 +110,12 @@ fn is_block(keywords: &[&str], name: &str) -> bool {
     }
 }
 
-/// Parses the references that JSON and Terraform 0.11 write as strings.
+/// Replaces references that are written as strings, as in JSON and Terraform 0.11, with the parsed
+/// expressions.
 fn unquote(source: &Source, expression: &mut Expression) {
     if let Some((_, span)) = expression.literal() {
-        // A space replaces the backslash, so offsets stay valid. This changes only instance keys.
+        // Replace the backslash of each escaped quote with a space to preserve offsets. This only
+        // affects instance keys.
         let text = Source::new(&source.slice(span).replace("\\\"", " \""));
         *expression = parse_expression(&text, Span::new(0, text.text().len()));
         return expression.remap_spans(&|inner| inner.shifted(span.start));

@@ -1,4 +1,9 @@
-//! Hover, navigation and completion in the GitHub settings file and in workflows.
+//! Navigation, hover and completion for GitHub Actions environments and variables.
+//!
+//! They are declared in the settings file (`.github/settings.hcl` or `.yml`) and used in workflows,
+//! as `environment: prod` or `vars.REGION`. This module resolves both kinds of occurrence to
+//! symbols, so that go to definition and find references can match them up. A variable's *scope* is
+//! either one environment or the whole repository.
 
 mod completion;
 mod hover;
@@ -16,15 +21,16 @@ use super::{Definition, NavigationTarget};
 pub(super) use completion::complete;
 pub(super) use hover::hover;
 
-/// An environment, or a variable in one scope.
+/// A GitHub environment, or a variable in a particular scope.
 #[derive(Clone)]
 struct GithubSymbol<'a> {
     scope: SettingScope,
-    /// `None` for the environment itself.
+    /// The variable's name, or `None` if the symbol is the environment itself.
     variable: Option<&'a str>,
 }
 
-/// A text that names settings. In a job with a matrix, it can name several.
+/// One occurrence of an environment or variable name. In a matrix job, it can refer to several
+/// symbols.
 struct Mention<'a> {
     location: Location,
     symbols: Vec<GithubSymbol<'a>>,
@@ -43,7 +49,7 @@ impl GithubSymbol<'_> {
     }
 }
 
-/// The names in the settings file.
+/// Lists the environments and variables declared in the settings file.
 fn declarations(repository: &GithubRepository) -> impl Iterator<Item = Mention<'_>> {
     let mention = |location, scope, variable| Mention {
         location,
@@ -61,7 +67,7 @@ fn declarations(repository: &GithubRepository) -> impl Iterator<Item = Mention<'
     }))
 }
 
-/// The names in all workflows.
+/// Lists the references to environments and variables in all workflows.
 fn uses(repository: &GithubRepository) -> Vec<Mention<'_>> {
     let mut mentions = Vec::new();
     for (path, workflow) in &repository.workflows {
@@ -87,7 +93,8 @@ fn uses(repository: &GithubRepository) -> Vec<Mention<'_>> {
     mentions
 }
 
-/// The variables that `vars.NAME` may read in jobs with these environments.
+/// Finds the variables that `vars.NAME` may refer to in a job that runs in any of `environments`.
+/// An environment's variable takes precedence over the repository's.
 fn resolve<'a, 'e>(
     repository: &GithubRepository,
     name: &'a str,
@@ -119,7 +126,8 @@ fn resolve<'a, 'e>(
         .collect()
 }
 
-/// The name at a cursor, and its settings. The value of a variable counts as its name.
+/// Returns the span at the cursor and the symbols it refers to. A variable's declared value also
+/// resolves to that variable.
 fn symbols_at<'a>(
     repository: &'a GithubRepository,
     path: &Path,
@@ -145,7 +153,7 @@ fn symbols_at<'a>(
     (!mention.symbols.is_empty()).then_some((mention.location.span, mention.symbols))
 }
 
-/// The mentions of any of the symbols, sorted.
+/// Returns the sorted locations of the `mentions` that refer to any of `symbols`.
 fn find_mentions<'a>(
     mentions: impl IntoIterator<Item = Mention<'a>>,
     symbols: &[GithubSymbol],

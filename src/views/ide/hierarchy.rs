@@ -1,4 +1,9 @@
-//! The dependencies between stacks as a call hierarchy: a stack is a function, a data source a call.
+//! Presents the dependencies between stacks as an LSP call hierarchy, so that users can browse them
+//! as a tree.
+//!
+//! Each stack plays the role of a function, and each data source or Terragrunt dependency that
+//! reads from another stack is a call. Incoming calls are therefore the downstream stacks
+//! (*readers*), and outgoing calls are the upstream stacks (*owners*).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -11,20 +16,22 @@ use gantrycd_language::eval::Location;
 
 use super::target::{NavigationTarget, block_at_header, reader_targets, targets};
 
-/// A stack that reads from another, or is read by it.
+/// An upstream or downstream stack in the call hierarchy.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RelatedStack {
-    /// Position of the other stack in [`Snapshot::stacks`].
+    /// The related stack.
     pub stack: StackId,
-    /// Where the editor shows it.
+    /// The location that the editor opens for this entry.
     pub target: NavigationTarget,
-    /// The headers of the data sources, sorted. They are in the file where the reader is shown.
+    /// The call sites: the sorted header spans of the data sources, within the file shown for the
+    /// downstream stack.
     pub data_sources: Vec<Span>,
-    /// Whether a Terragrunt block declares one of the dependencies.
+    /// Whether any of the dependencies is declared by a Terragrunt block.
     pub is_declared: bool,
 }
 
-/// The stacks that use the block whose header is at `offset`, and the location of the block.
+/// Returns the stacks that use the block whose header is at `offset`, along with the block's
+/// location.
 pub fn stacks_at(
     snapshot: &Snapshot,
     path: &Path,
@@ -48,8 +55,8 @@ pub fn stacks_at(
     Some((stacks, NavigationTarget::new(snapshot, location)))
 }
 
-/// The stacks that read from a stack, sorted. A stack appears once for each file with such data
-/// sources, because the protocol allows only calls in the file of the caller.
+/// Lists the stacks that read from `stack`, sorted. A stack appears once for each file that
+/// contains such reads, because LSP requires all call sites to be in the caller's file.
 pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
     let mut readers: BTreeMap<_, Vec<&StackDependency>> = BTreeMap::new();
     for dependency in snapshot.dependencies_on_stack(stack) {
@@ -76,9 +83,11 @@ pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
     related.collect()
 }
 
-/// The stacks that a stack reads from, sorted, each at the first resource that is read. `path` is
-/// the file where the reader is shown. Data sources in other files are left out. If none remain,
-/// `fallback_span` takes their place.
+/// Lists the stacks that `stack` reads from, sorted, each located at the first resource that is
+/// read.
+///
+/// `path` is the file in which the editor shows `stack`. Call sites in other files are omitted, and
+/// `fallback_span` is used if that leaves none.
 pub fn owner_stacks(
     snapshot: &Snapshot,
     stack: StackId,

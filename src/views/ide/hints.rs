@@ -1,4 +1,8 @@
-//! Inlay hints: the short identity behind the header of a block.
+//! Inlay hints that show which cloud object a `resource` or `data` block refers to.
+//!
+//! The hint follows the block's header and contains a shortened identity (the object's ID and
+//! realm), such as `s3:…:acme-logs`. If the block's instances would need different labels, it shows
+//! a count instead.
 
 use std::path::Path;
 
@@ -9,22 +13,22 @@ use gantrycd_identity::Identity;
 
 use crate::report::{IdentityStatus, Markup, ResourceReport};
 
-/// A hint behind the header of a block.
+/// An inlay hint after a block's header.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hint {
-    /// The end of the header, in bytes of the file.
+    /// The byte offset of the end of the header.
     pub offset: u32,
-    /// The short identity.
+    /// The shortened identity, or the number of identities.
     pub label: String,
-    /// The full identity.
+    /// The unabbreviated identities.
     pub tooltip: String,
 }
 
-/// The middle of a longer id is replaced by `…`.
+/// IDs longer than this have their middle replaced with `…`.
 pub const MAX_CHARACTERS: usize = 48;
 
-/// The hints of the blocks whose headers end within `span` of a file, in order. Without a recorded
-/// identity, a hint shows the planned one.
+/// Returns the hints for blocks whose header ends within `span`, in source order. If the state has
+/// no identity for a resource, its hint shows the one predicted for the next apply.
 pub fn hints(snapshot: &Snapshot, path: &Path, span: Span) -> Vec<Hint> {
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
@@ -55,8 +59,8 @@ pub fn hints(snapshot: &Snapshot, path: &Path, span: Span) -> Vec<Hint> {
     hints.collect()
 }
 
-/// Builds the label and the tooltip of a resource's hint. Returns `None` if the resource has
-/// neither a recorded nor a planned identity.
+/// Builds the hint label and tooltip for a resource instance. Returns `None` if it has no identity,
+/// either in the state or after the next apply.
 fn label_and_tooltip(snapshot: &Snapshot, row: RowRef) -> Option<(String, String)> {
     let report = ResourceReport::new(snapshot, row);
     let short = shorten_identity(snapshot, report.identity()?);
@@ -75,7 +79,8 @@ fn label_and_tooltip(snapshot: &Snapshot, row: RowRef) -> Option<(String, String
     Some((label, lines.join("\n")))
 }
 
-/// The service and the resource of an ARN, or another id, and the realm.
+/// Abbreviates an identity for a hint. An ARN is reduced to its service and resource, and the
+/// realm, if any, is appended.
 fn shorten_identity(snapshot: &Snapshot, identity: &Identity) -> String {
     let id = snapshot.stacks.redaction().apply(identity.id.to_string());
     let fields: Vec<&str> = id.splitn(6, ':').collect();
@@ -89,7 +94,7 @@ fn shorten_identity(snapshot: &Snapshot, identity: &Identity) -> String {
     }
 }
 
-/// Replaces the middle of a long text by `…`.
+/// Replaces the middle of `text` with `…` if it is longer than [`MAX_CHARACTERS`].
 pub fn elide_middle(text: &str) -> String {
     let count = text.chars().count();
     if count <= MAX_CHARACTERS {

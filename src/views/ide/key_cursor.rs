@@ -1,5 +1,8 @@
-//! A cursor among the keys of an HCL or YAML file. With a table of keys, it completes and explains
-//! keys and words, in `gantrycd.hcl` and in the settings for GitHub.
+//! Schema-driven completion and hover, shared by `gantrycd.hcl` and the GitHub settings file.
+//!
+//! [`KeyCursor`] works out the path of keys that leads to the cursor in an HCL or YAML file, even
+//! if the file is incomplete. Looking that path up in a schema (`SettingsKeys`) tells us which keys
+//! or values are allowed there, and provides their documentation.
 
 use gantrycd_base::text::Span;
 use gantrycd_checks::Check;
@@ -14,24 +17,25 @@ use gantrycd_language::syntax::{
 
 use super::completion::{Completion, CompletionKind, name_at};
 
-/// A cursor in HCL or YAML.
+/// A cursor in an HCL or YAML file, with the path of keys that leads to it.
 pub(super) struct KeyCursor<'a> {
     file: &'a ConfigFile,
     offset: u32,
     pub(super) path: KeyPath<'a>,
-    /// Whether the cursor follows the last key without `=`.
+    /// Whether the cursor is where a block label would go: after the last key, with no `=` in
+    /// between.
     pub(super) is_label: bool,
     pub(super) word: CursorWord,
 }
 
-/// The part of a setting that a cursor is in.
+/// What the cursor is on, in terms of the schema.
 #[derive(Clone, Copy)]
 pub(super) enum SettingsPosition {
-    /// A key of this section.
+    /// A key, in the section that allows the given keys.
     Key(SettingsKeys),
-    /// The value of this key.
+    /// The value of the given key.
     Value(&'static SettingsKey),
-    /// The label of a block.
+    /// A block label.
     Label(SettingsLabel),
 }
 
@@ -57,7 +61,7 @@ impl<'a> KeyCursor<'a> {
             _ => return None,
         };
         let mut word = cursor.word;
-        // Without a closing quote, the string goes on to the end of the line.
+        // An unterminated string extends to the end of the line, so end it at the cursor instead.
         if word.kind == WordKind::Text(false) {
             word.span.end = offset;
         }
@@ -88,17 +92,17 @@ impl<'a> KeyCursor<'a> {
         })
     }
 
-    /// The word that the cursor touches.
+    /// Returns the word at the cursor.
     pub(super) fn text(&self) -> &'a str {
         self.file.source().slice(self.word.span)
     }
 
-    /// Finds the cursor in a table. `keys` are those at the top level.
+    /// Looks up the cursor's key path in a schema whose top-level keys are `keys`.
     pub(super) fn position(&self, mut keys: SettingsKeys) -> Option<SettingsPosition> {
         let mut innermost = None;
         for name in &self.path.keys {
             let key = match (*name, keys.find("items")) {
-                // A section can be its list of items.
+                // A section may be written directly as a list, which stands for its `items` key.
                 (LIST_ITEM, Some(items)) => items,
                 (LIST_ITEM, None) => continue,
                 _ => keys.find(name)?,
@@ -113,7 +117,7 @@ impl<'a> KeyCursor<'a> {
         }
     }
 
-    /// The documentation of the key or the word at the cursor.
+    /// Returns the documentation for the key or predefined value at the cursor.
     pub(super) fn describe(&self, position: SettingsPosition) -> Option<&'static str> {
         match position {
             SettingsPosition::Key(keys) => Some(keys.find(self.text())?.about),
@@ -125,7 +129,7 @@ impl<'a> KeyCursor<'a> {
         }
     }
 
-    /// Completes the keys and the values that the table lists.
+    /// Offers the keys or values that the schema allows at `position`.
     pub(super) fn complete(&self, position: SettingsPosition) -> Vec<Completion> {
         match position {
             SettingsPosition::Key(keys) => self.complete_keys(keys),
@@ -143,7 +147,7 @@ impl<'a> KeyCursor<'a> {
         }
     }
 
-    /// A completion with the quotes that are still missing.
+    /// Builds a completion that inserts `text` as a string, adding any quotes it needs.
     pub(super) fn complete_text(
         &self,
         text: &str,
@@ -159,7 +163,8 @@ impl<'a> KeyCursor<'a> {
         }
     }
 
-    /// The keys that the section around the cursor does not have yet.
+    /// Offers the keys that the enclosing section doesn't contain yet. Labeled blocks can repeat,
+    /// so they are offered regardless.
     fn complete_keys(&self, keys: SettingsKeys) -> Vec<Completion> {
         let tree = read_tree(self.file);
         let entries = self
@@ -188,7 +193,7 @@ impl<'a> KeyCursor<'a> {
         completions.collect()
     }
 
-    /// The block or the object around the cursor.
+    /// Finds the block or object in `tree` that encloses the cursor.
     fn section_in<'t>(&self, tree: &'t Expression) -> Option<&'t Expression> {
         self.path.keys.iter().try_fold(tree, |outer, name| {
             if *name == LIST_ITEM {
@@ -202,7 +207,8 @@ impl<'a> KeyCursor<'a> {
                 .iter()
                 .rfind(|entry| entry.key.span().start < self.offset)?;
             entry.key.literal().filter(|(key, _)| key == name)?;
-            // The label of a block is a key around an object with the span of the block.
+            // In the tree, a labeled block is an object that maps the label to the body, and both
+            // have the same span. Skip that extra level.
             let value = &entry.value;
             let mut inner = value.entries().iter().map(|entry| &entry.value);
             Some(inner.find(|body| body.span == value.span).unwrap_or(value))
@@ -210,8 +216,8 @@ impl<'a> KeyCursor<'a> {
     }
 }
 
-/// The name that a cursor touches in YAML.
+/// Returns the span of the name at the cursor in a YAML file.
 pub(super) fn word_at(text: &str, offset: u32) -> Option<Span> {
-    // A dash starts an item of a list.
+    // A leading dash starts a list item and isn't a name.
     name_at(text, offset).filter(|name| !text[name.range().start..].starts_with('-'))
 }

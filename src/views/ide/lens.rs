@@ -1,4 +1,10 @@
-//! Code lenses: the resources elsewhere that read, use, claim or own the objects of a block.
+//! Code lenses that show how a block relates to other stacks, such as
+//! `read by web; also managed by legacy`.
+//!
+//! A lens has one part for each relation (`RowRelation`): other resources may read the block's
+//! objects through a data source, use their IDs, manage them too or conflict with them, and a data
+//! source links to the resource that manages what it reads. [`lens_spans`] lists where the parts
+//! are, and [`lens`] computes a part's title and targets on demand.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
@@ -19,24 +25,26 @@ use crate::report::{
 use super::target::{NavigationTarget, related_targets, targets};
 use super::{elsewhere, output_readers};
 
-/// The part of a block's lens that is about one relation.
+/// The part of a block's code lens that describes one relation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Lens {
-    /// The header of the block, in bytes of the file.
+    /// The byte range of the block's header.
     pub span: Span,
-    /// The relation of the targets to the block.
+    /// How the targets relate to the block.
     pub relation: RowRelation,
-    /// The text of the lens.
+    /// The text to display.
     pub title: String,
-    /// The only other stack, if all relations to it are certain and have this timing.
+    /// Set if all related resources are in one stack, have the same timing and are certain.
+    /// [`join_lens_titles`] uses this to merge two parts.
     only_stack: Option<(StackId, Timing)>,
-    /// The related resources, sorted.
+    /// The locations of the related resources, sorted.
     pub targets: Vec<NavigationTarget>,
-    /// The link to the first related resource in another repository.
+    /// The URL of the first related resource in another repository.
     pub link: Option<String>,
 }
 
-/// The lenses of a file, without their texts, which are costly.
+/// Lists the header span and relation of each lens part in a file, without computing the titles,
+/// which is expensive.
 pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> {
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
@@ -70,7 +78,8 @@ pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> 
     spans
 }
 
-/// The lens at the block header that starts at byte `start`. `None` if it does not exist any more.
+/// Resolves the lens part for `relation` on the block whose header starts at byte `start`. Returns
+/// `None` if the block or the relation no longer exists.
 pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation) -> Option<Lens> {
     let file = snapshot.file(path)?;
     let block = file
@@ -92,7 +101,8 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
     })
 }
 
-/// The text of the one lens of a block, such as `read and used by web; also managed by legacy`.
+/// Joins the parts of a block's lens into one title, such as
+/// `read and used by web; also managed by legacy`.
 pub fn join_lens_titles(parts: &[Lens]) -> String {
     let mut titles: Vec<_> = parts.iter().map(|part| part.title.clone()).collect();
     if let [first, second, ..] = parts
@@ -112,7 +122,7 @@ pub fn join_lens_titles(parts: &[Lens]) -> String {
     titles.join("; ")
 }
 
-/// The number of stacks of the workspace that have a relation to a block.
+/// Counts the stacks in the workspace that have `relation` to the block.
 fn count_stacks(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -174,7 +184,8 @@ fn lens_within_workspace(
     })
 }
 
-/// The related rows that the lens for a relation lists. `None` if there are none.
+/// Selects the related resource instances that the lens for `relation` lists, or returns `None` if
+/// there are none.
 fn find_shown_rows(
     snapshot: &Snapshot,
     objects: &BlockObjects,
@@ -183,18 +194,19 @@ fn find_shown_rows(
     let mut rows = objects.related(snapshot);
     rows.retain(|related| related.relation == relation);
     let is_own = |related: &RelatedRow| related.is_among(snapshot, &objects.rows);
-    // other instances of this block matter only if nothing else claims the object
+    // The block's own instances only matter if nothing else has this relation to its objects.
     if relation != RowRelation::User && !rows.iter().all(is_own) {
         rows.retain(|it| !is_own(it));
     }
-    // One title has one grade. The hover also lists the possible users.
+    // A title expresses a single confidence level, so drop merely possible consumers if there are
+    // definite ones. The hover lists both.
     if !rows.iter().all(|it| it.confidence.is_possible()) {
         rows.retain(|it| !it.confidence.is_possible());
     }
     (!rows.is_empty()).then_some(rows)
 }
 
-/// The name of the only stack, or else `3 stacks`.
+/// Returns the stack's name if there is only one, and otherwise a count such as `3 stacks`.
 pub(super) fn name_or_count(stacks: &BTreeSet<StackId>) -> String {
     match stacks.first() {
         Some(only) if stacks.len() == 1 => only.label(),

@@ -1,4 +1,8 @@
-//! Links from ARNs in literals and comments to the resources that own the objects.
+//! Turns hard-coded ARNs in strings and comments into document links to the resource that manages
+//! the object (its *owner*).
+//!
+//! ARNs are found by scanning the raw text for `arn:`, so this also works inside policy documents
+//! and heredocs.
 
 use std::path::Path;
 
@@ -13,19 +17,19 @@ use crate::report::row_name;
 
 use super::target::{NavigationTarget, targets};
 
-/// An ARN, and the resource that owns the object.
+/// A link from an ARN to the resource that manages the object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ArnLink {
-    /// The ARN, in bytes of the file.
+    /// The byte range of the ARN.
     pub span: Span,
-    /// The block of the owner.
+    /// The block that manages the object.
     pub target: NavigationTarget,
-    /// The names of the owners.
+    /// `Managed by`, followed by the names of the resource instances.
     pub tooltip: String,
 }
 
-/// The links of a file, in order. An ARN has no link if blocks in several places own it, for example
-/// in different realms.
+/// Returns a file's ARN links in source order. An ARN isn't linked if several blocks manage it, for
+/// example in different realms, or if it appears inside the block that manages it.
 pub fn links(snapshot: &Snapshot, path: &Path) -> Vec<ArnLink> {
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
@@ -37,7 +41,7 @@ pub fn links(snapshot: &Snapshot, path: &Path) -> Vec<ArnLink> {
         .collect()
 }
 
-/// The link that a cursor touches.
+/// Returns the ARN link at byte `offset`, if any.
 pub fn link_at(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<ArnLink> {
     let finder = ArnFinder::new(file);
     let line = file.source().line_start(offset) as usize;
@@ -54,7 +58,7 @@ pub fn link_at(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Ar
 struct ArnFinder<'a> {
     file: &'a ConfigFile,
     text: &'a str,
-    /// Parsed only if the file has an ARN.
+    /// The file's comments, parsed lazily because they are only needed once an ARN is found.
     comments: std::cell::OnceCell<Vec<Comment>>,
 }
 
@@ -69,7 +73,7 @@ impl<'a> ArnFinder<'a> {
         }
     }
 
-    /// Where an ARN may start, from byte `from` on.
+    /// Returns the offsets, from byte `from` onward, at which `arn:` starts a word.
     fn find_starts(&self, from: usize) -> impl Iterator<Item = usize> {
         let prefixes = memmem::find_iter(&self.text.as_bytes()[from..], ARN_PREFIX);
         let starts = prefixes.map(move |at| from + at);
@@ -81,7 +85,7 @@ impl<'a> ArnFinder<'a> {
         })
     }
 
-    /// The link of the ARN that starts at a byte.
+    /// Builds the link for the ARN that starts at byte `at`.
     fn link_from(&self, snapshot: &Snapshot, at: usize) -> Option<ArnLink> {
         let ends = self.possible_ends(at);
         ends.into_iter().find_map(|end| {
@@ -101,9 +105,9 @@ impl<'a> ArnFinder<'a> {
         })
     }
 
-    /// The offsets where the ARN that starts at a byte may end. In a literal, it ends with the
-    /// literal or the line. In a comment, it ends with the word, with or without punctuation at its
-    /// end.
+    /// Returns the candidate end offsets for the ARN that starts at byte `at`, longest first. In a
+    /// string, the ARN extends to the next quote, backslash or line break. In a comment, it ends
+    /// with the word, and trailing punctuation may or may not be part of it.
     fn possible_ends(&self, at: usize) -> Vec<usize> {
         let rest = &self.text[at..];
         if !self.is_in_comment(at) {
@@ -129,7 +133,8 @@ impl<'a> ArnFinder<'a> {
     }
 }
 
-/// The resources that claim an ARN; without one, those that will claim it after the next apply.
+/// Finds the resource instances that manage `arn` according to the state or, if there are none,
+/// those that will manage it after the next apply.
 fn owners_of_arn(snapshot: &Snapshot, arn: &str) -> Vec<RowRef> {
     let matches = snapshot.identity_matches(arn);
     if matches.recorded.is_empty() {

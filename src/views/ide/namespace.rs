@@ -1,10 +1,16 @@
-//! The kinds of names that a module declares, and how references and blocks spell them.
+//! Classifies the names that a Terraform module declares, so that rename can match references to
+//! declarations.
+//!
+//! `var.region` and `local.region` are unrelated names, as are `aws_vpc.main` and
+//! `aws_subnet.main`. Each belongs to a different [`Namespace`], which can be determined from
+//! either a reference or the declaring block.
 
 use compact_str::CompactString;
 use gantrycd_base::text::Span;
 use gantrycd_language::syntax::{Body, Name};
 
-/// A set of names in a module. Each type of resource has its own.
+/// A scope within a module in which names must be unique. Each resource type has its own, and
+/// `Call` is for `module` blocks.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Namespace {
     Resource(CompactString),
@@ -17,7 +23,9 @@ pub(super) enum Namespace {
 }
 
 impl Namespace {
-    /// The declared name that a reference or an address starts with.
+    /// Finds the declared name that a reference or address starts with, given its dot-separated
+    /// parts. For example, `data.aws_vpc.main.id` yields `Data("aws_vpc")` and `main`. Returns
+    /// `None` for built-ins such as `each.key`.
     pub(crate) fn split_reference<'a>(
         names: &[(&'a str, Span)],
     ) -> Option<(Self, (&'a str, Span))> {
@@ -39,7 +47,8 @@ impl Namespace {
         })
     }
 
-    /// The names before the declared one in a reference. Only tests refer to `output.NAME`.
+    /// Returns the parts of a reference that precede the declared name. The `output.NAME` form only
+    /// occurs in tests.
     pub(crate) fn prefix(&self) -> Vec<&str> {
         match self {
             Self::Resource(kind) => vec![kind],
@@ -63,7 +72,7 @@ pub(super) struct DeclaredName<'a> {
     pub name: &'a Name,
 }
 
-/// The names that the blocks of a file declare.
+/// Lists the names declared in a file, including data sources nested in `check` blocks.
 pub(super) fn list_declarations(file: &Body) -> Vec<DeclaredName<'_>> {
     let mut found = Vec::new();
     for block in &file.blocks {

@@ -1,4 +1,9 @@
-//! The readers of an `output` block in other stacks: its lens and its references.
+//! Finds where other stacks read a root module's `output`, for its code lens and for find
+//! references.
+//!
+//! Terraform doesn't tell you who consumes an output through `terraform_remote_state` or a
+//! Terragrunt dependency. We look up the state that the output's stack writes, and then the stacks
+//! that read that state.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +18,7 @@ use super::lens::name_or_count;
 use super::remote_output::output_definition;
 use super::target::NavigationTarget;
 
-/// The headers of the `output` blocks of a file that other stacks read.
+/// Returns the header spans of the file's `output` blocks that other stacks read.
 pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
     let outputs: Vec<_> = file
         .blocks()
@@ -31,7 +36,7 @@ pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
     outputs.map(|block| block.header).collect()
 }
 
-/// The number of stacks that read an `output` block.
+/// Counts the stacks that read the output `name` declared in `file`.
 pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> usize {
     find_reads(snapshot, file, name)
         .into_iter()
@@ -40,7 +45,7 @@ pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -
         .len()
 }
 
-/// The title and the targets of the lens of an `output` block.
+/// Builds the lens title and targets for an `output` block, or returns `None` if no stack reads it.
 pub(super) fn lens(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -53,7 +58,8 @@ pub(super) fn lens(
     (!stacks.is_empty()).then(|| (title, targets.into_iter().collect::<Vec<_>>()))
 }
 
-/// The references to the output whose header or reference is at byte `offset`, sorted.
+/// Finds all references to an output, sorted. Byte `offset` may be on the `output` block's header
+/// or on one of the references.
 pub(super) fn references(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -82,7 +88,7 @@ pub(super) fn references(
     Some(targets.into_iter().collect())
 }
 
-/// The reads of an output of a file, each with its stack.
+/// Finds every read of the output `name` declared in `file`, paired with the stack that reads it.
 pub(super) fn find_reads(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -99,7 +105,7 @@ pub(super) fn find_reads(
     found
 }
 
-/// The states of the stacks whose root module has a file.
+/// Returns the state addresses of the stacks whose root module contains `file`.
 fn written_states<'a>(
     snapshot: &'a Snapshot,
     file: &'a ConfigFile,

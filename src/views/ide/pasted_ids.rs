@@ -1,4 +1,9 @@
-//! Go to definition from a pasted id or name, such as `"sg-0123abcd"`, along the links of its stacks.
+//! Go to definition from a hard-coded ID or name, such as `"sg-0123abcd"`, to the resource that
+//! manages the object.
+//!
+//! The analysis already resolves the IDs and names in a resource's attributes to the objects they
+//! refer to, and calls each match a `Link`. This module finds the links that correspond to the text
+//! under the cursor, among the stacks that use the file.
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::Span;
@@ -15,7 +20,7 @@ use super::file_syntax::read_body;
 use super::target::sorted_targets;
 use crate::report::uses::{end_name, locate_end};
 
-/// The owners of the id or the name at byte `offset`.
+/// Finds the resources that manage the object whose name or ID is at byte `offset`.
 pub(super) fn pasted_definition(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -39,10 +44,12 @@ pub(super) fn pasted_definition(
     })
 }
 
-/// The links through which the stacks of a file use a text: as a plain name, or else as an id.
+/// Finds the links through which the stacks that use `file` refer to `text`. It is treated as a
+/// plain name if `is_name` is set, and as an ID otherwise.
 fn find_links(snapshot: &Snapshot, file: &ConfigFile, text: &str, is_name: bool) -> Vec<Link> {
     let mut found = IdFinder::search_text(text);
-    // A document has several ids and names, and the cursor is at only one of them.
+    // Ignore matches nested inside a document such as a policy. It may contain several IDs and
+    // names, and the cursor is on only one of them.
     found.retain(|it| it.is_id() != is_name && it.key.is_empty());
     if found.is_empty() {
         return Vec::new();
@@ -61,8 +68,8 @@ fn find_links(snapshot: &Snapshot, file: &ConfigFile, text: &str, is_name: bool)
     )
 }
 
-/// Whether the attribute of a link gets its name from a literal. Unlike an id, a name such as `main` can
-/// mean other things in the same stack.
+/// Whether the name in the link's attribute comes from `literal`. Unlike an ID, a name such as
+/// `main` can mean unrelated things within one stack.
 fn is_source_of_link(
     snapshot: &Snapshot,
     literal: &Location,
@@ -98,7 +105,8 @@ fn has_origin(value: &Value, literal: &Location) -> bool {
         || value.children().any(|child| has_origin(child, literal))
 }
 
-/// The word at a byte. An id can also stand in a policy, a script or a comment.
+/// Returns the span of the word at byte `offset`. This scans the raw text, because an ID can also
+/// appear in a policy, a script or a comment.
 fn find_word(text: &str, offset: usize) -> Option<Span> {
     let is_end = |letter: char| letter.is_whitespace() || "\"'`\\,;=()[]{}<>".contains(letter);
     let (before, behind) = text.split_at_checked(offset)?;
@@ -110,7 +118,7 @@ fn find_word(text: &str, offset: usize) -> Option<Span> {
 }
 
 fn to_definition(snapshot: &Snapshot, span: Span, links: &[Link]) -> Option<Definition> {
-    // A guess adds nothing to an owner that is known.
+    // Ignore merely possible owners if there is a definite one.
     let is_known = links.iter().any(|link| !link.confidence.is_possible());
     let best = links
         .iter()

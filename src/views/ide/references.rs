@@ -1,4 +1,8 @@
-//! References of a resource, a module call or a unit: the blocks that read, use or claim its objects.
+//! Find references across stacks: for a resource, module call or Terragrunt unit, lists the blocks
+//! that look up its objects, use their IDs or also manage them.
+//!
+//! A deleted block has no references left to find, so [`consumers_at`] instead lists the consumers
+//! that the deletion would break, based on the findings reported there.
 
 use std::path::Path;
 
@@ -12,9 +16,11 @@ use super::target::{NavigationTarget, related_targets, sorted_targets, targets};
 use crate::report::uses::locate_end;
 use crate::report::{BlockObjects, RowRelation, list_state_readers, related_rows};
 
-/// The references of the block whose header byte `offset` of a file touches, sorted. For a data
-/// source: all readers of the object that it reads. With `declaration` also the block itself, or the
-/// owners of that object.
+/// Finds the references to the block whose header is at byte `offset`, sorted. For a data source,
+/// these are all data sources that read the same object.
+///
+/// If `declaration` is set, the result also includes the block itself or, for a data source, the
+/// resources that manage the object.
 pub fn references(
     snapshot: &Snapshot,
     path: &Path,
@@ -56,7 +62,8 @@ pub fn references(
         .filter_map(|it| locate_end(&it.end, snapshot))
         .collect();
     if declaration && !related.is_empty() {
-        // A call or a unit declares itself, and not each of its resources.
+        // For a module call or a unit, the declaration is the block itself, not each of its
+        // resources.
         if declared.is_empty() || block.resource().is_none() {
             locations.push(Location::new(&file.path, block.header));
         } else {
@@ -67,8 +74,8 @@ pub fn references(
     sorted_targets(snapshot, locations.into_iter())
 }
 
-/// The victims of the findings at byte `offset` of their file, sorted. They stand in for the
-/// references of a deleted block. The finding of such a block matches anywhere in its line.
+/// Lists the consumers affected by the findings at byte `offset`, sorted. They substitute for the
+/// references of a deleted block, whose finding matches anywhere on its line.
 pub fn consumers_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
     let snapshot = file.snapshot;
     let is_at_cursor = |anchor: &&Anchor| {
@@ -85,8 +92,9 @@ pub fn consumers_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
     )
 }
 
-/// Lists the locations of the victims, if the finding is shown at their cause. The findings can be
-/// older than the snapshot, so their rows are not looked up.
+/// Lists the locations of the affected consumers, provided that `anchor` is on the side that causes
+/// the conflict. Findings can be older than the snapshot, so this uses their stored locations
+/// instead of looking up resource instances.
 fn consumer_locations(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
     let Some(conflict) = &anchor.finding.conflict else {
         return Vec::new();

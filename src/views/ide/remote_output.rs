@@ -1,4 +1,6 @@
-//! Navigation between an `output` block and the references to it in other stacks.
+//! Go to definition from a reference to another stack's output, such as
+//! `data.terraform_remote_state.network.outputs.vpc_id`, to the `output` block in the stack that
+//! writes that state.
 
 use std::collections::BTreeSet;
 
@@ -9,8 +11,8 @@ use gantrycd_plan::OutputRead;
 use super::definition::Definition;
 use super::target::NavigationTarget;
 
-/// The `output` blocks of the reference at byte `offset`. There are several if the instances of the
-/// data source, or the stacks that use the file, read different states.
+/// Finds the `output` blocks that the reference at byte `offset` reads. There can be several if the
+/// data source's instances, or the stacks that share the file, read different states.
 pub(super) fn output_definition(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -31,7 +33,8 @@ pub(super) fn output_definition(
     (!targets.is_empty()).then_some(Definition { span, targets })
 }
 
-/// The reads of the innermost reference at byte `offset`, in all stacks that use the file.
+/// Returns the output reads made by the innermost reference at byte `offset`, across all stacks
+/// that use the file.
 pub(super) fn reads_at<'a>(
     snapshot: &'a Snapshot,
     file: &ConfigFile,

@@ -1,7 +1,13 @@
-//! Renames a resource, a module call, a data source, a local, a variable or an output, so that no
-//! plan changes a resource. A rename is complete, or it is refused.
+//! Renames a resource, module call, data source, local value, variable or output without causing
+//! any plan to change a resource.
 //!
-//! It follows the syntax, not the values: a branch that no stack takes needs the new name too.
+//! Besides the references in the module, this can involve `moved` blocks, callers, variable files,
+//! tests and other stacks that read an output. The submodules each handle one such concern by
+//! extending [`Renamer`]. If any of them can't do so safely, it returns an `Obstacle` and the whole
+//! rename is refused.
+//!
+//! Uses are found from the syntax, not by evaluation, because a conditional branch that no stack
+//! currently takes needs the new name too.
 
 mod addresses;
 mod code_index;
@@ -38,7 +44,7 @@ pub use refusal::RenameRefusal;
 use refusal::{Obstacle, Outcome};
 use selections::{AttributeSelection, SelectionKind};
 
-/// A `module` block reserves these names for its own arguments.
+/// Names that a variable can't have, because `module` blocks reserve them for their own arguments.
 const RESERVED_VARIABLES: [&str; 10] = [
     "_",
     "count",
@@ -52,21 +58,22 @@ const RESERVED_VARIABLES: [&str; 10] = [
     "version",
 ];
 
-/// The result of a rename.
+/// The result of a successful rename.
 #[derive(Debug)]
 pub struct Rename {
-    /// Sorted. They do not overlap, and none is in a symbolic link.
+    /// The edits, sorted and non-overlapping. They target real files instead of symbolic links.
     pub edits: Vec<Edit>,
-    /// Sentences about the user's next steps, and about places that were not searched.
+    /// Messages for the user about next steps and about places that weren't searched.
     pub notes: Vec<String>,
-    /// The stacks whose output gets the new name. Other repositories may read them.
+    /// The stacks whose output is being renamed. Other repositories may read these outputs.
     pub owners: BTreeSet<StackId>,
 }
 
-/// The name at byte `offset` of a file. `None` if it is no name that a module declares.
+/// Checks whether the name at byte `offset` can be renamed, and returns its span. Returns `None` if
+/// there is no renamable name there.
 ///
 /// # Errors
-/// If the rename would be refused even for a valid, unused name.
+/// Fails if the rename would be refused even for a valid, unused name.
 pub fn prepare_rename(
     snapshot: &Snapshot,
     path: &Path,
@@ -80,10 +87,12 @@ pub fn prepare_rename(
     Ok(Some(symbol.location.span))
 }
 
-/// Renames the name at byte `offset` of a file. `None` if it is no name that a module declares.
+/// Renames the name at byte `offset` to `new_name`. Returns `None` if there is no renamable name
+/// there.
 ///
 /// # Errors
-/// If a use of the name could be missed, or if a plan could change.
+/// Fails if `new_name` is invalid or taken, if a use of the old name could be missed, or if a plan
+/// could change.
 pub fn rename(
     snapshot: &Snapshot,
     path: &Path,
@@ -119,16 +128,17 @@ fn rename_symbol(
         .map_err(|obstacle| RenameRefusal::new(index.snapshot, &subject, &obstacle))
 }
 
-/// One rename while its edits are collected.
+/// A rename in progress, which accumulates edits and notes.
 struct Renamer<'a> {
     index: &'a CodeIndex<'a>,
     snapshot: &'a Snapshot,
     namespace: &'a Namespace,
     old: &'a str,
     new: &'a str,
-    /// The directories in which the name changes. Links and Terragrunt can join several.
+    /// The module directories in which the name changes. There can be several when they share files
+    /// through symbolic links or Terragrunt.
     directories: BTreeSet<&'a Path>,
-    /// The names in the blocks that declare or override it.
+    /// The location of the name in each block that declares or overrides it.
     declarations: Vec<Location>,
     declaring_directories: BTreeSet<&'a Path>,
     edits: Vec<Edit>,
@@ -166,7 +176,8 @@ impl<'a> Renamer<'a> {
     }
 
     fn check_new_name(&self) -> Outcome {
-        // As the first key of an object, `for` starts a loop.
+        // Variables and outputs can appear as object keys, and `for` as the first key would start a
+        // `for` expression.
         let is_reserved = match self.namespace {
             Namespace::Variable => self.new == "for" || RESERVED_VARIABLES.contains(&self.new),
             Namespace::Output => self.new == "for",
@@ -179,7 +190,8 @@ impl<'a> Renamer<'a> {
         }
     }
 
-    /// Handles any name of the namespace: replaces the old one, and refuses the new one.
+    /// Handles one occurrence of a name in the renamed namespace. The old name is replaced, and the
+    /// new name causes a refusal because it is already in use.
     fn visit_name(&mut self, name: &str, location: Location) -> Outcome {
         if name == self.new {
             return Err(Obstacle::NameInUse.at(location));
@@ -190,7 +202,9 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// Handles the uses of an object that has the renamed attribute.
+    /// Handles the uses of an object that contains the renamed name as an attribute, such as
+    /// `module.network` for an output. Refuses any use that might depend on the name but can't be
+    /// safely rewritten.
     fn visit_selections(&mut self, selections: Vec<AttributeSelection>) -> Outcome {
         selections
             .into_iter()

@@ -1,4 +1,9 @@
-//! Completion and hover within `scopes` in `gantrycd.hcl`.
+//! Completion and hover for the `scopes` setting in `gantrycd.hcl`.
+//!
+//! `scopes` maps a provider configuration, such as `aws` or `aws.prod`, to the account, project or
+//! subscription it deploys to. The value is an ID, a user-chosen label or `null`. The keys and
+//! values worth offering depend on the workspace's stacks, so the static settings schema can't
+//! provide them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,10 +20,10 @@ use crate::report::markdown;
 use super::completion::{Completion, CompletionKind};
 use super::key_cursor::KeyCursor;
 
-/// The part of `scopes` that a cursor is in.
+/// Whether the cursor is on a key or a value in `scopes`.
 pub(super) enum ScopePosition<'a> {
     Key,
-    /// The value of this key.
+    /// The value of the given key.
     Value(&'a str),
 }
 
@@ -35,7 +40,8 @@ impl<'a> ScopePosition<'a> {
         }
     }
 
-    /// Completes the provider configurations of all stacks, or the known ids and labels.
+    /// Offers the provider configurations of all stacks as keys, or the IDs and labels already
+    /// known for that provider as values.
     pub(super) fn complete(&self, snapshot: &Snapshot, cursor: &KeyCursor) -> Vec<Completion> {
         let Self::Value(key) = self else {
             let keys: BTreeSet<_> = list_logins(snapshot).map(|(_, login)| &login.key).collect();
@@ -73,7 +79,8 @@ impl<'a> ScopePosition<'a> {
         values.map(complete).collect()
     }
 
-    /// Explains a key, or says which stacks have a value.
+    /// Builds the hover for `word`. For a key, it names the provider configuration. For a value, it
+    /// explains the meaning and lists the stacks that use it.
     pub(super) fn describe(&self, snapshot: &Snapshot, word: &str) -> Option<String> {
         let Self::Value(key) = self else {
             return (!word.is_empty()).then(|| describe_key(word));

@@ -1,4 +1,8 @@
-//! Completion and hover in `gantrycd.hcl`, from the table of settings.
+//! Completion and hover in `gantrycd.hcl`, the workspace's settings file.
+//!
+//! Most keys and values come straight from the settings schema, via `KeyCursor`. This module adds
+//! what depends on the workspace: stack names, the effective settings of each check, and the
+//! entries of `scopes`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{CHECK_CODES, Check, Severity};
@@ -25,7 +29,8 @@ fn find_in_scopes(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, Scop
     Some((cursor, position))
 }
 
-/// Explains the key or the value at a cursor.
+/// Builds the hover for the key or value at byte `offset`. `editor` contains the settings made in
+/// the editor.
 pub(super) fn hover(
     snapshot: &Snapshot,
     editor: &Settings,
@@ -53,7 +58,8 @@ pub(super) fn hover(
     Some(Hover { markdown, span })
 }
 
-/// The settings of a check, where they are set, and what the check finds.
+/// Describes a check in Markdown: its effective severity and exclusions, where they are set, and
+/// what it reports.
 fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> String {
     let source = |name: &str| match settings.location(&format!("checks.{}.{name}", check.code)) {
         Some(location) => format!("set {}", markdown::link("here", &link(location))),
@@ -82,7 +88,7 @@ fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> Stri
     format!("{text}\n\n{}", check.description())
 }
 
-/// Completes keys, values and names of stacks.
+/// Completes the key, value or stack name at byte `offset`.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
     if let Some((cursor, position)) = find_in_scopes(file, offset) {
         return position.complete(snapshot, &cursor);

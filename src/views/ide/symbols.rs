@@ -1,8 +1,9 @@
-//! Workspace symbols: finds resources and stacks by id, realm, address or stack name, or a part of
-//! them.
+//! Workspace symbol search, which finds resources and stacks by all or part of an ID, realm,
+//! address or stack name. For example, pasting an ARN leads to the block that manages it.
 //!
-//! A whole id is looked up in the index of claims. Everything else is searched in the texts of all
-//! stacks, in parallel. The result does not depend on the order of the threads.
+//! A complete ID is looked up directly in the index of managed objects. Any other query is matched
+//! against the names in all stacks in parallel, with results that don't depend on thread
+//! scheduling.
 
 pub(crate) mod search;
 
@@ -17,38 +18,38 @@ pub(crate) use search::Rank;
 pub use search::SymbolMatch;
 use search::{SearchHit, search};
 
-/// The largest number of symbols in a result.
+/// The maximum number of symbols that one query returns.
 pub const MAX_SYMBOLS: usize = 256;
 
 /// A resource or stack that matches a query.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FoundSymbol {
-    /// An address, or the name of a stack.
+    /// The resource address or stack name.
     pub name: String,
-    /// For a resource: its stack and its identity.
+    /// For a resource, its stack and its identity, if it has one.
     pub container: Option<String>,
-    /// Its kind.
     pub kind: SymbolKind,
-    /// Its location.
+    /// Where the symbol is declared, or its state if it has no configuration.
     pub location: Location,
-    /// How well it matches: lower is better.
+    /// How well the symbol matches the query. Lower is better.
     pub rank: Rank,
 }
 
 /// The kind of a [`FoundSymbol`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SymbolKind {
-    /// A stack.
     Stack,
-    /// A resource instance.
+    /// A managed resource instance.
     Resource,
-    /// A data source.
+    /// A data source instance.
     DataSource,
 }
 
-/// The symbols that match a query, the best first. Case does not matter. An empty query finds the
-/// stacks, a whole id only the resources that claim or read it. After `is_cancelled` returns true,
-/// the result is incomplete.
+/// Finds the symbols that match `query`, best first. Name matching is case-insensitive.
+///
+/// An empty query lists the stacks, and a complete ID returns only the resources that manage or
+/// read that object. Once `is_cancelled` returns true, the search stops early and the result is
+/// incomplete.
 pub fn symbols(
     snapshot: &Snapshot,
     query: &str,

@@ -1,4 +1,8 @@
-//! The locations that navigation leads to.
+//! Converts resources and dependencies into source locations for the editor to jump to.
+//!
+//! Go to definition, find references, code lenses and the call hierarchy all return
+//! [`NavigationTarget`]s. Many rows (resource instances) can come from one block, so lists of
+//! targets are sorted and deduplicated.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
@@ -9,12 +13,14 @@ use gantrycd_language::eval::Location;
 use crate::report::RelatedRow;
 use crate::report::uses::locate_end;
 
-/// A location that navigation leads to.
+/// A location to jump to, along with its enclosing block.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct NavigationTarget {
-    /// The header of a block, or the start of a state without configuration.
+    /// The range to select. This is typically a block header, or the start of the state file for a
+    /// resource without configuration.
     pub location: Location,
-    /// The whole block, in bytes of the same file.
+    /// The byte range of the enclosing block in the same file, or of `location` itself if there is
+    /// no block.
     pub block_span: Span,
 }
 
@@ -29,13 +35,14 @@ impl NavigationTarget {
         }
     }
 
-    /// The location of the whole block.
+    /// Returns the location of the whole block.
     pub fn block_location(&self) -> Location {
         Location::new(&self.location.path, self.block_span)
     }
 }
 
-/// The locations of some rows, sorted, each once. A row without a block leads to its state.
+/// Returns the sorted, distinct targets for resource instances or stacks. An instance that has no
+/// block leads to its state file.
 pub(super) fn targets(
     snapshot: &Snapshot,
     rows: impl IntoIterator<Item = impl Into<RowOrStack>>,
@@ -44,7 +51,7 @@ pub(super) fn targets(
     sorted_targets(snapshot, rows.filter_map(|it| snapshot.target_location(it)))
 }
 
-/// The locations of some related rows or blocks, sorted, each once.
+/// Returns the sorted, distinct targets for related resource instances or blocks.
 pub(super) fn related_targets(
     snapshot: &Snapshot,
     related: &[RelatedRow],
@@ -57,7 +64,7 @@ pub(super) fn related_targets(
     )
 }
 
-/// The locations of the readers of some dependencies, sorted, each once.
+/// Returns the sorted, distinct targets for the downstream side of each dependency.
 pub(super) fn reader_targets<'a>(
     snapshot: &Snapshot,
     dependencies: impl IntoIterator<Item = &'a StackDependency>,
@@ -81,7 +88,7 @@ pub(super) fn sorted_targets(
     targets
 }
 
-/// The `resource` or `data` block whose header touches `offset`.
+/// Returns the `resource` or `data` block whose header touches `offset`.
 pub(super) fn block_at_header(file: &ConfigFile, offset: u32) -> Option<BlockHeader<'_>> {
     let block = file.block_at(offset)?;
     let is_header = block.resource().is_some() && block.header.touches(offset);

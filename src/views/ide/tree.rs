@@ -1,7 +1,12 @@
-//! The workspace as a tree: harm, duplicates, stacks, their resources, and the dependencies between them.
+//! The model behind the editor's sidebar tree, which gives an overview of the whole workspace.
 //!
-//! Nothing is stored: the children of a node are computed from the snapshot when a user opens it.
-//! Long lists come in pages.
+//! The top level lists the breaking changes in the next applies (*harms*), objects managed by
+//! several resources (*duplicates*), the stacks, and the resources that couldn't be compared
+//! (*gaps*). Each stack expands into its resources and its dependencies on other stacks.
+//!
+//! The tree isn't stored. When the user expands an entry, the client sends back its [`TreeNode`]
+//! and [`children`] computes the entries from the current snapshot. Long lists are split into
+//! pages.
 
 mod item;
 mod links;
@@ -25,68 +30,70 @@ use item::{
     line_of_page, line_of_row,
 };
 
-/// A longer list is split into pages of this length.
+/// The maximum number of entries in a list before it is split into pages.
 pub const PAGE_SIZE: usize = 200;
 
-/// A node with children. It stays valid in later snapshots, where it may have no children any more.
+/// Identifies an expandable entry in the tree. Nodes refer to stacks and objects by name, so they
+/// remain valid in later snapshots, although they may no longer have children.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum TreeNode {
-    /// The harm of all next applies.
+    /// The breaking changes that the next applies would cause.
     Harms,
-    /// The reasons why resources are not compared.
+    /// The reasons why some resources couldn't be compared.
     Gaps,
-    /// All duplicates.
+    /// All objects that are managed by more than one resource.
     Duplicates,
-    /// The resources that claim one object.
+    /// The resources that manage one duplicated object.
     Duplicate {
-        /// The id of the object.
+        /// The object's ID.
         id: String,
-        /// Its realm.
+        /// The object's realm, if it has one.
         realm: Option<String>,
-        /// Its resource type.
+        /// The object's resource type.
         resource_type: String,
     },
-    /// The stacks whose names start with this text.
+    /// The stacks whose names start with the given prefix.
     Stacks(String),
-    /// The stack with this name.
+    /// The stack with the given name.
     Stack(String),
-    /// The duplicates of a stack.
+    /// The duplicates that the named stack is involved in.
     DuplicatesOf(String),
-    /// The resources of a stack with a recorded or planned identity.
+    /// The named stack's managed resources that have an identity, either in the state or after the
+    /// next apply.
     Claims(String),
-    /// The managed resources of a stack without an identity.
+    /// The named stack's managed resources that have no identity.
     Others(String),
-    /// The stacks that a stack reads from.
+    /// The upstream stacks that the named stack reads from.
     ReadsFrom(String),
-    /// The stacks that read from a stack.
+    /// The downstream stacks that read from the named stack.
     ReadBy(String),
-    /// The dependencies between two stacks.
+    /// The individual reads that one stack makes from another.
     Reads {
-        /// The stack with the data sources.
+        /// The downstream stack, which contains the data sources.
         reader: String,
-        /// The stack with the resources.
+        /// The upstream stack, which is being read.
         owner: String,
-        /// Whether the node is below the reader.
+        /// Whether the node appears under the downstream stack instead of the upstream one.
         from_reader: bool,
     },
-    /// The stacks whose objects a stack uses.
+    /// The stacks whose objects the named stack refers to by ID or name.
     Uses(String),
-    /// The stacks that use objects of a stack.
+    /// The stacks that refer to the named stack's objects by ID or name.
     UsedBy(String),
-    /// The links between two stacks.
+    /// The individual references, by ID or name, from one stack to another's objects.
     Links {
-        /// The stack that has the ids or names.
+        /// The stack that contains the IDs or names.
         user: String,
-        /// The stack with the objects.
+        /// The stack that manages the objects.
         owner: String,
     },
-    /// A page of a long list, starting with this entry.
+    /// One page of a node's children, starting at the given index.
     Page(Box<TreeNode>, usize),
 }
 
 impl TreeNode {
-    /// The names of its stacks.
+    /// Returns mutable references to the stack names or prefix in this node.
     pub fn names_mut(&mut self) -> Vec<&mut String> {
         use TreeNode::*;
         match self {
@@ -102,71 +109,72 @@ impl TreeNode {
     }
 }
 
-/// A line of the tree.
+/// One displayed entry in the tree.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TreeLine {
-    /// The node that opens its children; `None` if it has none.
+    /// The node to pass to [`children`] to expand this entry, or `None` for a leaf.
     pub node: Option<TreeNode>,
-    /// Its text.
+    /// The entry's main text.
     pub label: String,
-    /// The dimmed text behind the label.
+    /// Dimmed text shown after the label.
     pub description: String,
-    /// The text under the mouse pointer.
+    /// The text shown on hover.
     pub tooltip: String,
-    /// Its kind, which decides the icon.
+    /// Determines the entry's icon.
     pub kind: TreeLineKind,
-    /// The location that a click opens.
+    /// The location to open when the entry is clicked.
     pub location: Option<Location>,
-    /// The fetch that a click starts.
+    /// What to fetch when the entry is clicked.
     pub refresh: Option<RefreshScope>,
-    /// Whether it is open at first.
+    /// Whether the entry is initially expanded.
     pub is_open: bool,
 }
 
-/// The kind of a line.
+/// What a [`TreeLine`] represents.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Debug)]
 #[serde(rename_all = "kebab-case")]
 pub enum TreeLineKind {
-    /// The list of harm.
+    /// The list of breaking changes.
     Harms,
-    /// A change that harms another stack.
+    /// A change that breaks another stack.
     Harm,
-    /// The list of gaps in the coverage.
+    /// The list of reasons why resources couldn't be compared.
     Gaps,
-    /// The resources that are not compared for one reason.
+    /// The resources that couldn't be compared for one particular reason.
     Gap,
     /// A list of duplicates.
     Duplicates,
-    /// An object that several resources claim.
+    /// An object that is managed by several resources.
     Duplicate,
-    /// A duplicate that the next apply resolves.
+    /// A duplicate that the next apply will resolve.
     EndingDuplicate,
-    /// A list of stacks, or a directory of them.
+    /// The list of all stacks, or a directory of stacks.
     Stacks,
-    /// A stack.
     Stack,
-    /// A stack with an unreadable state.
+    /// A stack with a state file that couldn't be fully read.
     UnreadableStack,
-    /// A list of resources with an identity.
+    /// A list of resources that have an identity.
     Claims,
-    /// A list of resources without one.
+    /// A list of resources that have no identity.
     Others,
-    /// A resource.
+    /// A resource instance.
     Resource,
-    /// A resource that is part of a duplicate.
+    /// A resource instance that is part of a duplicate.
     DuplicateResource,
-    /// A data source that reads an object of another stack.
+    /// A data source that reads from another stack.
     DataSource,
-    /// The stacks that a stack reads from.
+    /// An upstream stack, or a list of them.
     ReadsFrom,
-    /// The stacks that read from a stack.
+    /// A downstream stack, or a list of them.
     ReadBy,
-    /// A page of a long list.
+    /// One page of a long list.
     Page,
 }
 
-/// The children of a node, or the top of the tree. A node that does not exist any more has none.
-/// `harms` has one problem for each harmful edit, the worst first.
+/// Returns the children of `node`, or the top-level entries if it is `None`. A node that no longer
+/// exists has no children.
+///
+/// `harms` contains one problem for each edit that causes a breaking change, most severe first.
 pub fn children(snapshot: &Snapshot, harms: &[Problem], node: Option<&TreeNode>) -> Vec<TreeLine> {
     let Some(node) = node else {
         return top_lines(snapshot, harms);
@@ -189,14 +197,15 @@ fn top_lines(snapshot: &Snapshot, harms: &[Problem]) -> Vec<TreeLine> {
     let stacks = line_of_directory(snapshot.stacks.len(), "");
     let mut lines = vec![line_of_duplicates(snapshot), stacks];
     if let Some(gaps) = line_of_gaps(&coverage_report(snapshot)) {
-        // Large gaps come first, because they explain why the other lists are short.
+        // Significant gaps go before the duplicates and stacks, because they explain why those
+        // lists are short.
         lines.insert(if gaps.is_open { 0 } else { lines.len() }, gaps);
     }
     lines.splice(..0, line_of_harms(harms));
     lines
 }
 
-/// All lines below a node. `None` if the node does not exist any more.
+/// Returns all children of `node` without paging, or `None` if the node no longer exists.
 fn lines_below(snapshot: &Snapshot, harms: &[Problem], node: &TreeNode) -> Option<Vec<TreeLine>> {
     let rows = |name, is_included| -> Option<Vec<TreeLine>> {
         let rows = managed_rows(snapshot, snapshot.stack_id(name)?, is_included);
@@ -277,7 +286,7 @@ fn lines_below(snapshot: &Snapshot, harms: &[Problem], node: &TreeNode) -> Optio
             snapshot.stack_id(user)?,
             snapshot.stack_id(owner)?,
         ),
-        // pages have no pages
+        // Pages aren't nested.
         TreeNode::Page(..) => return None,
     })
 }
@@ -289,7 +298,7 @@ fn coverage_report(snapshot: &Snapshot) -> CoverageReport {
     ))
 }
 
-/// The lists of a stack that are not empty.
+/// Returns the non-empty lists shown under a stack.
 fn stack_lists(snapshot: &Snapshot, name: &str, stack: StackId) -> Vec<TreeLine> {
     use TreeLineKind as Kind;
     let duplicates = duplicates_of_stack(snapshot, stack).len();
@@ -321,7 +330,7 @@ fn stack_lists(snapshot: &Snapshot, name: &str, stack: StackId) -> Vec<TreeLine>
         .collect()
 }
 
-/// The managed rows of a stack that `is_included` selects.
+/// Returns the stack's managed resource instances that satisfy `is_included`.
 fn managed_rows(
     snapshot: &Snapshot,
     stack: StackId,
@@ -343,20 +352,20 @@ fn has_no_claim(row: &ResolvedRow) -> bool {
     !has_claim(row)
 }
 
-/// The duplicates of a stack, sorted.
+/// Returns the duplicates that a stack is involved in, keyed by object.
 fn duplicates_of_stack(snapshot: &Snapshot, stack: StackId) -> BTreeMap<ObjectKey, &Duplicate> {
     let groups =
         managed_rows(snapshot, stack, has_claim).filter_map(|it| snapshot.duplicate_of(it));
     groups.map(|group| (group.key.clone(), group)).collect()
 }
 
-/// The stacks that a stack reads from, with the number of dependencies.
+/// Counts the dependencies that `stack` has on each upstream stack.
 fn count_by_owner(snapshot: &Snapshot, stack: StackId) -> BTreeMap<StackId, usize> {
     let dependencies = snapshot.dependencies_of(stack).iter();
     count_by_stack(dependencies.map(|it| it.owner.stack))
 }
 
-/// The stacks that read from a stack, with the number of dependencies.
+/// Counts the dependencies that each downstream stack has on `stack`.
 fn count_by_reader(snapshot: &Snapshot, stack: StackId) -> BTreeMap<StackId, usize> {
     let dependencies = snapshot.dependencies_on_stack(stack);
     count_by_stack(dependencies.map(|it| it.reader.stack))

@@ -1,4 +1,5 @@
-//! Completes the comment `gantrycd-ls: allow`, and the codes after it.
+//! Completes the comment that suppresses findings, such as
+//! `# gantrycd-ls: allow duplicate-identity`: first the keyword, and then the check codes after it.
 
 use gantrycd_base::text::Span;
 use gantrycd_checks as checks;
@@ -14,7 +15,8 @@ pub(super) fn complete(file: &ConfigFile, offset: u32) -> Vec<Completion> {
     })
 }
 
-/// The codes that the comment does not have yet.
+/// Offers the check codes that the comment doesn't list yet. Returns `None` unless the cursor is in
+/// the code list of an `allow` comment.
 fn complete_code(file: &ConfigFile, offset: u32) -> Option<Vec<Completion>> {
     let comment = file
         .allow_comments()
@@ -37,7 +39,7 @@ fn complete_code(file: &ConfigFile, offset: u32) -> Option<Vec<Completion>> {
     Some(completions.collect())
 }
 
-/// The keyword, if a comment so far has only its first letters.
+/// Offers the `gantrycd-ls: allow` keyword if the comment so far consists of a prefix of it.
 fn complete_keyword(file: &ConfigFile, offset: u32) -> Option<Completion> {
     let source = file.source();
     let line = source.slice(source.line_start(offset)..offset);

@@ -1,10 +1,15 @@
-//! Treats a heredoc of a `generate` block as the code that it generates.
+//! Makes completion work inside a heredoc in a Terragrunt file.
+//!
+//! A `generate` block often contains Terraform code in a heredoc, such as a provider with default
+//! tags. To the parser that is just a string, so this module parses the heredoc's contents as a
+//! file of their own.
 
 use gantrycd_base::text::{Source, Span};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
-/// The file with only the text of the heredoc at byte `offset`. All offsets stay valid.
+/// Parses the heredoc at byte `offset` as a standalone file. Every byte outside it is replaced with
+/// a newline, so offsets still match the original file.
 pub(super) fn isolate_heredoc(file: &ConfigFile, offset: u32) -> Option<ConfigFile> {
     let body = match file.block_at(offset) {
         Some(block) => file.parse_body_uncached(block.id),

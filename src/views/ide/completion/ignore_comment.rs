@@ -1,4 +1,8 @@
-//! Completes the ignore comment where it would opt out a block.
+//! Completes the ignore comment, which opts a resource out of having an identity and thereby out of
+//! duplicate and dependency detection.
+//!
+//! The comment only takes effect in certain positions. To decide whether to offer it, we insert it
+//! into a copy of the file, reparse the copy and check whether a block was opted out.
 
 use std::sync::Arc;
 
@@ -10,7 +14,8 @@ use gantrycd_language::syntax::{CursorContext, WordKind};
 
 use super::{Completion, CompletionKind};
 
-/// The comment at byte `offset` of a configuration file, unless the file is JSON.
+/// Offers the ignore comment at byte `offset`, if it would take effect there. Returns `None` for
+/// JSON files.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Completion> {
     let syntax = file.syntax()?;
     let (span, new_text) = match syntax.cursor_context(offset) {
@@ -29,7 +34,9 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> O
     })
 }
 
-/// The typed part of the comment, alone on its line, where a block or an argument may start.
+/// Returns the span to replace when the cursor isn't in a comment yet. The word at the cursor must
+/// be a prefix of the ignore comment, alone on its line, at a position where a block or argument
+/// could start.
 fn span_on_own_line(source: &Source, cursor: &CursorContext, offset: u32) -> Option<Span> {
     let is_item = cursor.words_before.is_empty() && cursor.open_brackets.len() <= 1;
     let span = cursor.word.span;
@@ -46,7 +53,8 @@ fn span_on_own_line(source: &Source, cursor: &CursorContext, offset: u32) -> Opt
         .then_some(span)
 }
 
-/// The typed part inside of a comment, up to the next space.
+/// Returns the span to replace when the cursor is inside a comment: from the start of the partly
+/// typed directive to the next whitespace.
 fn span_in_comment(file: &ConfigFile, offset: u32) -> Option<Span> {
     let source = file.source();
     let comments = file.syntax()?.comments();
@@ -69,8 +77,9 @@ fn span_in_comment(file: &ConfigFile, offset: u32) -> Option<Span> {
     Some(Span::new(start as usize + begin, offset as usize + length))
 }
 
-/// Whether the comment would opt out a block that gantrycd has identity rules for, and that has no
-/// other ignore comment. The block at the cursor may still lack its closing brace.
+/// Whether replacing `span` with `new_text` would opt out a block whose provider has identity rules
+/// and that isn't already opted out by another comment. The block may still be missing its closing
+/// brace.
 fn would_opt_out(snapshot: &Snapshot, file: &ConfigFile, span: Span, new_text: &str) -> bool {
     ["", "\n}"]
         .iter()

@@ -1,4 +1,8 @@
-//! Completes the names of another stack's outputs.
+//! Completes the output names of an upstream stack, for example after
+//! `data.terraform_remote_state.network.outputs.` or Terragrunt's `dependency.network.outputs.`.
+//!
+//! We first work out which state the unfinished reference reads, and then offer the outputs that
+//! the stack writing that state will have after its next apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
@@ -14,7 +18,8 @@ use crate::report::markdown::prose;
 
 use super::{Completion, CompletionKind, closers, name_at};
 
-/// Completion traces a shared module in at most this many module nodes.
+/// The maximum number of module nodes (uses of a shared module in the stacks' module trees) in
+/// which a reference is traced.
 const MAX_MODULE_NODES: usize = 20;
 
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
@@ -42,7 +47,8 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
     completions.into_values().collect()
 }
 
-/// The name at the cursor, and the states whose output it would read. `None` without any.
+/// Returns the span of the name being typed and the states from which it would read an output, or
+/// `None` if there are no such states.
 pub(super) fn find_states(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -81,8 +87,8 @@ fn find_remote_states(
     Some(reads.map(|read| StateAddress::clone(&read.state)).collect())
 }
 
-/// Finds the states whose output a name after `dependency.NAME.outputs.` in a Terragrunt file would
-/// read.
+/// Finds the states behind `dependency.NAME.outputs.` in a Terragrunt file, where `span` is the
+/// output name being typed.
 fn find_dependency_states(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -101,8 +107,9 @@ fn find_dependency_states(
     Some(states.collect())
 }
 
-/// The block with a name at `span`, because a reference without one is a syntax error. If that is not
-/// enough, the block ends after the name, with its open string and brackets closed.
+/// Reparses the block with a placeholder name at `span`, because a reference that ends in a dot is
+/// a syntax error. If errors remain, tries ending the block right after the name by closing any
+/// open string and brackets.
 fn repair_block(file: &ConfigFile, span: Span) -> Option<BlockRef> {
     let text = file.source().text();
     let before = &text[..span.range().start];

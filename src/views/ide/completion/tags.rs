@@ -1,7 +1,10 @@
-//! Completes the gantrycd tags in maps that end up in the tags of a resource or in default tags.
+//! Completes the keys and values of gantrycd's identity and realm tags, in any map that ends up in
+//! a resource's tags or a provider's default tags.
 //!
-//! Other language servers complete everything else in the same editor. So nothing is offered unless
-//! it is certain that the map contains tags.
+//! Other language servers complete everything else in the same editor, so nothing is offered unless
+//! the map is known to contain tags. To find out, we insert a probe key at the cursor and evaluate
+//! the edited file to see where the key ends up. This also works for a map that is defined in
+//! `locals` and used as tags elsewhere.
 
 use std::iter::once;
 use std::path::Path;
@@ -16,10 +19,11 @@ use gantrycd_language::syntax::{CursorContext, CursorWord, WordKind};
 use super::heredoc::isolate_heredoc;
 use super::{Completion, CompletionKind, closers};
 
-/// A quoted key that does not occur in real files. It shows where an entry at the cursor ends up.
+/// A quoted key that doesn't occur in real files. It is inserted at the cursor to trace where the
+/// map entry ends up.
 const PROBE: &str = "\"gantrycd:(on trial)\"";
 
-/// The tags or values at byte `offset` of a configuration file, unless the file is JSON.
+/// Completes a tag key or value at byte `offset`. Returns `None` for JSON files.
 pub(super) fn complete(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -47,7 +51,8 @@ pub(super) fn complete(
     }
 }
 
-/// Whether the cursor may be at a realm, for which those of other stacks are offered.
+/// Whether a realm tag key precedes the cursor on its line, in which case completion may offer the
+/// realms of other stacks.
 pub(super) fn follows_realm_key(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> bool {
     let line = file
         .source()
@@ -58,21 +63,21 @@ pub(super) fn follows_realm_key(snapshot: &Snapshot, file: &ConfigFile, offset: 
         .any(|scheme| line.contains(scheme.realm_key))
 }
 
-/// The text around the cursor.
+/// The source text and syntactic context of one completion request.
 struct TagCompleter<'a> {
     source: &'a Source,
-    /// The whole file, if `source` has only the code in one of its heredocs.
+    /// The whole file, if `source` contains only the code from one of its heredocs.
     around_heredoc: Option<&'a Source>,
     path: &'a Arc<Path>,
     offset: u32,
     cursor: &'a CursorContext,
 }
 
-/// The file with [`PROBE`] in place of the entry at the cursor.
+/// A copy of the file in which [`PROBE`] replaces the map entry at the cursor.
 struct ProbedFile {
     file: Arc<ConfigFile>,
     probe_key: Span,
-    /// The other keys of the map, without quotes.
+    /// The map's other keys, without quotes.
     other_keys: Vec<String>,
 }
 
@@ -97,7 +102,7 @@ impl TagCompleter<'_> {
         });
         let complete = |(key, scheme): (&str, &TagScheme)| {
             let quoted_key = word.kind.complete_string(key);
-            // behind a closing quote, the user types the value next
+            // If the closing quote already exists, the edit ends before it and can't append ` = `.
             let (value, snippet) = if has_value || word.kind == WordKind::Text(true) {
                 ("", None)
             } else {
@@ -119,7 +124,7 @@ impl TagCompleter<'_> {
         let word = self.word();
         let typed = self.typed_text();
         let in_quotes = matches!(word.kind, WordKind::Text(_));
-        // a word without quotes is the start of a reference
+        // An unquoted word is the start of a reference, unless it could become `null`.
         let accepts_literal = in_quotes || typed.is_empty() || "null".starts_with(typed);
         let has_template = ["${", "%{"].iter().any(|it| typed.contains(it));
         if has_template
@@ -159,11 +164,12 @@ impl TagCompleter<'_> {
         Some(offered.collect())
     }
 
-    /// The realms in use, the most frequent first. Leaves out the half-typed realm at the cursor, unless
-    /// other stacks use it.
+    /// Lists the realms in use with their stack counts, most frequent first. The half-typed realm
+    /// at the cursor is omitted unless a stack that this file doesn't affect also uses it.
     fn realms_in_use(&self, snapshot: &Snapshot, typed: &str) -> Vec<(String, usize)> {
         let readers = snapshot.stacks_affected_by(self.path);
-        // The outlines of a draft still have the realm from before the last key presses.
+        // While the user is typing, a stack's outline may still list the realm as it was before the
+        // latest keystrokes.
         let first = readers.first().map(|id| snapshot.stacks.lazy(*id));
         let is_replaced = |realm: &Realm| {
             first.is_some_and(|it| {
@@ -190,8 +196,8 @@ impl TagCompleter<'_> {
         realms
     }
 
-    /// The word at the cursor. A string without a closing quote ends at the cursor, or it would contain
-    /// the rest of the line.
+    /// Returns the word at the cursor. An unterminated string is taken to end at the cursor, since
+    /// it would otherwise include the rest of the line.
     fn word(&self) -> CursorWord {
         let mut word = self.cursor.word;
         if word.kind == WordKind::Text(false) {
@@ -200,13 +206,13 @@ impl TagCompleter<'_> {
         word
     }
 
-    /// The part of the word before the cursor.
+    /// Returns the part of the word before the cursor.
     fn typed_text(&self) -> &str {
         let start = self.cursor.word.span.start;
         self.source.slice(start..self.offset)
     }
 
-    /// The span of a word and its quotes.
+    /// Returns the span of `word`, including any quotes.
     fn span_with_quotes(&self, word: CursorWord) -> Span {
         let Span { start, end } = word.span;
         match word.kind {
@@ -218,7 +224,7 @@ impl TagCompleter<'_> {
         }
     }
 
-    /// The line behind the word.
+    /// Returns the rest of the line after the word, without leading whitespace.
     fn rest_of_line(&self) -> &str {
         let end = self.span_with_quotes(self.word()).end;
         let rest = self.source.text().get(end as usize..).unwrap_or_default();
@@ -231,7 +237,8 @@ impl TagCompleter<'_> {
             .any(|mark| self.rest_of_line().starts_with(mark))
     }
 
-    /// Whether a string starts directly behind the cursor.
+    /// Whether a string starts right after the cursor, or the cursor is on a token that can't be
+    /// completed.
     fn is_before_quote(&self) -> bool {
         let word = self.cursor.word;
         let rest = self.source.text().get(self.offset as usize..);
@@ -241,14 +248,15 @@ impl TagCompleter<'_> {
                 && rest.is_some_and(|it| it.starts_with('"'))
     }
 
-    /// Finds the tags that contain `entry` if it replaces `span`. `entry` starts with [`PROBE`].
+    /// Determines which tags `entry` would end up in if it replaced `span`, or returns `None` if it
+    /// wouldn't become a tag. `entry` must start with [`PROBE`].
     fn find_destination(
         &self,
         snapshot: &Snapshot,
         span: Span,
         entry: &str,
     ) -> Option<(ProbedFile, TagDestination)> {
-        // only braces can enclose a map
+        // A map entry must be directly inside braces.
         self.cursor
             .open_brackets
             .last()
@@ -264,8 +272,9 @@ impl TagCompleter<'_> {
         destination.is_any().then_some((probed, destination))
     }
 
-    /// The file with `entry` in place of `span`. Closes as many of the open brackets as the block needs
-    /// to have no syntax errors.
+    /// Parses a copy of the file with `span` replaced by `entry`, closing as many open brackets as
+    /// it takes to make the block valid. If no attempt is valid, returns the first in which the
+    /// probe parses as a map entry.
     fn with_probe(&self, span: Span, entry: &str) -> Option<ProbedFile> {
         let key = Span::new(span.range().start, span.range().start + PROBE.len());
         let mut closing = String::new();
@@ -305,7 +314,7 @@ impl TagCompleter<'_> {
     }
 }
 
-/// The keys of all providers.
+/// Returns the identity and realm tag keys of all providers.
 fn all_keys(snapshot: &Snapshot) -> impl Iterator<Item = &'static str> {
     snapshot.registry.tag_schemes().flat_map(TagScheme::keys)
 }

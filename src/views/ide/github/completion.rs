@@ -1,4 +1,8 @@
-//! Completes keys of the settings file, and names of environments and variables.
+//! Completion in the GitHub settings file and in workflows: setting keys, and the names of GitHub
+//! Actions environments and variables.
+//!
+//! Names come from the settings file and from the cached copy of what exists on GitHub. In the
+//! settings file, names that workflows already use are offered too.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +17,7 @@ use gantrycd_inputs::github::workflows::JobEnvironment;
 use crate::ide::completion::{Completion, CompletionKind};
 use crate::ide::key_cursor::{KeyCursor, SettingsPosition, word_at};
 
-/// A cursor in a settings file, and its position in the table of keys.
+/// Locates the cursor in the settings file's schema. Returns `None` for any other file.
 pub(super) fn find_cursor(
     file: &ConfigFile,
     offset: u32,
@@ -40,7 +44,7 @@ pub(in crate::ide) fn complete(
     completions.unwrap_or_default()
 }
 
-/// After `vars.`: the variables that the job can read.
+/// Completes a name after `vars.` with the variables that the enclosing job can read.
 fn complete_variable(
     repository: &GithubRepository,
     file: &ConfigFile,
@@ -70,7 +74,7 @@ fn complete_variable(
     Some(completions.collect())
 }
 
-/// After `environment:` in a job: the declared and the cached environments.
+/// Completes a job's `environment:` with the environments that are declared or cached from GitHub.
 fn complete_environment(
     repository: &GithubRepository,
     file: &ConfigFile,
@@ -116,7 +120,7 @@ fn complete_setting(
     Some(complete_texts(&cursor, names.into_iter()))
 }
 
-/// The declared and the cached names in some scopes.
+/// Returns the names of the declared and cached variables in the scopes that `is_included` accepts.
 fn variable_names(
     repository: &GithubRepository,
     is_included: impl Fn(&SettingScope) -> bool,

@@ -1,4 +1,8 @@
-//! The hover text for a variable, an environment, or a key of the settings file.
+//! Hover for GitHub Actions variables and environments, in the settings file or a workflow.
+//!
+//! It shows a variable's declared value next to the value last read from GitHub, followed by the
+//! workflows and stacks that use it. Hovering over a key in the settings file shows that key's
+//! documentation.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, count_noun, join_names, shorten};
@@ -13,7 +17,7 @@ use crate::report::markdown;
 use super::completion::find_cursor;
 use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};
 
-/// Longer values are cut.
+/// Names and values longer than this are truncated.
 const MAX_CHARACTERS: usize = 200;
 
 pub(in crate::ide) fn hover(
@@ -67,7 +71,8 @@ fn describe_key(file: &ConfigFile, offset: u32) -> Option<Hover> {
     Some(Hover { markdown, span })
 }
 
-/// The name of a setting, its declared value, and its value on GitHub.
+/// Describes a variable or environment: its name, its declared value if any, and what was last read
+/// from GitHub.
 fn describe(
     repository: &GithubRepository,
     GithubSymbol { scope, variable }: &GithubSymbol,
@@ -93,7 +98,8 @@ fn describe(
     lines.join("  \n")
 }
 
-/// The environment of a step, and the variables that it passes to its stack.
+/// Returns the environment that a workflow step runs in, and the variables it passes to the stack
+/// it applies.
 fn step_symbols<'a>(repository: &GithubRepository, step: &'a StackApply) -> Vec<GithubSymbol<'a>> {
     let parts = step.inputs.values().flat_map(|input| &input.text.parts);
     let variables = parts.flat_map(|part| match part {
@@ -104,7 +110,7 @@ fn step_symbols<'a>(repository: &GithubRepository, step: &'a StackApply) -> Vec<
     variables.chain(environment).collect()
 }
 
-/// The start of a text as inline code.
+/// Formats `text` as inline code, truncated to [`MAX_CHARACTERS`].
 fn code(text: &str) -> String {
     markdown::code(shorten(text, MAX_CHARACTERS))
 }

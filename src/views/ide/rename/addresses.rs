@@ -1,5 +1,9 @@
-//! Renames in addresses, such as `module.a.aws_vpc.main` in an `import` block. Unlike a reference,
-//! an address leads into called modules.
+//! Applies a rename to resource addresses, such as `module.a.aws_vpc.main` in an `import` or
+//! `removed` block or in a test.
+//!
+//! Unlike a reference, an address can reach into child modules, so renaming a resource may affect
+//! addresses in any of the module's callers. Each address is resolved one module call at a time to
+//! see whether it passes through the renamed block.
 
 use std::path::{Path, PathBuf};
 
@@ -15,29 +19,32 @@ use super::Renamer;
 use super::code_index::{Code, CodeIndex, has_word};
 use super::refusal::Outcome;
 
-/// A module call or a resource in an address.
+/// One module call or resource within an address. `module.a.aws_vpc.main` has two steps.
 pub(super) struct AddressStep {
-    /// The module that declares it.
+    /// The directory of the module that declares the call or resource.
     pub directory: PathBuf,
     pub namespace: Namespace,
     pub name: CompactString,
     pub location: Location,
-    /// Whether no other step follows.
+    /// Whether the address ends with this step.
     pub is_last: bool,
 }
 
-/// A `moved` block, with the step of each address that is in the renamed namespace.
+/// An existing `moved` block. `from` and `to` are the steps of its addresses that are in the
+/// renamed module and namespace, if any.
 pub(super) struct WrittenMove {
     pub from: Option<AddressStep>,
     pub to: Option<AddressStep>,
-    /// Whether it is in the module that declares the name, and not in a caller.
+    /// Whether the block is in the module that declares the renamed name, as opposed to one of its
+    /// callers.
     pub is_in_module: bool,
-    /// Whether an address ends with a key.
+    /// Whether either address ends with an instance key.
     pub moves_instance: bool,
 }
 
 impl CodeIndex<'_> {
-    /// The steps of an address in the module at `start`, as far as it leads through local modules.
+    /// Splits an address written in the module at `start` into its steps, following it for as long
+    /// as it stays within local modules.
     pub(super) fn resolve_address(
         &self,
         start: &Path,
@@ -65,8 +72,8 @@ impl CodeIndex<'_> {
         steps
     }
 
-    /// Finds the directory of the local module that the call `name` leads to. The call may also be
-    /// in a file that Terragrunt joins with those of `caller`.
+    /// Finds the directory of the local module that the call `name` refers to. The call may be in
+    /// `caller`, or in a file that Terragrunt combines with it.
     pub(super) fn called_directory(&self, caller: &Path, name: &str) -> Option<PathBuf> {
         let find = |directory| Some(self.find_call(directory, name)?.called);
         find(caller).or_else(|| self.joined_directories(caller).into_iter().find_map(find))
@@ -74,7 +81,8 @@ impl CodeIndex<'_> {
 }
 
 impl Renamer<'_> {
-    /// Renames in all addresses except those of `moved` blocks, which it returns.
+    /// Applies the rename to all addresses outside `moved` blocks, and returns the `moved` blocks
+    /// for the caller to handle.
     pub(super) fn rename_in_addresses(&mut self) -> Outcome<Vec<WrittenMove>> {
         let mut moves = Vec::new();
         for directory in self.index.directories() {
@@ -148,7 +156,7 @@ impl Renamer<'_> {
     }
 }
 
-/// The names of an address, without its keys.
+/// Splits an address into its dot-separated names, dropping instance keys.
 fn list_names(address: &Expression) -> Vec<(&str, Span)> {
     match &address.kind {
         ExpressionKind::Variable(name) => vec![(name, address.span)],

@@ -1,4 +1,8 @@
-//! The code of each module directory, whichever tool reads it, and also if no stack uses it.
+//! Indexes the workspace's source files by module directory, so that rename can search them.
+//!
+//! A rename has to update more code than the analysis evaluates. The index therefore includes
+//! modules that no stack uses, test files, and both the Terraform and the OpenTofu view of a
+//! directory that contains `.tofu` files.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,14 +24,14 @@ use crate::ide::file_syntax::read_body;
 
 use super::refusal::{Obstacle, Outcome};
 
-/// A file, or the blocks of a test file that concern one module.
+/// A parsed file. For a test file, `body` may be limited to the blocks that apply to one module.
 #[derive(Clone)]
 pub(super) struct Code<'a> {
     pub file: &'a ConfigFile,
     pub body: Rc<Body>,
 }
 
-/// A `module` block whose source is a known directory.
+/// A `module` block whose source resolves to a known directory.
 pub(super) struct LocalCall<'a> {
     pub caller: &'a Path,
     pub name: &'a str,
@@ -42,13 +46,14 @@ struct ModuleDirectory<'a> {
     module: OnceCell<Module>,
 }
 
-/// Parses a file when it is first needed.
+/// The source files that a rename may need to search, grouped by module. Bodies are parsed on first
+/// use and then cached.
 pub(super) struct CodeIndex<'a> {
     pub snapshot: &'a Snapshot,
-    /// The editable files and those of all used modules, sorted.
+    /// All editable files, plus the files of every module that a stack uses, sorted by path.
     pub files: Vec<&'a Arc<ConfigFile>>,
     directories: BTreeMap<&'a Path, ModuleDirectory<'a>>,
-    /// The symbolic links to each file.
+    /// Maps a real path to the symbolic links that point to it.
     links: FxHashMap<&'a Path, BTreeSet<&'a Path>>,
     bodies: RefCell<FxHashMap<Arc<Path>, Rc<Body>>>,
 }
@@ -80,7 +85,8 @@ impl<'a> CodeIndex<'a> {
         files.filter(|file| is_test_file(file_name(&file.path)))
     }
 
-    /// Gives each tested module its `run` blocks, and the blocks that all runs share.
+    /// Registers a test file with each module it tests. A module receives the `run` blocks that
+    /// target it, plus the blocks that all runs share.
     fn add_test_file(&mut self, file: &'a ConfigFile) {
         let whole = self.read(file).body;
         let tested: Vec<_> = whole
@@ -106,7 +112,8 @@ impl<'a> CodeIndex<'a> {
         }
     }
 
-    /// The module that the references of a top-level block belong to.
+    /// Returns the directory of the module that a top-level block's references resolve against. In
+    /// a test file, that is the module under test.
     pub(crate) fn module_of_block(&self, file: &ConfigFile, block: &NestedBlock) -> PathBuf {
         let directory = parent(&file.path);
         if !is_test_file(file_name(&file.path)) {
@@ -124,8 +131,8 @@ impl<'a> CodeIndex<'a> {
         ))
     }
 
-    /// Resolves the symbolic links in the path of a module. The workspace lists a module only under
-    /// its real path, but a `source` can lead through a link.
+    /// Resolves symbolic links in a module's path. The workspace lists each module only under its
+    /// real path, but a `source` may go through a link.
     fn follow_links(&self, directory: PathBuf) -> PathBuf {
         if self.is_module(&directory) {
             return directory;
@@ -137,12 +144,12 @@ impl<'a> CodeIndex<'a> {
         self.directories.contains_key(directory)
     }
 
-    /// All module directories, sorted.
+    /// Returns all module directories, sorted.
     pub(crate) fn directories(&self) -> impl Iterator<Item = &'a Path> {
         self.directories.keys().copied()
     }
 
-    /// The configuration files of a module, and the files of its tests.
+    /// Returns a module's configuration files, followed by its test files.
     pub(crate) fn files_of(&self, directory: &Path) -> impl Iterator<Item = &'a ConfigFile> {
         self.directories
             .get(directory)
@@ -162,7 +169,7 @@ impl<'a> CodeIndex<'a> {
         }
     }
 
-    /// The code of a module and its tests, without the parts that have a syntax error.
+    /// Returns the code of a module and its tests, skipping any parts that have syntax errors.
     pub(crate) fn readable_code(&self, directory: &Path) -> Vec<Code<'a>> {
         let Some(directory) = self.directories.get(directory) else {
             return Vec::new();
@@ -171,7 +178,8 @@ impl<'a> CodeIndex<'a> {
         files.chain(directory.tests.iter().cloned()).collect()
     }
 
-    /// All code of a module and its tests. Refuses a module that may have more.
+    /// Returns the complete code of a module and its tests. Refuses the rename if a file is
+    /// unreadable or has a syntax error, since that could hide a use of the name.
     pub(crate) fn code(&self, directory: &Path) -> Outcome<Vec<Code<'a>>> {
         let unread = self
             .snapshot
@@ -183,8 +191,8 @@ impl<'a> CodeIndex<'a> {
         Ok(self.readable_code(directory))
     }
 
-    /// Returns all code of a module and its tests, with the files that Terragrunt adds to the
-    /// module. Refuses a module that may have more.
+    /// Like [`Self::code`], but also includes the directories that Terragrunt combines with the
+    /// module.
     pub(crate) fn joined_code(&self, directory: &'a Path) -> Outcome<Vec<Code<'a>>> {
         let parts = self
             .joined_directories(directory)
@@ -193,7 +201,8 @@ impl<'a> CodeIndex<'a> {
         Ok(parts.collect::<Outcome<Vec<_>>>()?.concat())
     }
 
-    /// A directory, and those whose files Terragrunt copies into one root module with it.
+    /// Returns `directory` along with the directories whose files Terragrunt copies into the same
+    /// root module.
     pub(crate) fn joined_directories(&self, directory: &'a Path) -> BTreeSet<&'a Path> {
         let units = self
             .root_stacks(directory)
@@ -205,7 +214,7 @@ impl<'a> CodeIndex<'a> {
             .collect()
     }
 
-    /// The stacks whose root module has files of a directory.
+    /// Returns the stacks whose root module includes files from `directory`.
     pub(crate) fn root_stacks(
         &self,
         directory: &Path,
@@ -218,14 +227,15 @@ impl<'a> CodeIndex<'a> {
         roots.map(move |at| -> &LazyStack { snapshot.stacks.lazy(at.stack) })
     }
 
-    /// The real path of a file, and all symbolic links to it.
+    /// Returns every path that leads to a file: its symbolic links, and then its real path.
     pub(crate) fn names_of_file<'p>(&'p self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
         let real = self.snapshot.resolve_symlink(path);
         let links = self.links.get(real).into_iter().flatten();
         links.copied().chain([real])
     }
 
-    /// The module as OpenTofu reads it, and as Terraform reads it if that differs.
+    /// Returns the module as OpenTofu reads it, followed by Terraform's view without the `.tofu`
+    /// files if that differs.
     pub(crate) fn modules(&self, path: &Path) -> impl Iterator<Item = &Module> + Clone + use<'_> {
         let module = self.directories.get(path).map(|directory| {
             let files = directory.files.iter().copied().cloned();
@@ -234,8 +244,8 @@ impl<'a> CodeIndex<'a> {
         std::iter::successors(module, |module| module.without_tofu_files.as_deref())
     }
 
-    /// Finds a module call, and the local directory that it calls. Returns `None` if the source is
-    /// remote or computed, or if it depends on the tool.
+    /// Finds the module call `name` and resolves the local directory it calls. Returns `None` if
+    /// the source is remote or computed, or differs between Terraform and OpenTofu.
     pub(crate) fn find_call<'s>(
         &'s self,
         caller: &'s Path,
@@ -304,8 +314,8 @@ pub(super) fn check_syntax(file: &ConfigFile) -> Outcome {
     Obstacle::SyntaxError.refuse_at(error.map(|it| Location::new(&file.path, it.span())))
 }
 
-/// Finds a text that is neither in a comment nor part of a longer name. Such a search may only
-/// refuse a rename, or skip work.
+/// Finds the occurrences of `word` that are neither in a comment nor part of a longer name. This is
+/// a plain text search, so use it only to refuse a rename or to skip work, not to produce edits.
 pub(super) fn find_word(file: &ConfigFile, word: &str) -> Vec<Location> {
     if !file.source().text().contains(word) {
         return Vec::new();

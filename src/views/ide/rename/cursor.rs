@@ -1,4 +1,8 @@
-//! Finds the declared name that the cursor is on: in its block, in a reference, or where it is set.
+//! Works out what the user wants to rename, and which module declares it.
+//!
+//! The cursor can be on the declaration, on a reference or address, on a key that sets a variable
+//! (in a `module` block, a variable file or Terragrunt `inputs`), or on a read of an output. In the
+//! last two cases, the name usually belongs to a different module than the file being edited.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,15 +24,17 @@ use super::code_index::{Code, CodeIndex};
 use super::root_variables::{InputKeys, module_above};
 use super::selections::{Route, find_selections, written_keys};
 
+/// The declared name that a rename applies to.
 pub(super) struct RenamedSymbol {
     pub home: SymbolHome,
     pub namespace: Namespace,
     pub name: CompactString,
-    /// The name at the cursor.
+    /// The occurrence of the name under the cursor.
     pub location: Location,
 }
 
-/// The code that declares a name.
+/// Where a name is declared. `UnreadModule` means a module whose source isn't available locally or
+/// can't be determined.
 pub(super) enum SymbolHome {
     Module(PathBuf),
     TerragruntFile(Arc<ConfigFile>),
@@ -82,7 +88,8 @@ impl SymbolFinder<'_> {
         is_module_file(&self.file.path) || self.code.is_test()
     }
 
-    /// The module that the block at the cursor belongs to. `None` in other kinds of files.
+    /// Returns the module that the block at the cursor belongs to, or `None` outside module and
+    /// test files.
     fn module(&self) -> Option<PathBuf> {
         let block = self
             .code
@@ -94,7 +101,8 @@ impl SymbolFinder<'_> {
             .then(|| self.index.module_of_block(self.file, block))
     }
 
-    /// A name of the file's own module, or a local of Terragrunt.
+    /// Builds the symbol for a name declared in the file's own module, or for a local value in a
+    /// Terragrunt file.
     fn own_symbol(&self, namespace: Namespace, name: (&str, Span)) -> Option<RenamedSymbol> {
         let home = match self.module() {
             Some(directory) => SymbolHome::Module(directory),
@@ -137,7 +145,8 @@ impl SymbolFinder<'_> {
         }
     }
 
-    /// A name of another module: a key that sets its variable, or a read of its output.
+    /// Resolves a name that is used from outside its module: a key that sets a variable, or a read
+    /// of an output.
     fn find_input_or_output(&self, path: &SyntaxPath) -> Option<RenamedSymbol> {
         let name = name_at(path, self.offset)?;
         let location = self.code.location(name.1);
@@ -246,7 +255,7 @@ impl SymbolFinder<'_> {
     }
 }
 
-/// The name of an argument, an attribute or a key at byte `offset`.
+/// Returns the argument name, attribute name, object key or string literal at byte `offset`.
 fn name_at<'a>(path: &SyntaxPath<'a>, offset: u32) -> Option<(&'a str, Span)> {
     let attribute = match &path.expression.kind {
         ExpressionKind::Attribute(_, name) => Some(name),

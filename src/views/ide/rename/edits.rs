@@ -1,4 +1,8 @@
-//! Checks that each edit lasts, and that it suits all modules which share its text.
+//! The last stage of a rename, which validates and deduplicates the collected edits.
+//!
+//! The rename is refused if an edit wouldn't persist, for example in generated code or a downloaded
+//! module. It is also refused if an edit would break another module that shares the same text,
+//! through a symbolic link or a common test file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,7 +22,8 @@ use super::refusal::{Obstacle, Outcome};
 use super::selections::{Route, find_selections};
 
 impl Renamer<'_> {
-    /// The sorted edits of the real files, each once.
+    /// Validates the edits and maps them from symbolic links to the real files. The result is
+    /// sorted and has no duplicates.
     pub(super) fn finish_edits(&self) -> Outcome<Vec<Edit>> {
         let mut edited_names: BTreeMap<_, BTreeSet<&Path>> = BTreeMap::new();
         for Edit { location, new_text } in &self.edits {
@@ -56,8 +61,9 @@ impl Renamer<'_> {
         Err(obstacle.at(location.clone()))
     }
 
-    /// Refuses an edit of a linked file that does not fit all of its modules. Each module that
-    /// links to a file needs the same edit, and must have seen the same text.
+    /// Refuses an edit to a symlinked file unless it suits every module that shares the file. Each
+    /// of them must need the same edit and must have seen the same text. `edited` contains the
+    /// paths through which the edit was requested.
     fn check_links(&self, real: &Location, edited: &BTreeSet<&Path>) -> Outcome {
         let text = |path| self.snapshot.source(path).map(|source| source.text());
         let other = self.index.names_of_file(&real.path).find(|&name| {
@@ -73,10 +79,11 @@ impl Renamer<'_> {
         })
     }
 
-    /// Refuses an edit of a test block that another module may need. The blocks outside of `run`
-    /// also apply to the runs of other modules.
+    /// Refuses an edit to a shared test block that another module may depend on. Blocks outside
+    /// `run` apply to all runs in the file, including those that test other modules.
     fn check_shared_test_block(&self, location: &Location) -> Outcome {
-        // A shared block names an output only together with its module.
+        // A shared block only refers to an output together with its module, so other modules aren't
+        // affected.
         if !is_test_file(file_name(&location.path)) || *self.namespace == Namespace::Output {
             return Ok(());
         }
@@ -87,8 +94,8 @@ impl Renamer<'_> {
         self.check_other_runs(&shared.file, location)
     }
 
-    /// Refuses an edit that reaches all runs of a test file, if a run tests another module that
-    /// needs the name.
+    /// Refuses an edit that affects all runs in a test file if one of them tests another module
+    /// that depends on the name.
     pub(super) fn check_other_runs(&self, test: &ConfigFile, location: &Location) -> Outcome {
         for run in self.index.read(test).body.blocks("run") {
             let module = self.index.module_of_block(test, run);
@@ -106,7 +113,8 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// Whether another module declares the old or the new name, or one of its runs uses the old one.
+    /// Whether `code`, from a module that isn't being renamed, declares the old or the new name, or
+    /// uses the old name in a `run` block.
     fn has_own_use(&self, code: &Code) -> bool {
         if !code.is_test() {
             return list_declarations(&code.body).iter().any(|it| {

@@ -1,4 +1,8 @@
-//! Renames the declarations and references within a module, and finds its callers.
+//! The first stage of a rename: updates the declarations and references inside the module itself.
+//!
+//! If the module shares an edited file with other modules, through a symbolic link or Terragrunt,
+//! the rename spreads to those too. This file also finds the module's callers and the stacks that
+//! use it, which the later stages need.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,7 +21,8 @@ use super::refusal::{Obstacle, Outcome};
 use super::selections::{Route, SelectionKind, find_selections};
 
 impl<'a> Renamer<'a> {
-    /// Starts at one directory. An edited file takes the rename to all modules that have this file.
+    /// Renames declarations and references, beginning with the module at `start`. Whenever a file
+    /// is edited, the rename continues in every module that shares that file.
     pub(super) fn rename_within_modules(&mut self, start: &'a Path) -> Outcome {
         if !is_editable(start) {
             return Err(Obstacle::InstalledModule.into());
@@ -43,8 +48,9 @@ impl<'a> Renamer<'a> {
         self.check_linked_directories()
     }
 
-    /// Refuses the rename if the module is also known through a symbolic link. A unit or an open
-    /// document can have the same files under a second path, with its own users.
+    /// Refuses the rename if the module's directory is also known under another path, through a
+    /// symbolic link. A Terragrunt unit or an open document can introduce such a path, which may
+    /// have callers of its own.
     fn check_linked_directories(&self) -> Outcome {
         let resolve = |directory: &Path| real_path(&self.snapshot.root, directory);
         let own: Vec<_> = self
@@ -77,14 +83,15 @@ impl<'a> Renamer<'a> {
         let long_form = is_resource.then(|| route.clone().behind("resource"));
         for route in long_form.into_iter().chain([route]) {
             let mut selections = find_selections(std::slice::from_ref(code), route);
-            // Terraform allows no other use of `var`, so the word must be something else.
+            // Terraform doesn't allow a prefix such as `var` to be used on its own or with a
+            // computed key, so any such match must be something else.
             selections.retain(|it| matches!(it.kind, SelectionKind::Name(_)));
             self.visit_selections(selections)?;
         }
         Ok(())
     }
 
-    /// The nodes of the modules that declare the name.
+    /// Returns every occurrence of the declaring modules in the stacks' module trees.
     pub(super) fn nodes(&self) -> impl Iterator<Item = ModuleNodeRef> {
         self.declaring_directories
             .iter()
@@ -92,7 +99,7 @@ impl<'a> Renamer<'a> {
             .copied()
     }
 
-    /// The stacks whose root module declares the name.
+    /// Returns the stacks whose root module declares the name.
     pub(super) fn root_stacks(&self) -> BTreeMap<StackId, &'a LazyStack> {
         let stacks = self
             .declaring_directories
@@ -101,7 +108,8 @@ impl<'a> Renamer<'a> {
         stacks.map(|stack| (stack.id, stack)).collect()
     }
 
-    /// All calls of the modules that declare the name. Refuses if there may be more.
+    /// Finds all `module` blocks that call a declaring module. Refuses the rename if a syntax error
+    /// or a computed `source` could be hiding another call.
     pub(super) fn find_calls(&self) -> Outcome<Vec<LocalCall<'a>>> {
         let index = self.index;
         for directory in &self.declaring_directories {
@@ -144,8 +152,9 @@ impl<'a> Renamer<'a> {
         Obstacle::UnknownCall.refuse_at(call.map(|it| it.base().header_location()))
     }
 
-    /// Refuses a file with a syntax error if it has the old name and a `hint` at the module. The
-    /// error can hide a whole call or reader.
+    /// Refuses the rename if a file with a syntax error contains both the old name and `hint`, a
+    /// word suggesting that the file uses the renamed module or its outputs. The error could be
+    /// hiding an entire module call or remote state block.
     pub(super) fn check_broken_files(&self, hint: &str) -> Outcome {
         let broken = self
             .index
@@ -157,8 +166,8 @@ impl<'a> Renamer<'a> {
             .try_for_each(|file| check_syntax(file))
     }
 
-    /// Notes that other repositories keep the old name, unless the module is a root module.
-    /// Variables and outputs are the interface of a module, which unknown callers can use.
+    /// Adds a note that callers we can't see, such as those in other repositories, still use the
+    /// old variable or output name. The note is skipped for root modules.
     pub(super) fn note_unknown_callers(&mut self) {
         let mut roots = self.root_stacks().into_values();
         if !roots.any(|stack| stack.completeness.is_root_module()) {

@@ -1,4 +1,9 @@
-//! Refuses a rename whose `moved` block would not keep all objects of a stack as they are.
+//! Refuses to rename a resource or module call when a `moved` block wouldn't be enough to leave the
+//! deployed objects untouched.
+//!
+//! That is the case if a stack's Terraform version predates `moved`, if the new name may already be
+//! deployed, if a change to `count` hasn't been applied yet, or if a downloaded child module
+//! depends on its own path.
 
 use std::collections::BTreeMap;
 
@@ -15,9 +20,11 @@ use super::Renamer;
 use super::refusal::{Obstacle, Outcome};
 
 impl Renamer<'_> {
-    /// Refuses the rename if a `moved` block would not work for the state or the tool of a stack.
-    /// `is_reversed` means that the new name is an earlier one, and `has_moves` that a `moved`
-    /// block has the old name.
+    /// Refuses the rename if a `moved` block wouldn't work with the state or the Terraform version
+    /// of the stack containing `at`.
+    ///
+    /// `is_reversed` means that the rename restores an earlier name. `has_moves` means that an
+    /// existing `moved` block in the module mentions the old name.
     pub(super) fn check_state(
         &self,
         at: ModuleNodeRef,
@@ -58,8 +65,8 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// Whether the base has a block with the new name, which may be deployed even if no cached
-    /// state shows it.
+    /// Whether a block with the new name was deleted since the base revision. It may still be
+    /// deployed, even if no cached state shows it.
     fn is_name_in_base(&self, at: ModuleNodeRef) -> bool {
         let header = match self.namespace {
             Namespace::Resource(kind) => vec!["resource", kind, self.new],
@@ -70,7 +77,8 @@ impl Renamer<'_> {
         locate_deletion(self.snapshot, directory, &header).is_some()
     }
 
-    /// The name that an address has in the renamed namespace of the module behind `calls`.
+    /// Returns the resource or call name that `address` has in the renamed namespace, provided that
+    /// the address passes through the module at the call path `calls`.
     fn recorded_name<'r>(&self, calls: &[Box<str>], address: &'r Address) -> Option<&'r str> {
         let (above, below) = address.module.steps().split_at_checked(calls.len())?;
         let is_in_module = above
@@ -87,8 +95,9 @@ impl Renamer<'_> {
         }
     }
 
-    /// Refuses to rename a call if a downloaded module below it may store `path.module`. Terraform
-    /// downloads a module into a directory that is named after the calls above it.
+    /// Refuses to rename a module call if a downloaded module below it may store `path.module`.
+    /// Terraform names the download directory after the chain of module calls, so the rename would
+    /// change that value.
     pub(super) fn check_downloads(&mut self) -> Outcome {
         let mut downloads = BTreeMap::new();
         let mut has_unread_module = false;
@@ -119,7 +128,8 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// A use of `path.module` that does more than to read a file.
+    /// Finds a use of `path.module` whose value may end up in a resource, meaning one that isn't
+    /// inside a call to a function such as `file` or `templatefile`.
     fn find_kept_module_path(&self, file: &ConfigFile) -> Option<Location> {
         let code = self.index.read(file);
         let kept = code.body.find_variables("path").into_iter().find(|path| {
@@ -135,8 +145,9 @@ impl Renamer<'_> {
     }
 }
 
-/// For each call of an address, then for its resource: whether Terraform adds or removes `[0]` by
-/// itself. It does so only if no `moved` block covers that step.
+/// Returns one flag for each module call in `address` and then one for its resource, indicating
+/// whether Terraform would implicitly add or remove `[0]` there because `count` was added or
+/// removed. Terraform only does so if no `moved` block covers that step.
 fn find_implied_moves(tree: &ModuleTree, address: &Address) -> Vec<bool> {
     let is_implied = |block: Option<&MergedBlock>, key: &Option<InstanceKey>| {
         let block = block.filter(|block| block.attribute("for_each").is_none());

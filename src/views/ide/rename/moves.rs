@@ -1,6 +1,9 @@
-//! Writes the `moved` block that keeps the objects of a renamed resource or module call.
+//! Writes the `moved` block that stops Terraform from destroying and recreating a renamed resource
+//! or module call, and keeps existing `moved` blocks consistent.
 //!
-//! A state can still have any earlier name, so each of them must lead to the current one.
+//! A state may still use any earlier name, so every such name must lead to the current one.
+//! Returning to an earlier name needs care: given a move from `a` to `b`, renaming `b` back to `a`
+//! reverses that block, since adding another would create a cycle.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,24 +22,27 @@ use super::code_index::parent;
 use super::refusal::{Obstacle, Outcome};
 
 impl WrittenMove {
-    /// Both steps, if the block only gives a resource or a call of its own module another name.
+    /// Returns the `from` and `to` steps if this block simply renames a whole resource or module
+    /// call within its own module.
     fn as_rename(&self) -> Option<[&AddressStep; 2]> {
         let steps = [self.from.as_ref()?, self.to.as_ref()?];
         (self.is_in_module && steps.iter().all(|step| self.is_whole(step))).then_some(steps)
     }
 
-    /// Whether the block moves all instances of a step, with all that they contain.
+    /// Whether the block moves all instances of `step`, including everything inside them.
     fn is_whole(&self, step: &AddressStep) -> bool {
         step.is_last && !self.moves_instance
     }
 
-    /// The steps of `from` and `to` that have this name.
+    /// Returns the `from` and `to` steps, each only if it is called `name`.
     fn steps_named(&self, name: &str) -> [Option<&AddressStep>; 2] {
         [&self.from, &self.to].map(|step| step.as_ref().filter(|step| step.name == name))
     }
 }
 
 impl Renamer<'_> {
+    /// Updates the addresses that mention the renamed resource or module call, checks that moving
+    /// it is safe in every stack, and inserts the `moved` block.
     pub(super) fn move_objects(&mut self) -> Outcome {
         self.find_calls()?;
         let moves = self.rename_in_addresses()?;
@@ -71,7 +77,8 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// For each module in which the new name is an earlier one: the block that has replaced it.
+    /// Finds the modules in which the rename restores an earlier name. Maps each module's directory
+    /// to the steps of the `moved` block that moved away from that name.
     fn find_reversed_moves<'m>(
         &self,
         moves: &'m [WrittenMove],
@@ -93,7 +100,9 @@ impl Renamer<'_> {
             .collect()
     }
 
-    /// Takes the new name out of its chain, and puts it at the end. Refuses any other use of it.
+    /// When an earlier name is restored, removes it from its position in the chain of `moved`
+    /// blocks and makes it the end of the chain. Refuses the rename if a `moved` block uses the new
+    /// name in any other way.
     fn update_earlier_names(
         &mut self,
         moves: &[WrittenMove],
@@ -110,7 +119,8 @@ impl Renamer<'_> {
                     self.edits.push(Edit::new(to.location.clone(), self.new));
                 }
                 (Some(_), _) => return Err(in_use()),
-                // Terraform refuses two blocks with the same target.
+                // Terraform rejects two `moved` blocks with the same target, so skip ahead to the
+                // next name in the chain.
                 (None, _) if block.is_whole(step) => {
                     self.edits
                         .push(Edit::new(step.location.clone(), &*successor.name));
@@ -121,9 +131,11 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// Updates the `moved` blocks that do more than rename a block. A move into the old name stays,
-    /// and runs before the new block. A move of a part out of it gets the new name, and runs after
-    /// the new block.
+    /// Updates the `moved` blocks that aren't plain renames, such as those that move one instance.
+    ///
+    /// A move into the old name is left unchanged, so it runs before the new block. A move out of
+    /// the old name is switched to the new name, so it runs afterward. Having moves both into and
+    /// out of the name causes a refusal, because their order could change.
     fn update_partial_moves(&mut self, moves: &[WrittenMove]) -> Outcome {
         let mut has_incoming = false;
         let mut outgoing = None;
@@ -142,7 +154,7 @@ impl Renamer<'_> {
     }
 }
 
-/// Adds a `moved` block below the line on which a block ends.
+/// Builds the edits that add a `moved` block after the last line of `block`.
 fn insert_move(block: &BlockRef, from: &str, to: &str) -> Vec<Edit> {
     let file = &block.file;
     let end = block.block().span.range().end;
@@ -151,7 +163,7 @@ fn insert_move(block: &BlockRef, from: &str, to: &str) -> Vec<Edit> {
     }
     let text = file.source().text();
     let rest_of_line = text[end..].lines().next().unwrap_or_default();
-    // Such a comment can go on in the next line.
+    // A `/*` comment may continue on the next line, so append to the end of the file instead.
     let end = if rest_of_line.contains("/*") {
         text.trim_end().len()
     } else {
@@ -165,7 +177,8 @@ fn insert_move(block: &BlockRef, from: &str, to: &str) -> Vec<Edit> {
     )]
 }
 
-/// Extends the property `moved`, or adds it as the first one.
+/// Adds a move to a JSON file, either by extending its `moved` property or by inserting one as the
+/// first property.
 fn insert_json_move(file: &ConfigFile, from: &str, to: &str) -> Vec<Edit> {
     let text = file.source().text();
     let moved = format!(r#"{{"from": "{from}", "to": "{to}"}}"#);

@@ -1,4 +1,9 @@
-//! Renames an output where calling modules and tests read it.
+//! Updates the uses of a renamed output: `module.NAME.OUTPUT` in calling modules, and
+//! `run.NAME.OUTPUT` and `override_module` mocks in tests.
+//!
+//! A `Route` describes how to reach the object that holds the outputs, so that `find_selections`
+//! can trace it through locals and loops. Reads from other stacks are handled in
+//! `state_readers.rs`.
 
 use std::path::PathBuf;
 
@@ -16,7 +21,8 @@ impl LocalCall<'_> {
 }
 
 impl CodeIndex<'_> {
-    /// The module of each run of a test file, and the route to its outputs.
+    /// For each `run` block in a test file, returns the module under test and the route to the
+    /// run's outputs.
     pub(super) fn run_outputs(&self, test: &Code) -> Vec<(PathBuf, Route)> {
         let runs = test.body.blocks("run").filter_map(|run| {
             let route = Route::new(["run", &run.labels.first()?.text]);
@@ -25,7 +31,8 @@ impl CodeIndex<'_> {
         runs.collect()
     }
 
-    /// The module of each `override_module` block of a test file, and the outputs that replace its own.
+    /// For each `override_module` block in a test file, returns the overridden module's directory
+    /// and the `outputs` expression that mocks it.
     pub(super) fn mocked_outputs<'c>(&self, test: &'c Code) -> Vec<(PathBuf, &'c Expression)> {
         let mocks = test.body.argument_paths().into_iter().filter_map(|path| {
             let block = path
@@ -74,7 +81,8 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// Renames the key in an object that replaces the real outputs.
+    /// Renames the output's key in an object of mocked outputs. Refuses the rename if any key is
+    /// computed.
     pub(super) fn rename_in_mock(&mut self, code: &Code, outputs: &Expression) -> Outcome {
         written_keys(outputs).into_iter().try_for_each(|key| {
             let (name, span) =

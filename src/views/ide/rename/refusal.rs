@@ -1,4 +1,8 @@
-//! The reasons why a rename is refused.
+//! The reasons for refusing a rename, and their messages.
+//!
+//! A rename that misses a reference or changes a plan is worse than none, so each stage stops at
+//! the first [`Obstacle`] it finds. The obstacle and its location are then formatted as a
+//! [`RenameRefusal`] for the editor to show.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::quote;
@@ -8,16 +12,16 @@ use gantrycd_language::eval::Location;
 
 pub(super) type Outcome<T = ()> = Result<T, LocatedObstacle>;
 
-/// The message for the user.
+/// A user-facing message that explains why a rename was refused.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct RenameRefusal(String);
 
-/// An obstacle, and the text that causes it.
+/// An [`Obstacle`], with the source location that causes it if there is one.
 #[derive(Debug)]
 pub(super) struct LocatedObstacle(Obstacle, Option<Location>);
 
-/// Each message follows "Cannot rename NAME:".
+/// A reason to refuse a rename. Each message is written to follow "Cannot rename NAME:".
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Obstacle {
     #[error(
@@ -114,7 +118,7 @@ impl Obstacle {
         LocatedObstacle(self, Some(location))
     }
 
-    /// Refuses the rename if a search for this obstacle has a result.
+    /// Fails with this obstacle if `found` contains a location, and succeeds otherwise.
     pub(crate) fn refuse_at(self, found: Option<Location>) -> Outcome {
         found.map_or(Ok(()), |location| Err(self.at(location)))
     }

@@ -1,7 +1,9 @@
-//! Renames a variable of a root module in variable files, Terragrunt's `inputs` and `gantrycd.hcl`.
+//! Renames a root module's variable wherever it is given a value: in variable files, Terragrunt
+//! `inputs` and `gantrycd.hcl`.
 //!
-//! Terraform ignores a value for an undeclared variable. So a missed value would silently give the
-//! variable its default.
+//! Terraform doesn't fail when a variable file or the environment sets an undeclared variable, so a
+//! missed assignment would leave the renamed variable at its default. The rename is therefore
+//! refused if the value may come from somewhere we can't edit, such as a pipeline or HCP Terraform.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,11 +19,12 @@ use super::code_index::{CodeIndex, check_syntax, find_word, has_word, parent};
 use super::refusal::{Obstacle, Outcome};
 use super::selections::written_keys;
 
-/// Finds the keys that give a value to a root variable with one name.
+/// Finds the keys that assign a value to the root module variable `name`.
 pub(super) struct InputKeys<'a> {
     index: &'a CodeIndex<'a>,
     name: &'a str,
-    /// The variable files with that name in their text, by the nearest module or unit above them.
+    /// The variable files that mention `name`, grouped by the nearest enclosing module or stack
+    /// directory.
     files: BTreeMap<Option<&'a Path>, Vec<&'a ConfigFile>>,
 }
 
@@ -46,7 +49,8 @@ impl<'a> InputKeys<'a> {
         Self { index, name, files }
     }
 
-    /// All keys that may reach a stack, also those that others override.
+    /// Returns all keys that may set the variable for `stack`, including those overridden by
+    /// others.
     pub(crate) fn of_stack(&self, stack: &'a StackInput) -> Vec<Location> {
         let files = self
             .files_of_stack(stack)
@@ -106,7 +110,7 @@ impl<'a> InputKeys<'a> {
         found
     }
 
-    /// The key of an evaluated object, without its quotes.
+    /// Locates the variable's key in the source of an evaluated object, excluding any quotes.
     fn in_object(&self, object: &Value) -> Option<Location> {
         let KeyLookup::Entry(entry) = object.get(self.name) else {
             return None;
@@ -131,7 +135,7 @@ impl<'a> Renamer<'a> {
             Obstacle::NameInUse.refuse_at(new.of_stack(stack).pop())?;
             keys.extend(own);
         }
-        // Examples and tests have variable files, although they are no stacks.
+        // Examples and tests can have variable files even though they aren't stacks.
         for home in self.declaring_directories.iter().copied().map(Some) {
             old.files_below(home).try_for_each(check_syntax)?;
             keys.extend(old.files_below(home).filter_map(|it| old.in_file(it)));
@@ -149,13 +153,15 @@ impl<'a> Renamer<'a> {
             .try_for_each(|key| self.visit_name(self.old, key))
     }
 
-    /// Refuses the rename unless one of the `keys` decides the value of the variable in this stack.
+    /// Refuses the rename unless the stack's value for the variable is known to come from one of
+    /// `keys`.
     fn check_stack_input(&self, stack: &StackInput, old: &InputKeys, keys: &[Location]) -> Outcome {
         if let Some(unit) = &stack.unit {
             self.check_unit_input(unit, old, keys)?;
         }
         let mut paths = keys.iter().map(|key| &key.path);
-        // `gantrycd.hcl` only describes the values that Terraform gets from elsewhere.
+        // `gantrycd.hcl` only describes values that Terraform receives from elsewhere, so a key
+        // there isn't enough.
         let settings = self.snapshot.workspace_file().map(|file| &file.path);
         let is_set = paths.any(|path| Some(path) != settings)
             && stack.input_variables.values.contains_key(self.old);
@@ -177,7 +183,7 @@ impl<'a> Renamer<'a> {
         };
         let key = old.in_object(&unit.inputs);
         let code = self.index.unit_code(unit);
-        // A deep merge can join the value with one whose key is computed.
+        // A deep merge could combine this value with another whose key is computed.
         let may_be_joined = !value.is_primitive()
             && code.iter().any(|it| has_word(it.file, "deep"))
             && code
@@ -190,15 +196,15 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// Refuses the rename if another stack may need an edited key, or if a file with the name has
-    /// no known purpose.
+    /// Refuses the rename if another stack may depend on one of the edited `keys`, or if a variable
+    /// file sets the variable but isn't assigned to any stack and so might be passed to ours.
     fn check_other_stacks(&self, old: &InputKeys<'a>, keys: &BTreeSet<Location>) -> Outcome {
         let real = |key: &Location| {
             Location::new(&self.snapshot.resolve_symlink(&key.path).into(), key.span)
         };
         let edited: BTreeSet<_> = keys.iter().map(real).collect();
         let own = self.root_stacks();
-        // A module above a stack can have the files of that stack among its own.
+        // A stack's variable files may be kept in the directory of a module above it.
         let above = own.values().flat_map(|it| it.directory.ancestors().skip(1));
         let homes: BTreeSet<_> = above.map(Some).chain([None]).collect();
         let unassigned = homes
@@ -233,8 +239,8 @@ impl<'a> Renamer<'a> {
         Obstacle::UnassignedFile.refuse_at(unassigned.pop_first().filter(|_| may_get_any_file))
     }
 
-    /// Refuses an edit of a key that a test of another module may need. A variable file that
-    /// Terraform loads by itself also reaches the runs of other modules.
+    /// Refuses to edit a key that a test of another module may need. An automatically loaded
+    /// variable file also applies to `run` blocks that test other modules.
     fn check_tests_below(&self, key: &Location) -> Outcome {
         if !is_loaded_automatically(&key.path) {
             return Ok(());
@@ -247,8 +253,8 @@ impl<'a> Renamer<'a> {
         tests.try_for_each(|test| self.check_other_runs(test, key))
     }
 
-    /// Refuses the rename if the variable is passed or read indirectly. Workflows and Terragrunt
-    /// can also pass a value by `TF_VAR_` or `-var`, or read it from `inputs`.
+    /// Refuses the rename if a workflow, Terragrunt file or other non-module file uses the variable
+    /// indirectly, by passing it through `TF_VAR_` or `-var` or by reading it from `inputs`.
     fn check_commands(&self) -> Outcome {
         let files = self
             .index
@@ -271,7 +277,7 @@ impl<'a> Renamer<'a> {
     }
 }
 
-/// The module in whose directory a variable file lies, or the nearest above it.
+/// Finds the nearest module directory at or above a variable file.
 pub(super) fn module_above<'p>(index: &CodeIndex, file: &'p Path) -> Option<&'p Path> {
     parent(file).ancestors().find(|it| index.is_module(it))
 }

@@ -1,10 +1,14 @@
-//! Follows an object through expressions, and finds each selection of one of its attributes.
+//! Traces an object through expressions to find every access to one of its attributes (a
+//! *selection*), so that rename can update them.
 //!
-//! The object can be `var`, or the outputs of a module. Any use that is not understood counts as a
-//! use of the whole object, so that no reference is missed.
+//! The object might be `var`, or the outputs of a module. For example, given
+//! `locals { net = module.network }`, the expression `local.net.vpc_id` selects the output
+//! `vpc_id`. Starting from each reference, we walk outward through the enclosing expressions while
+//! a [`Route`] tracks where the object is within the current value. Any use that we don't
+//! understand is reported as a use of the whole object, so that no reference is missed.
 //!
-//! A rename follows the syntax, and not the values. The planner finds the reads that are certain. A
-//! rename needs all that are possible, also in modules that no stack uses.
+//! The tracing is purely syntactic. Planning finds the reads that certainly happen, whereas a
+//! rename needs every read that could happen, even in modules that no stack uses.
 
 use std::ptr;
 
@@ -19,18 +23,21 @@ use crate::ide::file_syntax::ArgumentKind;
 
 use super::code_index::Code;
 
-/// A local that contains itself would give ever longer routes.
+/// The maximum length of a route. Without a limit, a local value that contains itself would produce
+/// ever longer routes.
 const MAX_STEPS: usize = 8;
 
-/// One use of the object.
+/// One use of the traced object: an access by name, an access by computed key, or a use of the
+/// whole object.
 #[derive(Debug)]
 pub(super) struct AttributeSelection {
     pub kind: SelectionKind,
-    /// A name has no quotes.
+    /// The location of the use. For a name, it excludes any quotes.
     pub location: Location,
-    /// If not, the same text may also use another object.
+    /// False if the same expression might also access a different object.
     pub is_certain: bool,
-    /// Whether a missing attribute is no error.
+    /// Whether a missing attribute would be tolerated, because of `try`, `can` or a `lookup`
+    /// default.
     pub has_fallback: bool,
 }
 
@@ -44,13 +51,17 @@ pub(super) enum SelectionKind {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) enum RouteStep {
     Name(CompactString),
-    /// Each element of a list.
+    /// Any element of a list.
     Elements,
-    /// Each value of a map.
+    /// Any value in a map.
     Entries,
 }
 
-/// The steps from a value to the object. A route for a search starts with the first name of a reference.
+/// The path from a value to the traced object inside it. With no steps, the value is the object
+/// itself.
+///
+/// A route passed to [`find_selections`] starts with the first name of a reference, as in `module`,
+/// `network`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Route {
     steps: Vec<RouteStep>,
@@ -58,7 +69,8 @@ pub(super) struct Route {
 }
 
 impl RouteStep {
-    /// The step to all instances of a block. `None` if it has no keys.
+    /// Returns the step that leads to any instance of a block, or `None` if the block has neither
+    /// `count` nor `for_each`.
     pub(crate) fn to_instances(block: &MergedBlock) -> Option<Self> {
         let count = block.attribute("count").map(|_| Self::Elements);
         count.or_else(|| block.attribute("for_each").map(|_| Self::Entries))
@@ -89,7 +101,7 @@ impl Route {
         self
     }
 
-    /// The route from a value that contains the current one.
+    /// Prepends `step`, producing the route from a value that contains the current one.
     pub(crate) fn behind(mut self, step: impl Into<RouteStep>) -> Self {
         self.steps.insert(0, step.into());
         self
@@ -99,7 +111,8 @@ impl Route {
         (!self.steps.is_empty()).then(|| self.steps.remove(0))
     }
 
-    /// The route from an unknown element. `None` if the value is the object itself.
+    /// Returns the remaining route from an arbitrary element of the current value, or `None` if
+    /// that value is the traced object itself.
     fn to_element(&self) -> Option<Self> {
         let mut rest = self.clone();
         let is_for_all = !matches!(rest.take_step()?, RouteStep::Name(_));
@@ -113,7 +126,8 @@ impl AttributeSelection {
     }
 }
 
-/// All uses of the object at the end of a route. All of `module` shares its locals.
+/// Finds all uses of the object at the end of `route`. The files in `module` are assumed to share
+/// their local values.
 pub(super) fn find_selections(module: &[Code], route: Route) -> Vec<AttributeSelection> {
     let mut found = Vec::new();
     let mut pending = vec![route];
@@ -135,19 +149,22 @@ pub(super) fn find_selections(module: &[Code], route: Route) -> Vec<AttributeSel
     found
 }
 
-/// Walks from a reference outwards, until the value does not contain the object any more.
+/// Walks outward from a reference through its enclosing expressions, until their value no longer
+/// contains the traced object.
 struct RouteFollower<'a> {
     code: &'a Code<'a>,
     found: &'a mut Vec<AttributeSelection>,
-    /// The routes through the locals that contain the object.
+    /// Routes that remain to be searched, one for each local value found to contain the object.
     locals: &'a mut Vec<Route>,
 }
 
-/// The effect of an expression on a part that contains the object.
+/// What an expression does with an operand that contains the traced object. `Unknown` is reported
+/// as a use of the whole object.
 enum RouteEffect {
-    /// Its value contains the object too.
+    /// The expression's value also contains the object, at the given route.
     Passes(Route),
-    /// The names of the attributes have no further effect on its value.
+    /// Nothing is left to trace: the use has been handled, or the result doesn't depend on the
+    /// object's attribute names.
     Ends,
     Unknown,
 }
@@ -262,7 +279,7 @@ impl<'a> RouteFollower<'a> {
             Some(RouteStep::Name(index)) => index.parse::<usize>().is_ok(),
             step => step == Some(&RouteStep::Elements),
         };
-        // A splat wraps any other value in a list.
+        // A splat wraps a value that isn't a list in one, so that value is itself the element.
         self.follow(
             element,
             route.to_element().filter(|_| is_list).unwrap_or(route),
@@ -305,8 +322,8 @@ impl<'a> RouteFollower<'a> {
         RouteEffect::Ends
     }
 
-    /// Follows a route through an attribute or an index, and records a selection at its end. A
-    /// `key` that is `None` is computed.
+    /// Advances `route` through an attribute access or index, and records a selection if the
+    /// accessed value is the traced object. `key` is `None` if it is computed.
     fn select(
         &mut self,
         path: &SyntaxPath,
@@ -339,12 +356,14 @@ impl<'a> RouteFollower<'a> {
     }
 }
 
-/// The route from an expression that only wraps `inner`, or chooses it.
+/// Returns the route from `parent` if that expression merely wraps or chooses `inner`, as
+/// parentheses or a tuple do.
 fn pass_through(parent: &Expression, inner: &Expression, route: Route) -> Option<Route> {
     match &parent.kind {
         ExpressionKind::Parenthesis(_) => Some(route),
         ExpressionKind::Template(template) if template.parts.len() == 1 => Some(route),
-        // Terraform converts both results to one type, which depends on the names.
+        // The other branch must be empty, because Terraform converts both branches to a common type
+        // that depends on their attribute names.
         ExpressionKind::Conditional(parts) if are_others_empty(&parts[1..], inner) => Some(route),
         ExpressionKind::Splat(_) => Some(route.behind(RouteStep::Elements)),
         ExpressionKind::Tuple(elements) => Some(
@@ -385,8 +404,8 @@ fn is_empty(expression: &Expression) -> bool {
     }
 }
 
-/// The keys of an object as it is written, also in `merge` and in both results of a condition. `None`
-/// stands for a part whose keys are computed.
+/// Lists the literal keys of an object expression, looking through `merge` calls and both branches
+/// of a conditional. A `None` entry stands for a part whose keys are computed.
 pub(super) fn written_keys(object: &Expression) -> Vec<Option<(&str, Span)>> {
     let parts = match &object.kind {
         ExpressionKind::Null => &[],

@@ -1,4 +1,8 @@
-//! Renames an output of a stack where the tests of a reader replace that state.
+//! Updates a renamed root module output in the tests of downstream stacks.
+//!
+//! A test can mock a data source such as `terraform_remote_state` with `override_data` or
+//! `mock_data`, and the mock lists the upstream outputs by name. If such a key might belong to a
+//! different stack's state, the rename is refused.
 
 use std::path::Path;
 
@@ -12,13 +16,13 @@ use super::code_index::{Code, check_syntax, has_word};
 use super::refusal::{Obstacle, Outcome};
 use super::selections::written_keys;
 
-/// A data source that may read the renamed output.
+/// A data source that may read the renamed output, and whose mocks therefore need checking.
 pub(super) struct MockedReader<'a> {
     pub directory: &'a Path,
     pub kind: &'a str,
     pub name: &'a str,
     pub source: OutputSource,
-    /// Whether all its instances read a state with that output.
+    /// Whether all of the data source's instances read a state that has the renamed output.
     pub is_certain: bool,
 }
 
@@ -36,7 +40,8 @@ impl Renamer<'_> {
                     ([.., "override_data"], "values") if self.overrides(&test, &path, reader) => {
                         reader.is_certain
                     }
-                    // These defaults also replace the states of other stacks.
+                    // These defaults apply to every data source of this type, including those that
+                    // read other stacks.
                     ([_, "mock_data"], "defaults")
                         if path.blocks[1]
                             .labels
@@ -61,7 +66,7 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// Whether the `override_data` block around `path` has the reader as its target.
+    /// Whether the `override_data` block that encloses `path` targets `reader`.
     fn overrides(&self, test: &Code, path: &SyntaxPath, reader: &MockedReader) -> bool {
         let Some(target) = path
             .blocks
@@ -70,7 +75,7 @@ impl Renamer<'_> {
         else {
             return false;
         };
-        // A block outside of `run` applies to the modules of all runs.
+        // A block outside `run` applies to every run, each of which may test a different module.
         let mut scopes = vec![path.blocks[0]];
         if path.blocks[0].keyword.text != "run" {
             scopes.extend(test.body.blocks("run").map(|run| &**run));
@@ -87,7 +92,8 @@ impl Renamer<'_> {
     }
 }
 
-/// The objects of outputs among the mocked attributes. `None` if the attributes are computed.
+/// Finds the mocked attributes that hold outputs, such as `outputs`. Returns `None` unless
+/// `attributes` is written with literal keys.
 fn find_outputs(attributes: &Expression, source: OutputSource) -> Option<Vec<&Expression>> {
     if written_keys(attributes).len() != attributes.entries().len() {
         return None;

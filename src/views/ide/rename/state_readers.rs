@@ -1,4 +1,10 @@
-//! Renames an output of a stack in the stacks that read its state.
+//! Updates a renamed root module output in the downstream stacks that read it through
+//! `terraform_remote_state` or `tfe_outputs`.
+//!
+//! For each such data source, we determine whether it reads the state of an *owner*, a stack whose
+//! output is being renamed. Reads that certainly do are edited. The rename is refused if a read of
+//! the old name only might, if it has a fallback that would hide the missing output, or if it is in
+//! another repository.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,7 +25,7 @@ use super::refusal::{Obstacle, Outcome};
 use super::selections::{AttributeSelection, Route, RouteStep, find_selections, written_keys};
 use super::state_mocks::MockedReader;
 
-/// Whether a data source reads a state that has the renamed output.
+/// Whether a data source reads a state that contains the renamed output.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum StateMatch {
     Always,
@@ -121,8 +127,8 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// Checks the reads of outputs through data sources in `check` blocks. The state of a data
-    /// source inside a `check` block is not evaluated, so it may be any.
+    /// Checks output reads made through data sources nested in `check` blocks. Those aren't
+    /// evaluated, so we have to assume that they could read any state.
     fn check_scoped_readers(&mut self, directory: &Path) -> Outcome {
         let files = self.index.files_of(directory);
         for file in files.filter(|file| file.blocks().any(|it| it.keyword == "check")) {
@@ -147,8 +153,9 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// Renames the reads of an output, but refuses one with a fallback. Until the owner's apply,
-    /// its state lacks the new name. A reader must then fail, and not go on.
+    /// Renames reads of the output, but refuses if one has a fallback such as `try`. The upstream
+    /// state won't contain the new name until it is applied, and in the meantime a consumer must
+    /// fail instead of continuing with the fallback.
     pub(super) fn visit_reads(&mut self, reads: Vec<AttributeSelection>) -> Outcome {
         let guarded = reads
             .iter()
@@ -157,7 +164,11 @@ impl<'a> Renamer<'a> {
         self.visit_selections(reads)
     }
 
-    /// The instances of a data source that may read a state of the `owners` in any stack.
+    /// Determines which instances of a data source may read the state of one of the `owners`,
+    /// considering every stack that uses the module.
+    ///
+    /// Usually one entry covers all instances. If they differ and their keys are known, each
+    /// matching key has its own entry.
     fn match_instances(
         &self,
         owners: &BTreeSet<StackId>,
@@ -197,8 +208,8 @@ impl<'a> Renamer<'a> {
     }
 
     /// Decides whether a data source in a module that no stack uses may read the renamed output.
-    /// Without a stack, the state is unknown. The target of a symbolic link is checked in the
-    /// modules that link to it.
+    /// Its state is unknown, so it may if the module mentions the old name. A file that is the
+    /// target of a symbolic link is instead checked in the modules that link to it.
     fn match_unused_module(&self, directory: &Path, block: &MergedBlock) -> StateMatch {
         let is_link_target = self.index.names_of_file(&block.base().file.path).count() > 1;
         if !is_link_target

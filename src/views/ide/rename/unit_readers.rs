@@ -1,4 +1,8 @@
-//! Renames an output of a Terragrunt unit in the units that depend on it.
+//! Updates a renamed output in downstream Terragrunt units, both in
+//! `dependency.NAME.outputs.OUTPUT` references and in `mock_outputs`.
+//!
+//! Units often share included files, so the rename is refused if one unit needs an edit that would
+//! be wrong for another. The *owners* are the units whose output is being renamed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -11,10 +15,10 @@ use super::code_index::{Code, check_syntax};
 use super::refusal::{Obstacle, Outcome};
 use super::selections::{Route, find_selections};
 
-/// A `dependency` block that may lead to a unit with the renamed output.
+/// A `dependency` block that may point to a unit with the renamed output.
 struct OwnerDependency<'a> {
     label: String,
-    /// The label of that unit, if the block names a stack file.
+    /// If the block points to a `terragrunt.stack.hcl`, the label of the upstream unit within it.
     member: Option<&'a str>,
     is_certain: bool,
 }
@@ -36,7 +40,8 @@ impl<'a> Renamer<'a> {
             let edited = self.edits[start..].iter().map(|it| it.location.clone());
             edits_by_unit.push((stack, unit, edited.into_iter().collect::<BTreeSet<_>>()));
         }
-        // A shared file can lead each unit to another dependency.
+        // A `dependency` in a shared file can resolve differently for each unit, so every unit that
+        // reads an edited file must need the same edits.
         let mut by_file: BTreeMap<&Path, BTreeSet<&Location>> = BTreeMap::new();
         for location in edits_by_unit.iter().flat_map(|(.., edited)| edited) {
             by_file.entry(&location.path).or_default().insert(location);
@@ -63,7 +68,7 @@ impl<'a> Renamer<'a> {
                 self.rename_mock_outputs(&code, &dependency)?;
             }
         }
-        // Only the evaluation knows whether a mock replaces a missing output.
+        // Only evaluation can tell whether a mock would substitute for a missing output.
         for read in unit
             .output_reads
             .iter()
@@ -132,7 +137,8 @@ impl<'a> Renamer<'a> {
 }
 
 impl OwnerDependency<'_> {
-    /// The routes to its outputs: the direct one, and one through each file that `code` reads.
+    /// Returns the routes to the dependency's outputs: the direct `dependency.NAME.outputs`, plus
+    /// one through each local value in `code` that calls `read_terragrunt_config`.
     fn routes(&self, code: &Code) -> Vec<Route> {
         let names = ["dependency", &self.label, "outputs"]
             .into_iter()

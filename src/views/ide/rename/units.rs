@@ -1,4 +1,8 @@
-//! The files of Terragrunt: their own locals, and the references that they may add to a module.
+//! Handles Terragrunt configuration during a rename.
+//!
+//! A local value in a Terragrunt file can be renamed as long as no other file can see it. When
+//! renaming something in a Terraform module, we also check the units that use the module, because
+//! they can add references of their own, for example in `generate` blocks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +28,8 @@ impl<'a> CodeIndex<'a> {
             .filter_map(|stack| Some((stack.id, stack.unit.as_deref()?)))
     }
 
-    /// The file of a unit, and those that it includes or reads as configuration. Sorted.
+    /// Returns the unit's own file and the Terragrunt files that it includes or reads, sorted by
+    /// path.
     pub(super) fn unit_code(&self, unit: &Unit) -> Vec<Code<'a>> {
         let snapshot = self.snapshot;
         let paths = unit
@@ -55,7 +60,8 @@ impl Renamer<'_> {
         self.visit_selections(find_selections(&[code], Route::new(["local"])))
     }
 
-    /// Whether no other file of a unit sees the locals of a file. It could pass all of them as inputs.
+    /// Whether the local values of `file` are invisible to the unit's other files. A file that can
+    /// see them might pass them all on as inputs, without mentioning any by name.
     fn are_locals_private(&self, unit: &Unit, file: &ConfigFile) -> bool {
         let reference = format!("locals.{}", self.old);
         let may_see_locals = |other: &Code| {
@@ -71,7 +77,8 @@ impl Renamer<'_> {
         is_entry_file(file_name(&file.path)) && *unit.directory == *parent(&file.path)
     }
 
-    /// Refuses if a unit that uses the module, or may use it, can have further references.
+    /// Refuses the rename if a unit that uses the module, or might use it, could contain references
+    /// that we can't find or edit.
     pub(super) fn check_units(&self) -> Outcome {
         let roots = self.root_stacks();
         let may_be_source = roots.values().all(|stack| stack.unit.is_some());
@@ -101,7 +108,9 @@ impl Renamer<'_> {
         files.values().try_for_each(|code| self.check_texts(code))
     }
 
-    /// Finds references in `generate` blocks that are turned off or unknown, and in the commands of hooks.
+    /// Refuses the rename if a string in a Terragrunt file contains a reference to the old name.
+    /// This catches `generate` blocks that are disabled or can't be evaluated, as well as hook
+    /// commands.
     fn check_texts(&self, code: &Code) -> Outcome {
         let mut words = find_word(code.file, &self.namespace.reference(self.old)).into_iter();
         Obstacle::TerragruntText.refuse_at(words.find(|word| {

@@ -1,4 +1,8 @@
-//! Renames a variable where calls and tests set it.
+//! Updates the places that set a renamed variable: the arguments of `module` blocks that call its
+//! module, and the `variables` blocks in tests.
+//!
+//! It then hands over to `root_variables.rs`, which covers variable files and other inputs to a
+//! root module.
 
 use gantrycd_language::syntax::NestedBlock;
 
@@ -9,7 +13,7 @@ use super::refusal::Outcome;
 impl Renamer<'_> {
     pub(super) fn rename_inputs(&mut self) -> Outcome {
         for calls in self.find_calls()?.chunk_by(|a, b| a.caller == b.caller) {
-            // The calls of one module are sorted by name.
+            // Each caller's calls are sorted by name, which allows a binary search.
             let is_call = |name: &str| calls.binary_search_by_key(&name, |it| it.name).is_ok();
             for code in self.index.joined_code(calls[0].caller)? {
                 let blocks = code.body.blocks("module");

@@ -1,6 +1,8 @@
-//! Finds the old name in the commands of GitHub workflows: `output -raw NAME`, `-target=ADDRESS`.
+//! Warns when a GitHub workflow still mentions the old name after a rename, as in
+//! `output -raw NAME` or `-target=ADDRESS`.
 //!
-//! The directory of a command is often computed, so it may mean another stack. The user decides.
+//! A command's working directory is often computed, so the match may concern a different stack. We
+//! therefore list the lines in a note for the user instead of editing them.
 
 use gantrycd_base::text::join_names;
 use gantrycd_inputs::github::paths::is_workflow;

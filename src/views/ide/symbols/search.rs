@@ -1,4 +1,8 @@
-//! Searches the texts of all stacks in parallel, and keeps only the best matches.
+//! The text search behind workspace symbols, for queries that aren't a complete ID.
+//!
+//! Each stack provides a search index containing its own name and the addresses, IDs and realms of
+//! its rows (resource instances). We scan these in parallel, rank each match and keep the best. A
+//! query such as `live/web/aws_s3` matches addresses within one stack.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::RowId;
@@ -7,38 +11,39 @@ use rayon::prelude::*;
 
 use super::MAX_SYMBOLS;
 
-/// Shorter queries match only the start of a name, because nearly every name contains them.
+/// Queries shorter than this only match as a prefix, because almost every name would contain them.
 const MIN_SUBSTRING_LENGTH: usize = 3;
 
-/// How well a text matches, and its length. Lower is better.
+/// The quality of a match, followed by the length of the matched name. Lower is better.
 pub type Rank = (SymbolMatch, u32);
 
-/// The kind of a match, the best first.
+/// How a query matches a name, ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum SymbolMatch {
-    /// The query is the id.
+    /// The query equals the ID.
     Id,
-    /// The query is the address, or the name of the stack.
+    /// The query equals the resource address or stack name.
     Address,
-    /// The text starts with the query, or the query is the realm.
+    /// The name starts with the query, or the query equals the realm.
     Start,
-    /// A word starts with the query.
+    /// A word within the name starts with the query.
     Word,
-    /// The text contains the query.
+    /// The query occurs elsewhere in the name.
     Substring,
 }
 
-/// A matching row or stack. The order is that of the result.
+/// A resource instance or stack that matches the query. The derived ordering is the order of the
+/// results.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SearchHit {
     pub rank: Rank,
-    /// Position in [`Snapshot::stacks`].
+    /// The stack's position in [`Snapshot::stacks`].
     pub stack: u32,
-    /// `None` for the stack itself.
+    /// The matching resource instance, or `None` if the stack itself matched.
     pub row: Option<RowId>,
 }
 
-/// The rows and stacks that match a lower-case query, the best first, each once.
+/// Returns up to `MAX_SYMBOLS` distinct matches, best first. `query` must be lowercase.
 pub fn search(
     snapshot: &Snapshot,
     query: &str,
@@ -88,7 +93,7 @@ fn match_name(IndexedName { text, kind, .. }: &IndexedName, query: &str) -> Opti
     if query.len() < MIN_SUBSTRING_LENGTH || !text.contains(query) {
         return None;
     }
-    // Letters outside of ASCII are part of a word.
+    // Non-ASCII characters are treated as part of a word.
     let mut separators = text.match_indices(|it: char| it.is_ascii() && !it.is_alphanumeric());
     if separators.any(|(at, _)| text[at + 1..].starts_with(query)) {
         return Some(SymbolMatch::Word);
@@ -96,7 +101,8 @@ fn match_name(IndexedName { text, kind, .. }: &IndexedName, query: &str) -> Opti
     Some(SymbolMatch::Substring)
 }
 
-/// For the query `STACK/ADDRESS`: the address, and whether `STACK` is the whole name or only its end.
+/// Tries to read `query` as `STACK/ADDRESS` for the given stack. Returns the address part, and
+/// whether `STACK` is the full stack name as opposed to just its trailing path segments.
 fn strip_stack<'a>(query: &'a str, stack: &str) -> Option<(&'a str, bool)> {
     query.rmatch_indices('/').find_map(|(slash, _)| {
         let before = stack.strip_suffix(&query[..slash])?;

@@ -1,4 +1,9 @@
-//! The text of each line of the tree.
+//! Formats the entries of the editor's sidebar tree: their labels, descriptions, tooltips and click
+//! targets.
+//!
+//! The parent module decides which entries a node has, and each `line_of_*` function here builds
+//! one kind of `TreeLine`. In their names, a *harm* is a change that breaks another stack, a *gap*
+//! is a reason why resources couldn't be compared, and a *row* is a resource instance.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_names};
@@ -14,10 +19,10 @@ use crate::report::{
 };
 use crate::setup::{CoverageReport, GapReport};
 
-/// A longer list of duplicates or of harm is closed at first.
+/// Lists of duplicates or breaking changes that are longer than this start out collapsed.
 const MAX_OPEN: usize = 10;
 
-/// The list of all harm. `None` if no apply does any.
+/// Builds the "Next apply" heading for the breaking changes, or returns `None` if there are none.
 pub(super) fn line_of_harms(problems: &[Problem]) -> Option<TreeLine> {
     Some(TreeLine {
         description: summarise_harms(problems.iter().filter_map(|it| it.main().harm()))?,
@@ -26,8 +31,8 @@ pub(super) fn line_of_harms(problems: &[Problem]) -> Option<TreeLine> {
     })
 }
 
-/// Builds the line for one harmful edit. A side bar is narrow, and most titles start with the same
-/// words. So the resource comes first.
+/// Builds the entry for one breaking change. The label names the stack and resource, because the
+/// sidebar is narrow and most problem titles begin with the same words.
 pub(super) fn line_of_harm(problem: &Problem) -> TreeLine {
     let anchor = &problem.anchors[0];
     let mut label = anchor
@@ -55,7 +60,8 @@ pub(super) fn line_of_harm(problem: &Problem) -> TreeLine {
     }
 }
 
-/// The list of gaps. `None` if everything is compared.
+/// Builds the "Compared" heading for the coverage gaps, or returns `None` if every resource was
+/// compared.
 pub(super) fn line_of_gaps(coverage: &CoverageReport) -> Option<TreeLine> {
     (!coverage.gaps.is_empty()).then(|| TreeLine {
         description: coverage.share(),
@@ -73,7 +79,7 @@ pub(super) fn line_of_gap(gap: &GapReport) -> TreeLine {
     }
 }
 
-/// The list of all duplicates.
+/// Builds the heading for the list of all duplicates.
 pub(super) fn line_of_duplicates(snapshot: &Snapshot) -> TreeLine {
     let count = snapshot.duplicate_count();
     let node = (count > 0).then_some(TreeNode::Duplicates);
@@ -84,7 +90,8 @@ pub(super) fn line_of_duplicates(snapshot: &Snapshot) -> TreeLine {
     }
 }
 
-/// The directory `prefix` with `count` stacks. The empty one has all stacks.
+/// Builds the entry for the directory `prefix`, which contains `count` stacks. The empty prefix
+/// produces the top-level "Stacks" heading.
 pub(super) fn line_of_directory(count: usize, prefix: &str) -> TreeLine {
     let label = match prefix.trim_end_matches('/') {
         "" => "Stacks",
@@ -98,7 +105,7 @@ pub(super) fn line_of_directory(count: usize, prefix: &str) -> TreeLine {
     }
 }
 
-/// A list that belongs to one stack.
+/// Builds the heading for one of the lists under a stack, such as "Reads from".
 pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> TreeLine {
     let (label, description) = match node {
         TreeNode::ReadsFrom(_) => ("Reads from", count_noun(count, "stack")),
@@ -115,7 +122,7 @@ pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> 
     }
 }
 
-/// A resource in a list of duplicates.
+/// Builds the entry for one of the resource instances that manage a duplicated object.
 pub(super) fn line_of_claimant(snapshot: &Snapshot, row: RowRef) -> TreeLine {
     TreeLine {
         description: snapshot.stacks.lazy(row.stack).name.to_string(),
@@ -124,7 +131,8 @@ pub(super) fn line_of_claimant(snapshot: &Snapshot, row: RowRef) -> TreeLine {
     }
 }
 
-/// The stack at the other end of `count` dependencies.
+/// Builds the entry for the stack at the other end of `count` dependencies: `owner` if
+/// `from_reader` is set, and `reader` otherwise.
 pub(super) fn line_of_neighbour(
     reader: &str,
     owner: &str,
@@ -147,7 +155,7 @@ pub(super) fn line_of_neighbour(
     }
 }
 
-/// A part of a long list, starting with entry `from`.
+/// Builds the entry for one page of `list`. The page contains `lines`, starting at index `from`.
 pub(super) fn line_of_page(list: &TreeNode, from: usize, lines: &[TreeLine]) -> TreeLine {
     let first = &lines[0].label;
     let last = &lines[lines.len() - 1].label;
@@ -174,7 +182,8 @@ pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &Duplicate) -> TreeL
     let identity = format!("{}{in_realm}", group.key.id);
     let resource_type = group.key.resource_type.to_string();
     let names = join_names(rows.map(|it| row_name(snapshot, *it)), "\n");
-    // A sidebar cuts the line, and the ids of one type all start alike.
+    // Lead with the last segment of the ID, because the sidebar truncates long lines and IDs of one
+    // type share a prefix.
     let id = snapshot.stacks.redaction().apply(group.key.id.to_string());
     let name = id.rsplit([':', '/']).find(|it| !it.is_empty());
     TreeLine {
