@@ -1,12 +1,15 @@
-//! Turns Terragrunt's files into units: a root module, its variables, its backend and its
-//! dependencies.
+//! Evaluates Terragrunt configuration into units. A unit is a directory that Terragrunt can apply,
+//! and we treat it as one stack with a root module, variables, a backend and dependencies. See
+//! <https://docs.terragrunt.com/reference/hcl/>.
 //!
-//! Runs no program. Values from the environment, from commands and from other units are unknown.
-//! See <https://docs.terragrunt.com/reference/hcl/>.
+//! We don't run any programs, so values that come from commands, from other units, or from
+//! environment variables not listed in our settings are unknown. `terragrunt render` isn't an
+//! alternative, because it runs the repository's programs, needs dependency outputs and doesn't
+//! report source locations.
 //!
-//! `terragrunt render` is no substitute: it runs the repository's programs, needs the outputs of
-//! dependencies, and gives no locations. Each unit records the paths that it looked at, so an edit
-//! evaluates only the units that read the file.
+//! Each unit records the paths it accessed, so an edit only re-evaluates the units that read the
+//! edited file. Start with `unit` for the evaluation of one unit, and `units` for incremental
+//! updates.
 
 mod arguments;
 mod backend;

@@ -1,4 +1,11 @@
-//! The dependency graph of the stacks, with duplicates and cycles, as text, picture or HTML page.
+//! Builds the graph of how stacks relate to each other, and renders it as DOT, Mermaid, JSON, SVG
+//! or HTML for the `graph` command.
+//!
+//! Each stack is a node. A dependency edge leads from a consumer (the *reader*) to the stack whose
+//! objects or state it uses (the *owner*). An undirected edge joins stacks that manage the same
+//! object (a *duplicate*) or whose resources otherwise conflict (an *overlap*, such as two policies
+//! for one bucket). The graph also marks dependency cycles and *harms*: the ways in which a stack's
+//! next apply would break another stack.
 
 mod dot;
 mod json;
@@ -47,7 +54,7 @@ pub enum GraphFormat {
 }
 
 impl GraphFormat {
-    /// The usual extension of files in this format.
+    /// Returns the usual file extension for this format.
     pub fn extension(self) -> &'static str {
         match self {
             GraphFormat::Dot => "dot",
@@ -59,63 +66,70 @@ impl GraphFormat {
     }
 }
 
-/// In larger groups of duplicates, lines only connect the first stack with each other one. Lines
-/// between all stacks would hide everything else.
+/// The largest number of stacks sharing a duplicate that we connect pairwise. In larger groups,
+/// only the first stack is connected to the others, because the lines would otherwise obscure
+/// everything else.
 const MAX_FULLY_JOINED: usize = 6;
 
-/// The stacks of a workspace and the lines between them. The same snapshot always gives the same
-/// graph.
+/// A workspace's stacks and the edges between them. The graph is deterministic for a given snapshot
+/// and selection.
 pub struct Graph<'a> {
     snapshot: &'a Snapshot,
     claims: &'a ClaimIndex,
-    /// The harm that the next applies do to the stacks or that they do, the worst first.
+    /// The findings for breaking changes that involve one of the graph's stacks, most severe first.
     pub(crate) harms: Vec<Finding>,
-    /// Sorted by name.
+    /// The nodes, sorted by stack name.
     pub stacks: Vec<GraphNode>,
-    /// Sorted by reader and owner.
+    /// The dependency edges, sorted by reader and then owner.
     pub dependencies: Vec<GraphDependency>,
-    /// Objects that several of the stacks manage, sorted by id.
+    /// The objects that several of the stacks manage, sorted by ID.
     pub(crate) duplicates: Vec<&'a Duplicate>,
-    /// Sorted by their cause.
+    /// The conflicts between different resources, such as two policies for one bucket, sorted by
+    /// cause.
     pub(crate) overlaps: Vec<&'a Conflict>,
-    /// The pairs of stacks with duplicates, sorted, and then those with only overlaps, sorted.
+    /// The conflict edges. Pairs of stacks with duplicates come first, followed by pairs that only
+    /// have overlaps. Each part is sorted.
     pub duplicate_lines: Vec<DuplicateLine>,
-    /// The cycles that contain one of the stacks, each with the names of all its stacks.
+    /// The cycles that involve at least one of the graph's stacks, each listing the names of all
+    /// its members.
     pub cycles: Vec<Vec<&'a str>>,
-    /// How many stacks of the workspace are not in the graph.
+    /// The number of stacks in the workspace that aren't in the graph.
     pub left_out: usize,
-    /// The coverage of the whole workspace.
+    /// How much of the whole workspace could be checked, regardless of the selection.
     pub(crate) coverage: CoverageReport,
     unowned_readers: OnceLock<Vec<UnownedReader>>,
 }
 
-/// A stack of the graph.
+/// A stack in the graph.
 #[derive(Debug)]
 pub struct GraphNode {
     pub stack: StackId,
-    /// How many rows of its state claim an object.
+    /// The number of resource instances in the stack's state that have an identity.
     pub(crate) claims: usize,
-    /// An index in [`Graph::cycles`].
+    /// The index in [`Graph::cycles`] of the cycle that the stack belongs to, if any.
     pub cycle: Option<usize>,
 }
 
-/// A stack reads or uses objects that another stack owns, or reads its state.
+/// An edge from a stack to another whose objects or state it depends on.
 #[derive(Debug)]
 pub struct GraphDependency {
-    /// An index in [`Graph::stacks`].
+    /// The downstream stack, as an index into [`Graph::stacks`].
     pub reader: usize,
-    /// An index in [`Graph::stacks`].
+    /// The upstream stack, as an index into [`Graph::stacks`].
     pub owner: usize,
-    /// An index in [`Graph::cycles`].
+    /// The index in [`Graph::cycles`] of the cycle that the edge belongs to, if any.
     pub cycle: Option<usize>,
-    /// The data sources and the rows that they read, sorted.
+    /// The dependencies through data sources or Terragrunt blocks, sorted by the addresses at both
+    /// ends.
     pub(crate) reads: Vec<StackDependency>,
-    /// Sorted by user. A line with only uses is in no cycle, and orders nothing.
+    /// The looser links to the owner's objects, such as an ID or name in an attribute. An edge that
+    /// only has these doesn't imply an apply order, and isn't part of any cycle.
     pub(crate) uses: Vec<Link>,
 }
 
 impl GraphDependency {
-    /// `3`, `2 uses` or `3 reads, 2 uses, 1 possible use`.
+    /// Returns the edge's label, such as `3` (for reads alone), `2 uses` or
+    /// `3 reads, 2 uses, 1 possible use`.
     fn label(&self) -> String {
         if self.uses.is_empty() {
             return self.reads.len().to_string();
@@ -148,25 +162,27 @@ impl GraphDependency {
     }
 }
 
-/// The reads and the uses, by reader and owner.
+/// The `reads` and `uses` of each [`GraphDependency`], keyed by reader and owner.
 type DependenciesByPair = BTreeMap<(StackId, StackId), (Vec<StackDependency>, Vec<Link>)>;
 
-/// Two stacks manage the same objects, or overlap.
+/// An edge between two stacks that manage the same objects, or whose resources otherwise conflict.
 #[derive(Debug)]
 pub struct DuplicateLine {
-    /// Indices in [`Graph::stacks`], the smaller one first.
+    /// The two stacks as indices into [`Graph::stacks`], with the smaller one first.
     pub stacks: [usize; 2],
-    /// Indices in [`Graph::duplicates`].
+    /// Indices into [`Graph::duplicates`].
     pub duplicates: Vec<usize>,
-    /// Indices in [`Graph::overlaps`].
+    /// Indices into [`Graph::overlaps`].
     pub(crate) overlaps: Vec<usize>,
 }
 
 impl<'a> Graph<'a> {
-    /// The selected part of the graph. Cycles are marked even if they leave this part.
+    /// Builds the selected part of the graph. Cycles are marked even if they pass through stacks
+    /// outside the selection.
     ///
     /// # Errors
-    /// If the selection matches nothing.
+    ///
+    /// Fails if the selection doesn't match anything.
     pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
         let elsewhere = if selection.has_neighbours {
             snapshot.claims_elsewhere()
@@ -219,7 +235,8 @@ impl<'a> Graph<'a> {
         Ok(graph)
     }
 
-    /// Renders the graph. `links` is the template for links to sources in an HTML page.
+    /// Renders the graph in the given format. `links` is the URL template that the HTML page uses
+    /// to link to source files.
     pub fn render(&self, format: GraphFormat, links: &str) -> String {
         match format {
             GraphFormat::Dot => dot::render(self),
@@ -293,13 +310,14 @@ impl<'a> Graph<'a> {
         self.harms = shown.cloned().collect();
     }
 
-    /// The harm that a stack does, by its index in [`Graph::stacks`].
+    /// Returns the breaking changes caused by the stack at index `at` in [`Graph::stacks`].
     fn harms_by(&self, at: usize) -> impl Iterator<Item = &Finding> {
         let stack = Some(self.stacks[at].stack);
         self.harms.iter().filter(move |it| it.stack() == stack)
     }
 
-    /// The harm that a stack does, then the number of its claims.
+    /// Returns a stack's caption: a summary of the breaking changes it causes, if any, followed by
+    /// its number of known objects.
     fn caption(&self, at: usize) -> String {
         let claims = count_noun(self.stacks[at].claims, "known object");
         match report::summarise_harms(self.harms_by(at).filter_map(Finding::harm)) {
@@ -326,7 +344,8 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// A stack by its index in [`Graph::stacks`]. `None` for one of another repository.
+    /// Returns the stack at index `at` in [`Graph::stacks`], or `None` if it belongs to another
+    /// repository.
     pub(crate) fn stack(&self, at: usize) -> Option<&'a Stack> {
         self.snapshot
             .stacks
@@ -334,7 +353,7 @@ impl<'a> Graph<'a> {
             .map(|it| &**it)
     }
 
-    /// The name of a stack by its index in [`Graph::stacks`].
+    /// Returns the name of the stack at index `at` in [`Graph::stacks`].
     pub fn name(&self, at: usize) -> &'static str {
         self.stacks[at].stack.name()
     }
@@ -388,9 +407,11 @@ fn stacks_of(read: &StackDependency) -> (StackId, StackId) {
     (read.reader.stack, read.owner.stack)
 }
 
-/// The cycles of stacks that read from each other, recorded or planned.
+/// Finds the dependency cycles between stacks, either in the current state or after the next
+/// applies.
 fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
-    // a dependency that ends with the next apply and one that starts then are no cycle
+    // Search before and after the applies separately, because a dependency that is being removed
+    // can't form a cycle with one that is being added.
     let mut in_cycles = Vec::new();
     for is_active in [Timing::is_recorded, Timing::is_planned] {
         let reads = snapshot
@@ -407,7 +428,7 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
     checks::find_cycles(&in_cycles)
 }
 
-/// The stacks that claim a duplicate, sorted.
+/// Returns the stacks that manage a duplicated object, sorted.
 fn member_stacks(group: &Duplicate) -> Vec<StackId> {
     let mut stacks: Vec<_> = group.claimants().rows.iter().map(|row| row.stack).collect();
     stacks.sort_unstable();
@@ -415,7 +436,7 @@ fn member_stacks(group: &Duplicate) -> Vec<StackId> {
     stacks
 }
 
-/// The pairs of a group's stacks that a line connects.
+/// Returns the pairs to connect among the stacks that share a duplicate. See [`MAX_FULLY_JOINED`].
 fn joined_pairs(stacks: &[usize]) -> Vec<[usize; 2]> {
     let first_count = if stacks.len() > MAX_FULLY_JOINED {
         1

@@ -1,4 +1,9 @@
-//! The output of `terraform show -json` and `tofu show -json`, for a state or a plan.
+//! Reads the state in the output of `terraform show -json` or `tofu show -json`, which may describe
+//! either a state or a saved plan.
+//!
+//! Unlike a raw state file, this format nests resources in a tree of modules. We flatten the tree
+//! into rows (one per resource instance), keeping just the attributes that checks need and
+//! redacting sensitive values. Malformed entries are counted and skipped.
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
@@ -14,7 +19,7 @@ use super::sensitive::SensitivityMarks;
 use super::v4::{EntryMode, deposed_key, required_text};
 
 json_object! {
-    /// `values` of a state.
+    /// The `values` object of a state, with its module tree and outputs.
     pub(super) struct ShowValues {
         root_module: Field<ShowModule> = "root_module",
         outputs: Field<ListedOutputs> = "outputs",
@@ -22,7 +27,7 @@ json_object! {
 }
 
 json_object! {
-    /// `prior_state` of a plan: the state that the plan was made from.
+    /// A plan's `prior_state`: the state that the plan was computed from.
     pub(super) struct PriorState {
         values: Field<ShowValues> = "values",
     }
@@ -30,16 +35,16 @@ json_object! {
 
 json_object! {
     struct ShowModule {
-        /// The whole address, also of a nested module.
+        /// The full module address, including any parent modules.
         address: Field<ArcStr> = "address",
         resources: Field<Vec<Field<ShowResource>>> = "resources",
-        /// `serde_json` limits how deep they can be nested.
+        /// The nesting depth is bounded by the recursion limit of `serde_json`.
         child_modules: Field<Vec<Field<ShowModule>>> = "child_modules",
     }
 }
 
 json_object! {
-    // `address` is not used: in Terraform 0.12 it has neither module nor key.
+    // We ignore `address`, because Terraform 0.12 omits the module path and instance key from it.
     pub(super) struct ShowResource {
         mode: Field<EntryMode> = "mode",
         resource_type: Field<CompactString> = "type",
@@ -111,7 +116,8 @@ impl ShowResource {
         EntryMode::is_ephemeral(&self.mode)
     }
 
-    /// Whether an attribute that `is_wanted` accepts is marked as a whole.
+    /// Whether an attribute whose name satisfies `is_wanted` is marked as sensitive in its
+    /// entirety.
     pub(crate) fn has_sensitive_attribute(&self, is_wanted: fn(&str) -> bool) -> bool {
         self.sensitive
             .value()
@@ -136,7 +142,7 @@ impl ShowResource {
             provider: interner.intern_text(&self.provider.get().unwrap_or_default()),
             deposed: deposed_key(self.deposed)?,
             is_tainted: self.is_tainted.get().unwrap_or_default(),
-            // The command does not print it.
+            // `show -json` doesn't include this flag.
             skip_destroy: false,
             provider_block: None,
             attributes,

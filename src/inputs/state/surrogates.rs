@@ -1,18 +1,22 @@
-//! Mends JSON with half of a surrogate pair, such as `\ud800`. Terraform reads such an escape as U+FFFD,
-//! but `serde_json` refuses it.
+//! Repairs JSON that contains half of a UTF-16 surrogate pair, such as `\ud800`.
+//!
+//! Terraform reads such an escape as U+FFFD, but `serde_json` rejects it, which could make a
+//! working state file unreadable to us. When parsing fails, the state reader therefore retries with
+//! these escapes replaced.
 
 use std::sync::LazyLock;
 
 use regex::bytes::{Captures, Regex};
 
-/// Matches an escaped backslash, a whole pair, or a lone half, which is the only group.
+/// Matches an escaped backslash, a complete surrogate pair or a lone surrogate. The first two are
+/// matched just to skip over them, so only the lone surrogate is captured.
 static ESCAPES: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?-u)\\\\|\\u(?i:d[89ab]\w\w)\\u(?i:d[c-f]\w\w)|(\\u(?i:d[89a-f]\w\w))";
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// Replaces each lone half of a surrogate pair by `\ufffd`. Returns `None` if the text has no lone
-/// half. All positions in it stay the same.
+/// Replaces each lone surrogate escape with `\ufffd`, preserving all byte offsets. Returns `None`
+/// if there is nothing to replace.
 pub(super) fn replace_lone_ones(json: &[u8]) -> Option<Vec<u8>> {
     let mended = ESCAPES.replace_all(json, |escape: &Captures| match escape.get(1) {
         Some(_) => br"\ufffd".to_vec(),

@@ -1,4 +1,9 @@
-//! State format 4, which Terraform has written since 0.12, and OpenTofu always.
+//! Reads the `resources` list of a raw state file in format version 4, which is written by
+//! Terraform 0.12 and later and by every version of OpenTofu.
+//!
+//! Each entry describes a `resource` or `data` block and its instances. Every instance becomes a
+//! row (a `StateRow`), which keeps just the attributes that checks need, with sensitive values
+//! redacted. Malformed entries are counted and skipped.
 
 use std::mem;
 
@@ -15,8 +20,8 @@ use super::json::{Field, FromJson, json_object};
 use super::rows::ReadRows;
 use super::sensitive::SensitivePaths;
 
-/// The rows of `resources`. Each entry becomes rows as soon as it is read, because it needs far more
-/// memory than they do.
+/// The resource instances in a state's `resources` list. Each entry is converted as soon as it is
+/// parsed, because it takes far more memory than the resulting rows.
 #[derive(Default)]
 pub(super) struct V4Resources(pub ReadRows);
 
@@ -34,7 +39,7 @@ impl FromJson for V4Resources {
 }
 
 json_object! {
-    /// An entry of `resources`: a block with its instances.
+    /// An entry in `resources`: one `resource` or `data` block and its instances.
     struct V4Resource {
         module: Field<CompactString> = "module",
         mode: Field<EntryMode> = "mode",
@@ -60,7 +65,7 @@ json_object! {
 }
 
 impl V4Resource {
-    /// Adds a row for each instance.
+    /// Adds a row for each of the block's instances. Ephemeral resources are skipped.
     fn add_rows(mut self, interner: &mut Interner, rows: &mut ReadRows) {
         if EntryMode::is_ephemeral(&self.mode) {
             return;
@@ -134,7 +139,8 @@ impl V4Instance {
     }
 }
 
-/// The mode of an entry. `None` for an ephemeral resource, which has no lasting object and gets no row.
+/// The `mode` of a resource in the state. Holds `None` for an ephemeral resource, which we skip
+/// because it has no persistent object.
 pub(super) struct EntryMode(pub Option<Mode>);
 
 impl EntryMode {
@@ -170,17 +176,19 @@ impl FromJson for InstanceKey {
     }
 }
 
-/// A text that must be neither missing nor empty.
+/// Returns the field's string, or `None` if it is missing, malformed or empty.
 pub(super) fn required_text(field: Field<CompactString>) -> Option<CompactString> {
     field.get().filter(|text| !text.is_empty())
 }
 
-/// The key of a deposed object. The outer `None` means that it is malformed.
+/// Reads the key of a deposed object. Returns `Some(None)` if the object isn't deposed, and `None`
+/// if the field is malformed.
 pub(super) fn deposed_key(field: Field<ArcStr>) -> Option<Option<ArcStr>> {
     Some(field.optional()?.filter(|key| !key.is_empty()))
 }
 
-/// The value of [`PROVIDER_ATTRIBUTE`].
+/// Converts a provider configuration address to the value of [`PROVIDER_ATTRIBUTE`], such as `aws`
+/// or `aws.east`. Returns `:` for any other kind of address, such as one in a child module.
 fn configuration_key(provider: &str) -> String {
     let parts = provider
         .strip_prefix("provider[\"")
@@ -191,8 +199,9 @@ fn configuration_key(provider: &str) -> String {
     }
 }
 
-/// The source in `module.m.provider["registry.terraform.io/hashicorp/aws"].alias`. Terraform 0.12
-/// wrote `provider.aws`, which has no source and is returned unchanged.
+/// Extracts the quoted source from an address like
+/// `module.m.provider["registry.terraform.io/hashicorp/aws"].alias`. Terraform 0.12 addresses such as `provider.aws`
+/// contain no source and are returned unchanged.
 fn provider_source(provider: &str) -> &str {
     let quoted = provider
         .split_once('"')

@@ -1,8 +1,11 @@
-//! Takes the digest of each value in the attributes of a resource, while another reader reads them.
+//! Computes a digest of every value in a resource's attributes while the state is being
+//! deserialized. The digests let us detect edits that force replacement without storing the values.
 //!
-//! A state can name the type of a resource after its attributes. So all values get a digest, and
-//! [`RecordedArguments::select`](gantrycd_identity::replacement::RecordedArguments::select) drops
-//! most of them.
+//! The types here wrap serde's deserializer traits, recording each value as it passes through to
+//! the actual attribute reader. Since a resource's type may come after its attributes in the JSON,
+//! we can't yet tell which values matter. We digest them all, and
+//! [`RecordedArguments::select`](gantrycd_identity::replacement::RecordedArguments::select)
+//! discards most of them later.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -15,20 +18,21 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visi
 
 use super::json::Key;
 
-/// The position of a value, and the list that gets its digests.
+/// The current position within the attributes, and the list that collects the digests.
 struct Tap<'a> {
     found: &'a mut Vec<FoundValue>,
-    /// `None` above the top-level attributes.
+    /// The enclosing top-level attribute, or `None` for the attributes object itself.
     attribute: Option<PathHash>,
     path: PathHash,
     secrecy: Secrecy,
 }
 
-/// What the keys in a top-level attribute say about a value.
+/// Whether the keys that lead to a value suggest a secret. The name of the top-level attribute
+/// isn't considered.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Secrecy {
     None,
-    /// It may say that the value beside it is a secret, as in `name = "PASSWORD"`.
+    /// The value is a name that may reveal its sibling to be a secret, as in `name = "PASSWORD"`.
     Label,
     Secret,
 }
@@ -56,7 +60,7 @@ impl Tap<'_> {
 
     fn find_secrecy_below(&self, key: &str) -> Secrecy {
         match self.attribute {
-            // The table of a type knows which of its arguments are secrets.
+            // For top-level arguments, the resource type's table says which ones are secret.
             None => Secrecy::None,
             _ if self.secrecy == Secrecy::Secret || KeyMeaning::find(key).may_be_secret => {
                 Secrecy::Secret
@@ -67,11 +71,11 @@ impl Tap<'_> {
     }
 }
 
-/// The members of an object.
+/// Wraps a `MapAccess` to record digests of the object's values as they are read.
 pub(super) struct TappedMap<'a, A> {
     inner: A,
     tap: Tap<'a>,
-    /// The path and the secrecy of the last key. `None` before the first.
+    /// The path and secrecy of the most recent key, or `None` if no key has been read yet.
     member: Option<(PathHash, Secrecy)>,
 }
 
@@ -124,7 +128,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for TappedMap<'_, A> {
     }
 }
 
-/// The elements of a list.
+/// Wraps a `SeqAccess` to record digests of the list's elements, which all share the list's path.
 struct TappedList<'a, A> {
     inner: A,
     tap: Tap<'a>,
@@ -149,7 +153,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for TappedList<'_, A> {
     }
 }
 
-/// One value: its seed, its deserializer or its visitor.
+/// Wraps the seed, deserializer or visitor for a single value, to record that value's digest.
 struct Tapped<'a, T>(T, Tap<'a>);
 
 impl<'de, T: DeserializeSeed<'de>> DeserializeSeed<'de> for Tapped<'_, T> {
@@ -168,7 +172,8 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Tapped<'_, D> {
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         let Self(json, mut tap) = self;
         let result = json.deserialize_any(Tapped(visitor, tap.at(tap.path)));
-        // The other reader goes on after a text that is no UTF-8.
+        // The wrapped reader can recover from a string that isn't valid UTF-8, so record the value
+        // as unknown.
         result.inspect_err(|_| tap.add(ValueDigest::Unknown))
     }
 

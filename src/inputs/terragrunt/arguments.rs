@@ -1,4 +1,9 @@
-//! Reads the `extra_arguments` blocks of a unit.
+//! Reads a Terragrunt unit's `extra_arguments` blocks, which add command-line options and
+//! environment variables to Terraform commands.
+//!
+//! Options such as `-var`, `-var-file` and `-backend-config` change what an apply does and where
+//! its state is stored, so we need them to predict either. An option that can't be evaluated is
+//! kept as `Unknown`, because it might override the others.
 
 use std::sync::Arc;
 
@@ -11,24 +16,25 @@ use super::context::UnitContext;
 use super::root_module::RootFiles;
 use super::sections::{LabeledBlock, field, may_mention};
 
-/// An option of `plan` or `apply` that sets variables.
+/// A command-line option that sets variables for `plan` or `apply`.
 #[derive(Clone, Debug)]
 pub enum VariableArgument {
     File(Arc<ConfigFile>),
-    /// `-var NAME=TEXT`
+    /// The name and unparsed value from `-var NAME=TEXT`.
     Text(Box<str>, Value),
-    /// It may set any variable.
+    /// An option that we couldn't evaluate, which may set any variable.
     Unknown,
 }
 
-/// An option of the command line with a value.
+/// A command-line option that takes a value.
 pub(super) enum CommandOption {
-    /// The name without dashes, and the value.
+    /// The option's name without leading dashes, and its value.
     Known(Box<str>, Value),
     Unknown,
 }
 
-/// Whether a block counts for one of these commands. `None` if that is unknown.
+/// Whether an `extra_arguments` block applies to any of the `wanted` commands. Returns `None` if
+/// its `commands` list is missing or too incomplete to tell.
 fn applies_to(block: &LabeledBlock, wanted: &[&str]) -> Option<bool> {
     let commands = field(&block.value, "commands")?;
     let is_listed = commands
@@ -39,7 +45,8 @@ fn applies_to(block: &LabeledBlock, wanted: &[&str]) -> Option<bool> {
     (is_listed || commands.is_wholly_known()).then_some(is_listed)
 }
 
-/// The options with these names that the blocks add to one of `commands`, in order.
+/// Returns the options listed in `names` that the `extra_arguments` blocks pass to any of
+/// `commands`, in command-line order.
 pub(super) fn find_options(
     blocks: &[LabeledBlock],
     commands: &[&str],
@@ -72,7 +79,7 @@ fn parse_options(block: &LabeledBlock, names: &[&str]) -> Vec<CommandOption> {
             continue;
         };
         let option = text.trim_start_matches('-');
-        // Terragrunt splits an argument such as `-var a=b` at its space.
+        // Terragrunt splits an argument such as `-var a=b` at the space.
         let (name, value) = match option.split_once(['=', ' ']) {
             Some((name, value)) => (name, Some(with_text(word, value))),
             None => (option, None),
@@ -85,7 +92,8 @@ fn parse_options(block: &LabeledBlock, names: &[&str]) -> Vec<CommandOption> {
     options
 }
 
-/// A part of a text, with the origin of the whole.
+/// Creates a string value for `part`, a substring of `whole`, keeping the source location and marks
+/// of `whole`.
 pub(super) fn with_text(whole: &Value, part: &str) -> Value {
     let origin = whole.origin.clone();
     Value {
@@ -94,7 +102,8 @@ pub(super) fn with_text(whole: &Value, part: &str) -> Value {
     }
 }
 
-/// The file at a path of the command line. `Some(None)` if it certainly does not exist.
+/// Reads a file whose path is passed on the command line. Returns `Some(None)` if the file
+/// definitely doesn't exist, and `None` if its path or contents are unknown.
 pub(super) fn read_passed_file(
     context: &UnitContext,
     files: &RootFiles,
@@ -104,7 +113,7 @@ pub(super) fn read_passed_file(
     if let Some(file) = files.get(path.trim_start_matches("./")) {
         return file.clone().map(Some);
     }
-    // Any other relative path starts in Terragrunt's cache.
+    // Any other relative path would be resolved inside Terragrunt's cache, so we can't follow it.
     let path = Some(std::path::Path::new(path)).filter(|it| it.is_absolute())?;
     let entry = context.entry(&normalize(path))?;
     if !entry.exists() {
@@ -113,7 +122,8 @@ pub(super) fn read_passed_file(
     context.config_file(&entry).map(Some)
 }
 
-/// The options that set variables in `plan` or `apply`. Later ones win.
+/// Returns the options that set variables for `plan` or `apply`. Later entries override earlier
+/// ones.
 pub(super) fn find_variable_arguments(
     context: &UnitContext,
     files: &RootFiles,
@@ -125,7 +135,7 @@ pub(super) fn find_variable_arguments(
         Some(None) if !is_required => None,
         _ => Some(VariableArgument::Unknown),
     };
-    // Terraform puts the options from these variables before all others.
+    // Terraform inserts the options from these environment variables before all others.
     let sets_variables = |variable: &ValueEntry| {
         ["TF_CLI_ARGS", "TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"].contains(&&*variable.key)
             && may_mention(&variable.value, "-var")
@@ -175,8 +185,9 @@ fn parse_assignment(pair: &Value) -> VariableArgument {
     }
 }
 
-/// The environment variables of Terraform in `plan` or `apply`, as one object. The blocks override
-/// the settings, whose values get `location` as their origin.
+/// Returns the environment variables that Terraform sees during `plan` or `apply`, as an object.
+/// Each block's `env_vars` overrides the `TF_*` variables from our settings, which use `location`
+/// as their origin.
 pub(super) fn find_environment(
     context: &UnitContext,
     blocks: &[LabeledBlock],

@@ -1,4 +1,8 @@
-//! Finds the backend of a unit: in `remote_state`, in generated code or in its root module.
+//! Determines a Terragrunt unit's backend, which tells us where its state is stored.
+//!
+//! In order of precedence, the backend comes from `remote_state`, from a `backend` block in a
+//! generated file, or from one in the root module. Any `-backend-config` options that
+//! `extra_arguments` passes to `init` are applied on top.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,11 +17,12 @@ use super::context::UnitContext;
 use super::root_module::RootFiles;
 use super::sections::{Sections, field};
 
-/// The type of a backend that an unknown value selects. No state address has it.
+/// The placeholder backend type for a `remote_state` whose `backend` is unknown. It doesn't match
+/// any real state address.
 const UNKNOWN_KIND: &str = "unknown";
 
-/// Finds the backend of a unit, with the options that `init` gets. Returns `None` for Terraform's
-/// default, a local state.
+/// Returns a unit's backend, including the `-backend-config` options passed to `init`. Returns
+/// `None` if no backend is configured, in which case Terraform defaults to local state.
 pub(super) fn find_backend(
     context: &UnitContext,
     sections: &Sections,
@@ -33,7 +38,8 @@ pub(super) fn find_backend(
     for option in find_options(&sections.extra_arguments, &["init"], &["backend-config"]) {
         add_option(context, files, Arc::make_mut(&mut backend), &option);
     }
-    // Without a source, old versions of Terragrunt run Terraform in the unit's directory.
+    // Older versions of Terragrunt run Terraform in the unit's own directory if there is no
+    // `source`, so relative paths may still be meaningful in that case.
     let may_run_in_place = sections.source.is_none() && sections.remote_state.is_none();
     if backend.is_local() && (generated.is_some() || !may_run_in_place) {
         forget_relative_paths(Arc::make_mut(&mut backend));
@@ -41,7 +47,7 @@ pub(super) fn find_backend(
     Some(backend)
 }
 
-/// The location of each key in the `config` of `remote_state`.
+/// Returns the location of each key in the `config` argument of `remote_state`.
 pub(super) fn locate_backend_arguments(sections: &Sections) -> BTreeMap<Box<str>, Location> {
     let config = sections
         .remote_state
@@ -53,8 +59,8 @@ pub(super) fn locate_backend_arguments(sections: &Sections) -> BTreeMap<Box<str>
         .collect()
 }
 
-/// Reads the backend that `remote_state` configures. Without `generate`, Terragrunt passes `config`
-/// to `init`, where it completes the `block`.
+/// Reads the backend that `remote_state` configures. Unless `generate` is set, Terragrunt passes
+/// `config` to `init`, which merges it into the existing `backend` block, `block`.
 fn read_remote_state(remote_state: &Value, block: Option<&Arc<BackendConfig>>) -> BackendConfig {
     let kind = remote_state.entry_value("backend").and_then(Value::as_text);
     let mut backend = match (block, field(remote_state, "generate")) {
@@ -94,7 +100,8 @@ fn add_option(
     }
 }
 
-/// Makes the relative paths of a `local` backend unknown, because they start in Terragrunt's cache.
+/// Marks a `local` backend's relative paths as unknown, because they are resolved inside
+/// Terragrunt's cache.
 fn forget_relative_paths(backend: &mut BackendConfig) {
     for name in ["path", "workspace_dir"] {
         if backend

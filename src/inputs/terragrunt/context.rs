@@ -1,4 +1,10 @@
-//! Gives the evaluation of one unit its files, and records which of them it reads.
+//! Provides file access for evaluating a Terragrunt unit, and records what the evaluation reads so
+//! that we know which edits invalidate the unit.
+//!
+//! [`SharedContext`] caches work that units have in common during one update, such as parsing an
+//! included `root.hcl`. [`UnitContext`] belongs to a single unit. It keeps reads inside the
+//! repository, resolves paths as if `terragrunt stack generate` had run, and tracks the unit's gap:
+//! the reason, if any, why its root module isn't fully known.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +34,7 @@ use super::inspection::UnitInspection;
 use super::output_references::ReadConfig;
 use super::root_module::ModuleKey;
 
-/// Results by key, shared between threads.
+/// A memoization table that is shared between threads.
 pub(super) struct SharedResults<Key, Result>(DashMap<Key, Result, FxBuildHasher>);
 
 impl<Key: Hash + Eq, Result> Default for SharedResults<Key, Result> {
@@ -38,7 +44,8 @@ impl<Key: Hash + Eq, Result> Default for SharedResults<Key, Result> {
 }
 
 impl<Key: Hash + Eq, Result: Clone> SharedResults<Key, Result> {
-    /// Holds no lock while `compute` runs, because it may ask for other results.
+    /// Returns the cached result for `key`, computing it if necessary. No lock is held while
+    /// `compute` runs, because it may request other results.
     pub(super) fn get_or_compute(&self, key: Key, compute: impl FnOnce() -> Result) -> Result {
         if let Some(known) = self.0.get(&key) {
             return known.clone();
@@ -48,20 +55,22 @@ impl<Key: Hash + Eq, Result: Clone> SharedResults<Key, Result> {
     }
 }
 
-/// Identifies a [`PathEntry`] by its address. The file cache keeps it alive during an update.
+/// Identifies a [`PathEntry`] by its memory address, which is stable because the file cache keeps
+/// the entry alive throughout an update.
 type EntryId = usize;
 
 fn entry_id(entry: &Arc<PathEntry>) -> EntryId {
     Arc::as_ptr(entry).addr()
 }
 
-/// The inputs of one update, and the results that its units share.
+/// The inputs and cached results that all units share during one update.
 pub struct SharedContext<'a> {
-    /// The root of the workspace.
+    /// The workspace root.
     pub(super) root: &'a Path,
-    /// Units read no file outside of this directory.
+    /// Units can't read files outside this directory.
     pub(super) boundary: &'a Path,
-    /// The same for functions, which must not follow a link out of it either.
+    /// The boundary for functions that read files, which also stops them from following a symlink
+    /// out of the repository.
     file_boundary: FileBoundary,
     pub(super) settings: &'a WorkspaceFile,
     files: &'a FileCache,
@@ -75,8 +84,8 @@ pub struct SharedContext<'a> {
 }
 
 impl<'a> SharedContext<'a> {
-    /// Creates the context that the evaluations of units share. Units may read files above the
-    /// directory `top`, but not outside of its repository.
+    /// Creates a context for the units under `top`. They may read files above that directory, but
+    /// not outside its repository.
     pub fn new(
         root: &'a Path,
         top: &'a Path,
@@ -100,36 +109,40 @@ impl<'a> SharedContext<'a> {
         }
     }
 
-    /// Whether the workspace has a stack file. If not, no dependency needs to look for one.
+    /// Whether the workspace contains any `terragrunt.stack.hcl`. If not, dependencies can be
+    /// resolved without looking for one.
     pub(super) fn has_stack_files(&self) -> bool {
         self.files.has_stack_files()
     }
 }
 
-/// A directory that a stack file copies to another path.
+/// A directory that `terragrunt stack generate` would copy from `source` to `target`. Instead of
+/// copying it, we redirect reads to `source`.
 #[derive(Clone)]
 pub struct Mount {
     pub(super) target: PathBuf,
     pub(super) source: Arc<Path>,
 }
 
-/// Everything that an evaluation has read.
+/// Everything that an evaluation has read or tried to read.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Reads {
     pub(super) entries: Vec<Arc<PathEntry>>,
-    /// The arguments of `mark_glob_as_read`.
+    /// The globs passed to `mark_glob_as_read`.
     pub(super) globs: BTreeSet<ReadFiles>,
-    /// The files in which values have their location, unless the workspace tracks them.
+    /// The text of files that value locations point into, except for files that the workspace
+    /// already tracks.
     pub(super) data_files: BTreeMap<Arc<Path>, Source>,
-    /// The files that Terragrunt must parse, and that are unreadable or have a syntax error.
+    /// Files that Terragrunt needs to parse but that are unreadable or contain a syntax error.
     pub(super) broken_files: Vec<TrackedFile>,
-    /// The names for which `get_env` had no value.
+    /// The environment variables that were requested but aren't defined in our settings.
     pub(super) unknown_variables: BTreeSet<Box<str>>,
-    /// The files in which a function asks for a path outside of the repository.
+    /// The files containing a function call that tried to access a path outside the repository.
     pub(super) outside_readers: BTreeSet<Arc<Path>>,
-    /// The files with dependencies that `read_terragrunt_config` has evaluated, each once.
+    /// The files evaluated by `read_terragrunt_config` that declare or refer to dependencies,
+    /// without duplicates.
     configs: Vec<Arc<ReadConfig>>,
-    /// Whether a result depends on the unit that asks for it.
+    /// Whether the result depends on which unit is being evaluated, so that it can't be shared.
     pub(super) is_unit_specific: bool,
 }
 
@@ -156,22 +169,23 @@ impl Reads {
     }
 }
 
-/// The evaluation of one unit or stack file.
+/// The state of evaluating one Terragrunt unit or `terragrunt.stack.hcl` file.
 pub struct UnitContext<'a> {
     pub(super) shared: &'a SharedContext<'a>,
     /// The directory in which Terragrunt runs.
     pub(super) directory: &'a Path,
-    /// The innermost is last.
+    /// The directories that enclosing stack files copy, with the innermost last.
     mounts: &'a [Mount],
     pub(super) budget: Budget,
     reads: RefCell<Reads>,
-    /// The files whose `read_terragrunt_config` has not returned yet.
+    /// The files that `read_terragrunt_config` is currently evaluating, for detecting cycles.
     open_files: RefCell<Vec<EntryId>>,
     gap: Cell<Option<UnitGap>>,
-    /// Whether any of the gaps may hide an output.
+    /// Whether a gap was recorded that may hide an output.
     hides_outputs: Cell<bool>,
     pub(super) feature_defaults: Cell<FeatureDefaults>,
-    /// Whether `terragrunt.autoinclude.hcl` is being evaluated. The files that it reads get none.
+    /// Whether `terragrunt.autoinclude.hcl` is being evaluated. Files read from there don't get an
+    /// autoinclude of their own.
     pub(super) is_in_autoinclude: Cell<bool>,
 }
 
@@ -191,14 +205,15 @@ impl<'a> UnitContext<'a> {
         }
     }
 
-    /// Notes that the root module may have more than was found. The first reason counts.
+    /// Records that the root module may contain more than we found, including outputs. Only the
+    /// first reason is kept.
     pub(super) fn add_gap(&self, gap: UnitGap) {
         self.add_resource_gap(gap);
         self.hides_outputs.set(true);
     }
 
-    /// Notes that the root module may have more than was found, in a part whose outputs the caller
-    /// accounts for.
+    /// Like [`Self::add_gap`], but doesn't mark the outputs as unknown. The caller has to account
+    /// for any outputs in the missing part.
     pub(super) fn add_resource_gap(&self, gap: UnitGap) {
         self.gap.set(self.gap.get().or(Some(gap)));
     }
@@ -227,12 +242,12 @@ impl<'a> UnitContext<'a> {
         self.reads.borrow_mut().add_config(&Arc::new(config));
     }
 
-    /// Takes over the files that another evaluation has looked at.
+    /// Records the paths that another evaluation accessed as if this one had accessed them too.
     pub(super) fn add_entries(&self, reads: Reads) {
         self.reads.borrow_mut().entries.extend(reads.entries);
     }
 
-    /// The text at a location, on one line.
+    /// Returns the source text at `location`, with whitespace collapsed to fit on one line.
     pub(super) fn text_at(&self, location: &Location) -> Option<String> {
         let file = self.config_file(&self.real_entry(&location.path)?)?;
         let text = file.source().text().get(location.span.range())?;
@@ -247,7 +262,7 @@ impl<'a> UnitContext<'a> {
         self.reads.borrow_mut().is_unit_specific = true;
     }
 
-    /// The environment variables that the settings give to the unit.
+    /// Returns the environment variables that our settings define for the unit.
     pub(super) fn environment(&self) -> BTreeMap<&'a str, &'a str> {
         let stack = relative(self.shared.root, self.directory);
         self.settings().environment(&stack)
@@ -257,7 +272,8 @@ impl<'a> UnitContext<'a> {
         &self.shared.settings.at(self.directory).settings
     }
 
-    /// The value of one such environment variable, for use in an expression.
+    /// Looks up an environment variable in our settings on behalf of an expression. Records the
+    /// name if the variable isn't defined.
     pub(super) fn environment_variable(&self, name: &str) -> Option<&str> {
         self.mark_unit_specific();
         let value = self.environment().get(name).copied();
@@ -270,25 +286,26 @@ impl<'a> UnitContext<'a> {
         value
     }
 
-    /// The evaluation of another directory, which sees the same copies.
+    /// Creates a fresh context for another directory, with the same [`Mount`]s.
     pub(super) fn with_directory<'b>(&'b self, directory: &'b Path) -> UnitContext<'b> {
         UnitContext::new(self.shared, directory, self.mounts)
     }
 
-    /// The entry at a normalized path, as if all stack files were generated. `None` outside of the
-    /// boundary.
+    /// Looks up a normalized path as if `terragrunt stack generate` had run, and records the
+    /// access. Returns `None` for a path outside the repository.
     pub(super) fn entry(&self, path: &Path) -> Option<Arc<PathEntry>> {
         self.real_entry(self.find_original(path).as_deref().unwrap_or(path))
     }
 
-    /// Records that the unit depends on the files that a normalized glob matches.
+    /// Records that the unit depends on the files matching a normalized glob.
     pub(super) fn add_glob(&self, glob: PathBuf) {
         let glob = self.find_original(&glob).unwrap_or(glob);
         let files = ReadFiles::new(self.directory, &path_text(&glob));
         self.reads.borrow_mut().globs.insert(files);
     }
 
-    /// The path that a stack file copies to this one.
+    /// If `path` is inside a copy made by a stack file, returns the path that it would be copied
+    /// from.
     fn find_original(&self, path: &Path) -> Option<PathBuf> {
         self.mounts.iter().rev().find_map(|mount| {
             let below = path.strip_prefix(&mount.target).ok()?;
@@ -296,8 +313,8 @@ impl<'a> UnitContext<'a> {
         })
     }
 
-    /// Like [`Self::entry`], for a function in the file `reader`. Also `None` if a link leads out of
-    /// the repository.
+    /// Like [`Self::entry`], but for a function call in the file `reader`. Also returns `None` if a
+    /// symlink leads out of the repository.
     pub(super) fn function_entry(&self, path: &Path, reader: &Arc<Path>) -> Option<Arc<PathEntry>> {
         let boundary = &self.shared.file_boundary;
         let overlay = &self.shared.files.overlay;
@@ -310,9 +327,10 @@ impl<'a> UnitContext<'a> {
         entry
     }
 
-    /// The file with a name in a directory, if it exists.
+    /// Returns the file called `name` in `directory`, if it exists.
     pub(super) fn find_file(&self, directory: &Path, name: &str) -> Option<Arc<PathEntry>> {
-        // The workspace has listed the unit's directory, which saves a system call for each unit.
+        // The workspace has already listed the unit's directory, so we can save one system call per
+        // unit.
         if directory.as_os_str() == self.directory.as_os_str()
             && let PathKind::TrackedDirectory(files) = &self.entry(directory)?.kind
             && files.iter().all(|file| file_name(&file.path) != name)
@@ -322,7 +340,7 @@ impl<'a> UnitContext<'a> {
         self.entry(&directory.join(name)).filter(|it| it.is_file())
     }
 
-    /// The entry at a normalized path on disk.
+    /// Like [`Self::entry`], but doesn't redirect paths inside a stack file's copies.
     pub(super) fn real_entry(&self, path: &Path) -> Option<Arc<PathEntry>> {
         is_within(path, self.shared.boundary).then(|| {
             let entry = self.shared.files.entry(path);
@@ -331,7 +349,8 @@ impl<'a> UnitContext<'a> {
         })
     }
 
-    /// The bytes of a file. `None` if it is missing, encrypted or too large.
+    /// Reads a file's contents. Returns `None` if it is missing, unreadable, encrypted or too
+    /// large.
     pub(super) fn bytes(&self, entry: &PathEntry) -> Option<Arc<[u8]>> {
         match &entry.kind {
             PathKind::TrackedFile(file) => Some(file.as_ref()?.source().text().as_bytes().into()),
@@ -346,7 +365,7 @@ impl<'a> UnitContext<'a> {
         }
     }
 
-    /// A file, split into its blocks and arguments.
+    /// Parses a file into its top-level blocks and arguments.
     pub(super) fn config_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<ConfigFile>> {
         if let PathKind::TrackedFile(file) = &entry.kind {
             return file.clone();
@@ -359,7 +378,8 @@ impl<'a> UnitContext<'a> {
         Some(file)
     }
 
-    /// A file that other units may include or read too.
+    /// Parses a Terragrunt file that other units may also include or read, and caches the result
+    /// for them. The file is recorded as broken if it is unreadable or has a syntax error.
     pub fn shared_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<TerragruntFile>> {
         let file = self.config_file(entry);
         let parse = || Some(Arc::new(TerragruntFile::parse(&file?)));
@@ -370,7 +390,7 @@ impl<'a> UnitContext<'a> {
         parsed
     }
 
-    /// Notes that Terragrunt cannot parse a file, if it exists.
+    /// Records a file as one that Terragrunt can't parse. Does nothing if the file doesn't exist.
     pub(super) fn add_broken_file(&self, entry: &Arc<PathEntry>) {
         if entry.is_file() {
             let path = entry.path.clone();
@@ -380,7 +400,8 @@ impl<'a> UnitContext<'a> {
         }
     }
 
-    /// Keeps the text of a file in which values will have locations.
+    /// Keeps the text of a file that the workspace doesn't track, so that locations in it can be
+    /// displayed later.
     pub(super) fn add_data_file(&self, entry: &Arc<PathEntry>, source: &Source) {
         if let PathKind::File(_) = entry.kind {
             let shared = &self.shared.data;
@@ -390,7 +411,7 @@ impl<'a> UnitContext<'a> {
         }
     }
 
-    /// The files of a directory for whose names `is_wanted` is true, sorted.
+    /// Lists the files in `directory` whose names satisfy `is_wanted`, sorted by path.
     pub(super) fn list(
         &self,
         directory: &PathEntry,
@@ -411,8 +432,9 @@ impl<'a> UnitContext<'a> {
         files.collect()
     }
 
-    /// The value of a file for `read_terragrunt_config`. All units share it if none of them
-    /// influences it.
+    /// Returns a file's value for `read_terragrunt_config`, calling `evaluate` unless it is cached.
+    /// The value is shared with other units if it doesn't depend on the current one. A file that
+    /// reads itself, directly or indirectly, gets an unknown value for that call.
     pub(super) fn read_config(
         &self,
         entry: &Arc<PathEntry>,
@@ -436,7 +458,8 @@ impl<'a> UnitContext<'a> {
         let value = evaluate();
         self.hides_outputs.set(hid_outputs);
         let mut reads = self.reads.replace(outer_reads);
-        // A file that is only read adds nothing to the root module.
+        // A file that is merely read doesn't contribute to the root module, so discard its gap
+        // unless it exceeded a limit.
         if let Some(gap @ UnitGap::Limit(_)) = self.gap.replace(outer_gap) {
             self.add_gap(gap);
             reads.is_unit_specific = true;
@@ -452,7 +475,7 @@ impl<'a> UnitContext<'a> {
     }
 }
 
-/// The paths in a directory, sorted. Empty if it cannot be read.
+/// Lists the paths in a directory, sorted. The list is empty if the directory can't be read.
 pub(super) fn list_on_disk(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let mut paths: Vec<_> = entries.map(|entry| entry.path()).collect();
@@ -460,7 +483,7 @@ pub(super) fn list_on_disk(directory: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Like [`Path::starts_with`] for normalized paths, which is much slower.
+/// A much faster version of [`Path::starts_with`] that requires normalized paths.
 fn is_within(path: &Path, directory: &Path) -> bool {
     let path = path.as_os_str().as_encoded_bytes();
     let directory = directory.as_os_str().as_encoded_bytes();

@@ -1,4 +1,10 @@
-//! The units that a unit declares as dependencies, and the outputs that it reads from them.
+//! Collects a Terragrunt unit's dependencies from its `dependency` and `dependencies` blocks, along
+//! with the outputs it reads from them.
+//!
+//! For each reference such as `dependency.vpc.outputs.id`, we also work out whether the apply would
+//! fail without that output, taking `enabled`, mocks and fallbacks into account. This decides
+//! whether removing the output upstream is a breaking change. A dependency on a stack file
+//! (`terragrunt.stack.hcl`) is expanded into one on each of its units.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,7 +21,8 @@ use super::output_references::{OutputReference, ReadConfig, SelectedName};
 use super::sections::{LabeledBlock, Located, Sections, field};
 use super::stack_file::{StackMembers, find_stack_members};
 
-/// Collects the dependencies of a [`Unit`](super::Unit), which describes these lists.
+/// Collects the dependency lists for a [`Unit`](super::Unit), where the corresponding fields are
+/// documented.
 #[derive(Default)]
 pub(super) struct UnitDependencies {
     pub(super) certain: Vec<DeclaredDependency>,
@@ -25,31 +32,33 @@ pub(super) struct UnitDependencies {
     pub(super) absent_units: Vec<(Arc<Path>, SelectedName)>,
 }
 
-/// A `dependency` block, or an entry of `dependencies.paths`.
+/// A `dependency` block, or an entry in `dependencies.paths`.
 #[derive(Clone, Debug)]
 pub struct DeclaredDependency {
-    /// The directory of the other unit.
+    /// The upstream unit's directory.
     pub directory: Arc<Path>,
-    /// The label of the block, and for a stack file also that of the unit. `None` for an entry of
-    /// `paths`.
+    /// The block's label, or `LABEL.outputs.UNIT` for a unit in a stack file. `None` for an entry
+    /// in `paths`.
     pub name: Option<Arc<str>>,
-    /// The header of the block, or the entry.
+    /// The location of the block header, or of the entry in `paths`.
     pub location: Location,
-    /// The text that gives the path.
+    /// The location where the path's value is written.
     pub path_location: Location,
-    /// Whether Terragrunt asks the other unit for its outputs before each plan.
+    /// Whether Terragrunt fetches the upstream unit's outputs before each plan.
     pub fetches_outputs: bool,
     pub(super) mocks: Mocks,
 }
 
-/// A use of the outputs of the unit in `directory` whose need only an evaluation shows.
+/// A use of the outputs of the unit in `directory` that has to be evaluated to find out which
+/// outputs it requires, such as `jsonencode(dependency.vpc.outputs)`.
 #[derive(Clone, Debug)]
 pub struct IndirectRead {
     pub directory: Arc<Path>,
     pub location: Location,
-    /// Whether all outputs escape as one value. Otherwise one output has a fallback.
+    /// Whether the outputs are used as a whole object. Otherwise a single output is read with a
+    /// fallback.
     pub is_whole: bool,
-    /// `None` if the expression around the reference cannot be evaluated again.
+    /// The expression containing the reference, or `None` if it can't be re-evaluated.
     pub expression: Option<Arc<DependentInput>>,
 }
 
@@ -59,19 +68,20 @@ pub struct DependencyRead {
     pub directory: Arc<Path>,
     pub output: SelectedName,
     pub need: OutputNeed,
-    /// Whether a mock replaces the output if the other unit has no outputs at all.
+    /// Whether a mock may be substituted for the output when the upstream unit has no outputs at
+    /// all.
     pub is_mocked_without_outputs: bool,
 }
 
-/// When the apply of a unit fails without an output that it reads.
+/// When a missing output makes the apply of the consuming unit fail.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum OutputNeed {
     Always,
-    /// Whenever the dependency is on. Holds the expression of `enabled`.
+    /// The apply fails whenever the dependency is enabled. Holds the source text of `enabled`.
     IfEnabled(Arc<str>),
-    /// An unknown value decides whether Terragrunt evaluates the reference.
+    /// Whether Terragrunt evaluates the reference depends on an unknown value.
     Unknown,
-    /// Terragrunt skips the reference, or the expression or a mock may replace the output.
+    /// Terragrunt skips the reference, or a fallback or mock may replace the output.
     Optional,
 }
 
@@ -86,7 +96,8 @@ impl UnitDependencies {
         for file in context.read_configs() {
             let directory = file.path.parent().unwrap_or(&file.path);
             for block in &file.dependencies {
-                // The unit may read the file only for its locals, or only in a skipped branch.
+                // The unit may read the file just for its locals, or in a branch that isn't taken,
+                // so ignore dependencies that no reference can require.
                 let mut own = select_references(references, Some(&file), block);
                 own.retain(|reference| reference.failure != Failure::Never);
                 if !own.is_empty() {
@@ -100,8 +111,8 @@ impl UnitDependencies {
         found
     }
 
-    /// Adds a `dependency` block, and the reads of its outputs. The path in the block starts at
-    /// `start`.
+    /// Adds a `dependency` block and the references to its outputs. Its `config_path` is relative
+    /// to `start`.
     fn add_block(
         &mut self,
         context: &UnitContext,
@@ -161,8 +172,8 @@ impl UnitDependencies {
         }
     }
 
-    /// Adds the reads of a dependency on a stack file. The outputs of a stack file are its units,
-    /// and the next name is the output of a unit.
+    /// Adds the references to a dependency that is a stack file. These have the form
+    /// `outputs.UNIT.OUTPUT`, because a stack file exposes each of its units as an output.
     fn add_stack_reads(
         &mut self,
         members: &StackMembers,
@@ -211,7 +222,8 @@ impl UnitDependencies {
 }
 
 impl DeclaredDependency {
-    /// Turns the dependency of `reader` on a stack file into one on each of its units.
+    /// Expands a dependency on a stack file into a dependency on each of its units, except for the
+    /// consuming unit `reader` itself.
     fn for_each_member(&self, members: &StackMembers, reader: &Path) -> Vec<Self> {
         let units = members.iter().filter_map(|(name, directory)| {
             Some(Self {
@@ -246,7 +258,7 @@ impl DependencyRead {
     }
 }
 
-/// The need for an output that no mock replaces.
+/// Determines when a reference requires its output, assuming that no mock replaces it.
 fn find_need(context: &UnitContext, block: &LabeledBlock, failure: &Failure) -> OutputNeed {
     let enabled = field(&block.value, "enabled").filter(|it| it.as_bool().is_none());
     let enabled = match (failure, enabled) {
@@ -267,7 +279,8 @@ fn find_need(context: &UnitContext, block: &LabeledBlock, failure: &Failure) -> 
     text.map_or(OutputNeed::Unknown, |it| OutputNeed::IfEnabled(it.into()))
 }
 
-/// The references to a block of the unit, or of a file that it reads.
+/// Returns the references to a `dependency` block. `file` is the file that declares the block if it
+/// was reached through `read_terragrunt_config`, and `None` for the unit's own blocks.
 fn select_references<'a>(
     references: &'a [OutputReference],
     file: Option<&ReadConfig>,
@@ -284,7 +297,7 @@ fn select_references<'a>(
     own.collect()
 }
 
-/// Returns the directory of a unit, from a path that names the directory or its file.
+/// Returns a unit's directory, given the path to either the directory or its Terragrunt file.
 fn unit_directory(path: &Path) -> Arc<Path> {
     let name = file_name(path);
     let is_file = UNIT_FILES.contains(&name) || name == STACK_FILE;

@@ -1,7 +1,9 @@
-//! The inputs of a unit that read the outputs of its dependencies.
+//! Captures the inputs of a Terragrunt unit that read dependency outputs, such as
+//! `vpc_id = dependency.vpc.outputs.id`.
 //!
-//! A unit is evaluated before any state is known. So it keeps the expressions of these inputs, and
-//! the planner evaluates them again with the outputs.
+//! Units are evaluated before any state is available, so these inputs are unknown at first. We keep
+//! each expression along with the values of its other references, which lets the planner
+//! re-evaluate it once it has the outputs.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,19 +19,21 @@ use super::Unit;
 use super::scope::FileScope;
 use super::sections::Sections;
 
-/// An entry of `inputs = { … }`, or of an object in `inputs = merge(…)`. An interpolation in the
-/// `contents` of a `generate` block is an input without a name.
+/// An expression that reads dependency outputs, saved for later evaluation. This is usually an
+/// entry in `inputs = { … }` or in an object passed to `inputs = merge(…)`. For other expressions,
+/// such as an interpolation in a `generate` block's `contents`, `name` is empty.
 #[derive(Clone, Debug)]
 pub struct DependentInput {
     pub name: Arc<str>,
     key: Location,
     expression: Expression,
-    /// The values of its other references, by their text.
+    /// The values of references other than dependency outputs, keyed by their source text.
     references: Vec<(String, ResolvedReference)>,
 }
 
 impl DependentInput {
-    /// The written key that the input selects from one of its references: `sales` in `arns["sales"]`.
+    /// Returns the literal key that the expression selects from the reference at `reference`, such
+    /// as `sales` in `arns["sales"]`.
     pub fn find_selected_key(&self, reference: Span) -> Option<&str> {
         let mut expression = &self.expression;
         loop {
@@ -76,8 +80,9 @@ impl DependentInput {
         })
     }
 
-    /// Any expression of a Terragrunt file, with only its references to outputs. The other ones stay unknown,
-    /// because their values have no marks for secrets here.
+    /// Wraps any expression in a Terragrunt file so that its value can be shown to the user. Only
+    /// references to dependency outputs will resolve. The others stay unknown, because secrets in
+    /// their values wouldn't be marked as sensitive here.
     pub fn for_inspection(file: &Arc<Path>, expression: &Expression) -> Self {
         Self {
             name: Arc::default(),
@@ -87,13 +92,14 @@ impl DependentInput {
         }
     }
 
-    /// The location of its expression.
+    /// Returns the location of the input's expression.
     pub fn location(&self) -> Location {
         Location::new(&self.key.path, self.expression.span)
     }
 
-    /// Evaluates the input with the outputs of the unit's dependencies. `outputs` finds the outputs
-    /// of the unit in a directory. See [`evaluate_with_uncertainty`].
+    /// Evaluates the input against the outputs of the unit's dependencies, including their mocks.
+    /// `outputs` looks up an upstream unit's outputs by its directory. See
+    /// [`evaluate_with_uncertainty`] for the return value.
     pub fn evaluate(
         &self,
         unit: &Unit,
@@ -122,7 +128,8 @@ impl DependentInput {
 }
 
 impl Unit {
-    /// Whether mocks make the outputs of the unit in a directory unknown.
+    /// Whether mocks may override the real outputs of the dependency in `directory`, which makes
+    /// their values unknown.
     pub fn may_mock_outputs(&self, directory: &Path) -> bool {
         self.dependencies
             .iter()
@@ -130,7 +137,7 @@ impl Unit {
     }
 }
 
-/// The dependent inputs that one file sets.
+/// Returns the entries in one file's `inputs` that read dependency outputs.
 pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
     if !scope.file.mentions_outputs {
         return Vec::new();
@@ -148,7 +155,7 @@ pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<Depen
         .collect()
 }
 
-/// Finds the pieces of one file's `generate` blocks that depend on outputs of other units.
+/// Returns the interpolations in one file's `generate` blocks that read dependency outputs.
 pub(super) fn find_dependent_pieces(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
     let blocks = body
         .blocks("generate")
@@ -161,15 +168,17 @@ pub(super) fn find_dependent_pieces(scope: &FileScope, body: &Body) -> Vec<Depen
         .collect()
 }
 
-/// Drops the inputs that a deep merge may join with those of the `parent`.
+/// Drops the inputs that `parent` may also set, because a deep merge would combine both values.
 pub(super) fn drop_merged_inputs(inputs: &mut Vec<DependentInput>, parent: &Value) {
     inputs.retain(|input| matches!(parent.get(&input.name), KeyLookup::Absent));
 }
 
-/// Takes the dependent inputs that no other entry overrides in the merged sections of a unit.
+/// Takes the dependent inputs from a unit's merged sections, leaving out those that another entry
+/// overrides.
 pub(super) fn take_effective_inputs(sections: &mut Sections) -> Box<[DependentInput]> {
     let mut inputs = std::mem::take(&mut sections.dependent_inputs);
-    // A local may have the default of a feature, which is not certain.
+    // If the unit reads a `feature` default, a captured local may depend on it. Defaults can be
+    // overridden, so keep no inputs in that case.
     let values = sections.inputs_without_defaults.is_none();
     let values = if values {
         sections.inputs.as_ref()
@@ -189,8 +198,9 @@ pub(super) fn take_dependent_pieces(sections: &mut Sections) -> Box<[DependentIn
     pieces.into()
 }
 
-/// Resolves and adds the references of an expression. That includes those which an evaluation
-/// without outputs skips, as in a loop over the outputs.
+/// Resolves the references in an expression and adds them to `found`. This walks the syntax, so it
+/// includes references that an evaluation without outputs would skip, such as those in the body of
+/// a loop over the outputs.
 fn add_references(
     scope: &FileScope,
     expression: &Expression,
@@ -226,7 +236,8 @@ fn reference_text(root: &str, names: &[&str]) -> String {
 
 type Resolver<'a> = &'a dyn Fn(&str, &[&str]) -> Option<ResolvedReference>;
 
-/// Has no files and none of Terragrunt's functions.
+/// The scope for re-evaluating a [`DependentInput`]. It provides neither file access nor
+/// Terragrunt's functions.
 struct InputScope<'a> {
     resolve: Resolver<'a>,
     budget: &'a Budget,

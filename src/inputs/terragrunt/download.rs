@@ -1,4 +1,9 @@
-//! Finds the copy of a remote module in `.terragrunt-cache`, or in the unit's `download_dir`.
+//! Finds the copy of a remote module that Terragrunt has already downloaded to `.terragrunt-cache`,
+//! or to the unit's `download_dir`.
+//!
+//! This lets us analyze a unit with a remote `source` without network access. Copies are stored in
+//! `UNIT_HASH/SOURCE_HASH` below the download directory. We reject a copy of the wrong version, and
+//! filter out the files that Terragrunt added to it during its last run.
 
 use std::path::{Path, is_separator};
 use std::sync::Arc;
@@ -21,25 +26,26 @@ use super::gap::UnitGap;
 use super::generated::has_signature;
 use super::root_module::is_module_input;
 
-/// Marks a copy of a module. The file holds the hash of the query that Terragrunt used for the
-/// download.
+/// The marker file in a downloaded module. It contains a hash of the source's query string, such as
+/// `ref=v1.0`, at the time of the download.
 pub(crate) const VERSION_FILE: &str = ".terragrunt-source-version";
-/// Lists the files that Terragrunt copied from the unit's directory.
+/// The file in which Terragrunt lists what it copied from the unit's directory.
 const MANIFEST_FILE: &str = ".terragrunt-module-manifest";
 /// The environment variable that overrides `download_dir`.
 const DIRECTORY_VARIABLE: &str = "TG_DOWNLOAD_DIR";
-/// The length of a result of [`hash_text`].
+/// The length of the string that [`hash_text`] returns.
 const HASH_LENGTH: usize = 27;
 
-/// The characters that Go escapes in a query.
+/// The characters that Go escapes in a URL query.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'_')
     .remove(b'.')
     .remove(b'~');
 
-/// Whether a path lies in a copy that Terragrunt made in any download directory. The copy is below
-/// the hash of the unit's directory and the hash of the source.
+/// Whether a path appears to be inside a module that Terragrunt downloaded, wherever the download
+/// directory is. We look for two consecutive components that resemble the hashes of the unit's
+/// directory and of the source.
 pub(crate) fn is_in_download(path: &Path) -> bool {
     let is_hash = |name: &[u8]| {
         name.len() == HASH_LENGTH
@@ -54,12 +60,13 @@ pub(crate) fn is_in_download(path: &Path) -> bool {
             .any(|name| std::mem::replace(&mut follows_hash, is_hash(name)) && follows_hash)
 }
 
-/// The directories with the unit's copies. `configured` is the value of `download_dir`.
+/// Returns the directories that may contain the unit's downloads. `configured` is the value of
+/// `download_dir`, if set.
 fn find_unit_directories(
     context: &UnitContext,
     configured: Option<&Value>,
 ) -> Result<Vec<Arc<PathEntry>>, UnitGap> {
-    // Downloads are on this machine, so the environment of this process counts too.
+    // Downloads are local to this machine, so fall back to our own process environment.
     let variable = context
         .environment()
         .get(DIRECTORY_VARIABLE)
@@ -78,7 +85,8 @@ fn find_unit_directories(
             });
         return Ok(vec![entry.ok_or(UnitGap::UnknownDownloadDirectory)?]);
     }
-    // The hash does not matter in the unit's own cache, so the repository may have moved.
+    // The default cache belongs to this unit alone, so accept any hash. That keeps working after
+    // the repository is moved.
     let cache = context.real_entry(&context.directory.join(CACHE_DIRECTORY));
     let paths = cache
         .filter(|it| it.exists())
@@ -90,8 +98,10 @@ fn find_unit_directories(
         .collect())
 }
 
-/// The directory of the downloaded module, and the files that came with it. `stored_at` is the time
-/// at which `refresh --modules` has downloaded the same source.
+/// Returns the downloaded module's directory and its original files. Fails unless there is exactly
+/// one copy and it is up to date.
+///
+/// `stored_at` is when `refresh --modules` downloaded the same source, if it has.
 pub(super) fn find_download(
     context: &UnitContext,
     download_directory: Option<&Value>,
@@ -114,7 +124,8 @@ pub(super) fn find_download(
     if version.is_some_and(|it| it.trim_ascii() != hash_query(query).as_bytes()) {
         return Err(UnitGap::OutdatedDownload);
     }
-    // A branch or a moved tag gives other files over time, so the newer copy wins.
+    // The contents of a branch or moved tag change over time, so prefer our own copy if it is
+    // newer.
     if let Some(stored_at) = stored_at
         && let Ok(metadata) = download.join(VERSION_FILE).metadata()
         && metadata.modified().is_ok_and(|time| time < stored_at)
@@ -123,7 +134,8 @@ pub(super) fn find_download(
     }
     let manifest = read(&module.path.join(MANIFEST_FILE)).unwrap_or_default();
     let mut files = context.list(&module, is_module_input);
-    // The unit's current files and `generate` blocks replace those of the last run.
+    // Drop what the last run copied or generated, since the unit's current files and `generate`
+    // blocks supersede it.
     files.retain(|file| {
         let below = file
             .path
@@ -135,12 +147,13 @@ pub(super) fn find_download(
     Ok((module.path.clone(), files))
 }
 
-/// Whether a path of the manifest ends in `suffix`. In Go's encoding, a zero byte ends the entry.
+/// Whether any path in the manifest ends with `suffix`. In Go's binary encoding, each entry is
+/// terminated by a zero byte.
 fn lists(manifest: &[u8], suffix: &[u8]) -> bool {
     memmem::find(manifest, &[suffix, b"\0"].concat()).is_some()
 }
 
-/// The content of the version file for a query.
+/// Computes the expected contents of [`VERSION_FILE`] for a query string.
 fn hash_query(query: &str) -> String {
     let mut parameters: Vec<_> = split_query(query).collect();
     parameters.sort_by_key(|(name, _)| *name);

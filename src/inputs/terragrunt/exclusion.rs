@@ -1,4 +1,8 @@
-//! Decides whether `skip` or `exclude` may keep a unit from being applied.
+//! Determines whether Terragrunt may leave a unit out of an apply, because of `skip = true` or a
+//! block such as `exclude { if = true, actions = ["apply"] }`.
+//!
+//! We can't assume that such a unit will ever be applied. An unknown condition or action list is
+//! treated as a possible exclusion.
 
 use gantrycd_language::eval::Value;
 use gantrycd_language::syntax::Body;
@@ -6,14 +10,14 @@ use gantrycd_language::syntax::Body;
 use super::scope::FileScope;
 use super::sections::may_be_true;
 
-/// The entries of `actions` that cover an apply.
+/// The values in an `exclude` block's `actions` that include `apply`.
 const APPLY_ACTIONS: [&str; 3] = ["apply", "all", "all_except_output"];
 
-/// Each field is `None` if no file sets it.
+/// A configuration's `skip` and `exclude` settings. Each field is `None` if no file sets it.
 #[derive(Clone, Copy, Default)]
 pub(super) struct UnitExclusion {
     may_skip: Option<bool>,
-    /// Whether `if` of the `exclude` block may be true.
+    /// Whether the `exclude` block's `if` condition may be true.
     may_exclude: Option<bool>,
     may_list_apply: Option<bool>,
 }
@@ -30,8 +34,8 @@ impl UnitExclusion {
         }
     }
 
-    /// Merges the exclusion of a file over that of its parent. An `exclude` block replaces that of
-    /// the parent. A deep merge inherits missing actions.
+    /// Merges a file's settings over those of the `parent` it includes. An `exclude` block replaces
+    /// the parent's, except that a deep merge inherits `actions` if the block lists none.
     pub(super) fn merged_over(self, parent: Self, is_deep: bool) -> Self {
         let inherits_actions = is_deep || self.may_exclude.is_none();
         let inherited = if inherits_actions {

@@ -1,7 +1,9 @@
-//! Evaluates `feature` blocks.
+//! Evaluates Terragrunt's `feature` blocks and references such as `feature.NAME.value`.
 //!
-//! `--feature` can override the default of a feature, as `-var` overrides that of a variable. So a
-//! unit that reads a default is evaluated twice: without the defaults, and with them.
+//! `--feature` can override a feature's default, just as `-var` can override a variable's, so a
+//! default isn't a certain value. A unit that reads one is therefore evaluated twice: first with
+//! the defaults unknown, and then with them applied. The parts that determine what an apply
+//! destroys come from the first pass.
 
 use gantrycd_language::eval::{Value, ValueData, ValueOrigin};
 
@@ -9,23 +11,24 @@ use super::file::label;
 use super::scope::FileScope;
 use super::sections::Sections;
 
-/// The environment variable that sets features: `NAME=VALUE,NAME=VALUE`.
+/// The environment variable that overrides features, in the format `NAME=VALUE,NAME=VALUE`.
 const FEATURE_VARIABLE: &str = "TG_FEATURE";
 
-/// The role of the features' defaults in an evaluation.
+/// How the current evaluation treats the defaults of `feature` blocks.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(super) enum FeatureDefaults {
-    /// They are unknown, and no expression has read one.
+    /// Defaults are treated as unknown, and no expression has needed one so far.
     #[default]
     Unread,
-    /// They are unknown, and an expression has read one.
+    /// Defaults are treated as unknown, but an expression needed one, so a second pass is required.
     Needed,
+    /// Defaults are applied, because this is the second pass.
     Used,
 }
 
 impl FileScope<'_> {
-    /// The merged sections of a unit. Defaults do not count for its source, its generated files and
-    /// its options, because these decide what an apply destroys.
+    /// Evaluates and merges a unit's sections. Feature defaults aren't applied to its source,
+    /// generated files, extra arguments or hooks, because these determine what an apply destroys.
     pub fn unit_sections(&self, autoinclude: Option<Sections>) -> Sections {
         let certain = self.merged_sections(autoinclude.clone());
         if self.context.feature_defaults.get() != FeatureDefaults::Needed {
@@ -45,7 +48,7 @@ impl FileScope<'_> {
         }
     }
 
-    /// The value of `feature.NAME.value`. `None` if it is unknown.
+    /// Returns the value of `feature.NAME.value`, or `None` if it is unknown.
     pub(super) fn feature(&self, name: &str) -> Option<Value> {
         let default = self.feature_default(name)?;
         let given = self.context.environment_variable(FEATURE_VARIABLE);
@@ -76,14 +79,15 @@ impl FileScope<'_> {
     }
 }
 
-/// The last value that a list of assignments gives to a name.
+/// Returns the last value assigned to `name` in a comma-separated list of `NAME=VALUE` pairs.
 fn find_assignment<'a>(list: &'a str, name: &str) -> Option<&'a str> {
     let mut assignments = list.rsplit(',').filter_map(|it| it.split_once('='));
     assignments.find_map(|(key, value)| (key.trim() == name).then(|| value.trim()))
 }
 
-/// Converts the text that the user passes for a feature to its value. Terragrunt converts the text
-/// only for a feature whose default is a `bool`.
+/// Converts a user-supplied string to a feature's value. Like Terragrunt, we only parse the string
+/// if the default is a `bool`. Returns `None` if it isn't a valid `bool` in that case, or if the
+/// default is unknown.
 fn parse_feature(text: &str, default: Value) -> Option<Value> {
     let value = match (&default.data, text) {
         (ValueData::Bool(_), "1" | "t" | "T" | "true" | "True" | "TRUE") => Value::bool(true),

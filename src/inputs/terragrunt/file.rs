@@ -1,4 +1,9 @@
-//! The names of Terragrunt's files, and their syntax.
+//! Recognizes Terragrunt's files by name and parses them, in either HCL or JSON syntax.
+//!
+//! A directory with a `terragrunt.hcl` is a unit, which Terragrunt can apply, while a stack file
+//! (`terragrunt.stack.hcl`) generates several units. Since files are often half-typed in an editor,
+//! [`TerragruntFile`] also records how far their syntax errors reach: a typo in `inputs` shouldn't
+//! make the whole root module unknown.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -10,42 +15,46 @@ use gantrycd_language::syntax::{Body, NestedBlock, parse_json_body};
 
 use crate::config::ConfigFile;
 
-/// The files that make a directory a unit. Terragrunt takes the first that exists.
+/// The files that make a directory a unit. Terragrunt uses the first one that exists.
 pub const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
 pub const STACK_FILE: &str = "terragrunt.stack.hcl";
-/// Terragrunt merges this file over each configuration beside it.
+/// The file that Terragrunt automatically merges over each configuration in the same directory.
 pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
-/// The same for a stack file.
+/// The equivalent of [`AUTOINCLUDE_FILE`] for a stack file.
 pub(super) const STACK_AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.stack.hcl";
 pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
 
-/// The directory in which Terragrunt builds the root module of a unit.
+/// The directory in which Terragrunt assembles a unit's root module.
 pub(crate) const CACHE_DIRECTORY: &str = ".terragrunt-cache";
-/// The directory into which Terragrunt generates the units of a stack file.
+/// The directory in which Terragrunt generates a stack file's units.
 pub const STACK_DIRECTORY: &str = ".terragrunt-stack";
 
-/// Whether Terragrunt starts at a file with this name: that of a unit, or a stack file.
+/// Whether a file with this name is an entry point for Terragrunt: a unit's file or a stack file.
 pub fn is_entry_file(name: &str) -> bool {
     UNIT_FILES.contains(&name) || name == STACK_FILE
 }
 
-/// Whether a unit may include or read a file with this name. Hidden files belong to other tools.
+/// Whether a file with this name may be Terragrunt configuration that a unit includes or reads.
+/// Hidden files, such as `.terraform.lock.hcl`, belong to other tools.
 pub fn may_be_terragrunt_file(name: &str) -> bool {
     (name.ends_with(".hcl") || name.ends_with(".hcl.json")) && !name.starts_with('.')
 }
 
-/// A half-typed line causes few errors, and each costs a search through its item.
+/// The number of syntax errors that we tolerate as an unfinished edit. A half-typed line causes
+/// only a few, and checking each one requires scanning the enclosing block or argument.
 const MAX_TYPING_ERRORS: usize = 8;
 
-/// A parsed file of Terragrunt.
+/// A parsed Terragrunt file.
 pub struct TerragruntFile {
     pub(super) path: Arc<Path>,
     pub(super) body: Body,
     pub(super) has_errors: bool,
     pub(super) has_broken_inputs: bool,
-    /// Whether an error is outside of `inputs` and `locals`, where it can hide a part of the module.
+    /// Whether syntax errors may hide part of the root module, typically because they aren't
+    /// confined to `inputs` and `locals`.
     pub(super) may_hide_blocks: bool,
-    /// If not, it has no reference to an output.
+    /// Whether the text contains `outputs` anywhere. If not, we can skip looking for references to
+    /// dependency outputs.
     pub(super) mentions_outputs: bool,
     text: Arc<ConfigFile>,
 }
@@ -62,7 +71,8 @@ impl TerragruntFile {
             let mut spans = inputs.into_iter().chain(locals.map(|it| it.span));
             spans.any(|span| span.touches(offset) && is_one_item(file.source().slice(span)))
         };
-        // A unit has a gap for its own and its included files, but not for these.
+        // Any syntax error in a unit's own or included files gives it a `UnitGap` later on. That
+        // doesn't happen for these files, so tolerate no errors in them.
         let is_merged =
             [STACK_FILE, AUTOINCLUDE_FILE, STACK_AUTOINCLUDE_FILE].contains(&file_name(&file.path));
         let max_errors = if is_merged { 0 } else { MAX_TYPING_ERRORS };
@@ -87,7 +97,8 @@ impl TerragruntFile {
     }
 }
 
-/// Whether no open quote or bracket in an item has swallowed the next item, which starts its line.
+/// Whether `text` looks like a single top-level block or argument. A later line that starts with a
+/// letter suggests that an unclosed quote or bracket has swallowed the next one.
 fn is_one_item(text: &str) -> bool {
     !text
         .lines()
@@ -95,7 +106,7 @@ fn is_one_item(text: &str) -> bool {
         .any(|line| line.starts_with(char::is_alphabetic))
 }
 
-/// The arguments and blocks of a file, in either syntax.
+/// Parses a Terragrunt file's arguments and blocks, in either HCL or JSON syntax.
 pub fn parse_body(file: &ConfigFile) -> Body {
     if file.syntax().is_some() {
         return file.whole_body();
@@ -106,8 +117,8 @@ pub fn parse_body(file: &ConfigFile) -> Body {
     })
 }
 
-/// Returns the number of labels that a block has in JSON. Terragrunt's JSON form has no label for
-/// `include`.
+/// Returns the number of labels that a block type takes in JSON syntax, or `None` if `keyword`
+/// isn't parsed as a block. In Terragrunt's JSON form, `include` has no label.
 fn json_label_count(keyword: &str) -> Option<usize> {
     match keyword {
         "locals" | "terraform" | "remote_state" | "dependencies" | "include" | "exclude" => Some(0),
@@ -116,7 +127,7 @@ fn json_label_count(keyword: &str) -> Option<usize> {
     }
 }
 
-/// The first label of a block, or the empty text.
+/// Returns a block's first label, or an empty string if it has none.
 pub(super) fn label(block: &NestedBlock) -> &str {
     block.labels.first().map_or("", |label| &label.text)
 }

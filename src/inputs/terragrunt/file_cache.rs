@@ -1,4 +1,11 @@
-//! The paths at which units have looked for a file, and whether these have changed since.
+//! Caches what Terragrunt units found at each path they accessed, and detects when that changes.
+//!
+//! Each unit holds on to the [`PathEntry`] of every path it looked at, including missing ones,
+//! since creating a file can change the result of `find_in_parent_folders()`. When a path changes,
+//! its entry is marked as outdated and the units that hold it are re-evaluated.
+//!
+//! *Tracked* files are loaded by the workspace, which reports their changes. Other paths are read
+//! from disk, or from the overlay (older versions of files that shadow those on disk).
 
 use std::ffi::{OsStr, OsString};
 use std::fs;
@@ -16,15 +23,16 @@ use crate::packages::PackageStore;
 
 use super::file::STACK_FILE;
 
-/// A file that the workspace has loaded, with the text of an editor if it is open.
+/// A file and its parsed contents. For a workspace file that is open in the editor, this includes
+/// unsaved changes.
 #[derive(Clone, Debug)]
 pub(crate) struct TrackedFile {
     pub path: Arc<Path>,
-    /// `None` if the file cannot be read.
+    /// The parsed contents, or `None` if the file can't be read.
     pub content: Option<Arc<ConfigFile>>,
 }
 
-/// One path, as it was when a unit first asked for it.
+/// What was found at a path when a unit first accessed it.
 #[derive(Debug)]
 pub struct PathEntry {
     pub(super) path: Arc<Path>,
@@ -34,7 +42,8 @@ pub struct PathEntry {
 
 #[derive(Debug)]
 pub(super) enum PathKind {
-    /// The workspace reports changes of these two.
+    /// A file loaded by the workspace, which reports changes to it, as it does for a
+    /// `TrackedDirectory`.
     TrackedFile(Option<Arc<ConfigFile>>),
     TrackedDirectory(Arc<Vec<TrackedFile>>),
     File(FileStamp),
@@ -42,10 +51,11 @@ pub(super) enum PathKind {
     Missing,
 }
 
-/// The files of a workspace, and all other paths that units asked for.
+/// The workspace's files, plus every other path that a Terragrunt unit has accessed.
 #[derive(Clone, Default)]
 pub struct FileCache {
-    /// By directory. Paths are slow to hash and to compare, so the keys are their bytes.
+    /// The workspace's files by directory. The keys are `OsStr`s, because a `Path` is slow to hash
+    /// and compare.
     tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
     /// The number of stack files in `tracked`.
     stack_files: usize,
@@ -55,8 +65,8 @@ pub struct FileCache {
     pub(super) packages: Arc<PackageStore>,
 }
 
-/// The entries whose paths have changed, by address. Clones of a cache share their entries, so an
-/// entry cannot know this itself.
+/// The entries whose paths have changed, keyed by memory address. This can't be a flag on the
+/// entry, because clones of a cache share their entries.
 #[derive(Clone, Default)]
 pub(super) struct OutdatedEntries(FxHashMap<usize, Arc<PathEntry>>);
 
@@ -82,13 +92,14 @@ impl PathEntry {
         matches!(self.kind, PathKind::TrackedFile(_) | PathKind::File(_))
     }
 
-    /// Asks the disk only once, because thousands of units can read one file.
+    /// Whether the path stays inside `boundary` after following symlinks. The result is cached,
+    /// because thousands of units may read the same file.
     pub(super) fn is_inside(&self, boundary: &FileBoundary, overlay: &Overlay) -> bool {
         *(self.is_inside).get_or_init(|| boundary.contains(&self.path, overlay))
     }
 
-    /// Computes the digest of the path and its content. Returns `None` if the file or the directory
-    /// is too new.
+    /// Computes a digest of the path and its contents. Returns `None` if there is no reliable one,
+    /// for example because the file or directory was modified too recently.
     pub(super) fn digest(&self, cache: &Cache, overlay: &Overlay) -> Option<Digest> {
         let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());
         let mut builder = DigestBuilder::default();
@@ -100,7 +111,7 @@ impl PathEntry {
                     builder.add((file.path.as_os_str(), content(&file.content)));
                 }
             }
-            // The cache knows only the names on disk.
+            // `Cache` digests the directory listing on disk, which doesn't reflect the overlay.
             PathKind::Directory(_) if overlay.affects(&self.path) => return None,
             PathKind::File(stamp) | PathKind::Directory(stamp) => {
                 builder.add(cache.content_digest(&self.path, *stamp)?);
@@ -110,8 +121,8 @@ impl PathEntry {
         Some(builder.build())
     }
 
-    /// Whether two entries for one path have the same content. Each was read through one of the
-    /// overlays.
+    /// Whether two entries for the same path have the same contents, given the overlay that each
+    /// was read through.
     pub(super) fn has_same_content(
         &self,
         other: &Self,
@@ -146,7 +157,7 @@ impl PathEntry {
 }
 
 impl FileCache {
-    /// The same tracked files, without the entries.
+    /// Returns a cache with the same tracked files, but without any cached entries.
     pub(super) fn fork(&self) -> Self {
         Self {
             tracked: self.tracked.clone(),
@@ -158,7 +169,7 @@ impl FileCache {
         }
     }
 
-    /// Records the new version of a file of the workspace. `None` removes it.
+    /// Records a new version of a workspace file, or its removal if `file` is `None`.
     pub(super) fn track(&mut self, path: &Path, file: Option<TrackedFile>) {
         let Some(directory) = path.parent().map(Path::as_os_str) else {
             return;
@@ -196,7 +207,8 @@ impl FileCache {
         self.stack_files > 0
     }
 
-    /// Marks the entries that changed on disk, and drops those that no unit needs anymore.
+    /// Marks the entries that have changed on disk as outdated, and evicts those that no unit holds
+    /// anymore.
     pub(super) fn reload(&mut self) {
         self.entries.retain(|_, entry| {
             let is_current = Arc::strong_count(entry) > 1 && !entry.has_changed_on_disk();
@@ -207,7 +219,8 @@ impl FileCache {
         });
     }
 
-    /// Marks the entries in which the last and the new overlay differ.
+    /// Switches to a new overlay, and marks the entries where it differs from the previous one as
+    /// outdated.
     pub(super) fn use_overlay(&mut self, overlay: &Overlay) {
         let previous = mem::replace(&mut self.overlay, overlay.clone());
         for path in previous.paths().chain(overlay.paths()) {
@@ -219,12 +232,12 @@ impl FileCache {
         }
     }
 
-    /// The entries that were marked since the last call.
+    /// Returns the entries that have become outdated since the last call.
     pub(super) fn take_outdated(&mut self) -> OutdatedEntries {
         mem::take(&mut self.outdated)
     }
 
-    /// The entry of a normalized path.
+    /// Returns the entry for a normalized path, creating it on first access.
     pub(super) fn entry(&self, path: &Path) -> Arc<PathEntry> {
         if let Some(known) = self.entries.get(path.as_os_str()) {
             return known.clone();

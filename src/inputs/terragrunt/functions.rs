@@ -1,7 +1,8 @@
-//! Terragrunt's own functions: <https://docs.terragrunt.com/reference/hcl/functions/>.
+//! Implements the functions that Terragrunt adds to Terraform's, such as `find_in_parent_folders`
+//! and `read_terragrunt_config`. See <https://docs.terragrunt.com/reference/hcl/functions/>.
 //!
-//! A function that is missing here has an unknown result. That includes all that run a program or
-//! ask a cloud.
+//! Any Terragrunt function that isn't implemented here evaluates to an unknown value. That includes
+//! those that run a program or call a cloud API, such as `run_cmd` and `get_aws_account_id`.
 
 use std::path::{Component, Path, PathBuf, is_separator};
 use std::sync::Arc;
@@ -66,7 +67,7 @@ pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
     })
 }
 
-/// The way from one absolute directory to another.
+/// Returns the relative path from one absolute directory to another, as a string value.
 fn relative_value(from: &Path, to: &Path) -> Value {
     let pairs = from.components().zip(to.components());
     let common = pairs.take_while(|(a, b)| a == b).count();
@@ -78,7 +79,8 @@ fn relative_value(from: &Path, to: &Path) -> Value {
     Value::path(&path)
 }
 
-/// Calls `apply` with the first argument as text, unless that is unknown.
+/// Calls `apply` with the first argument as a string. The result is unknown if that string isn't
+/// available.
 fn with_text(arguments: &[Value], apply: impl FnOnce(&str) -> EvalResult) -> EvalResult {
     match arguments.first().ok_or(EvalError)?.to_visible_text() {
         Some(text) => apply(&text),
@@ -86,7 +88,9 @@ fn with_text(arguments: &[Value], apply: impl FnOnce(&str) -> EvalResult) -> Eva
     }
 }
 
-/// Calls `apply` with the directory of the included file that the arguments select.
+/// Calls `apply` with the directory of the relevant included file. Inside an included file, that is
+/// the file itself. Otherwise it is the only `include`, or the one whose label is passed as an
+/// argument. Without any includes, the unit's directory is used.
 fn with_include(
     scope: &FileScope,
     arguments: &[Value],
@@ -122,7 +126,7 @@ fn with_repository(scope: &FileScope, apply: impl FnOnce(&Path) -> Value) -> Eva
 fn find_in_parent_folders(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     let search = |name: &str| {
         for directory in scope.directory.ancestors().skip(1) {
-            // Terragrunt appends even an absolute name.
+            // Terragrunt appends the name even if it is an absolute path.
             let mut path = directory.join(name.trim_start_matches('/'));
             if name.contains(is_separator) || name.starts_with('.') {
                 path = gantrycd_base::files::normalize(&path);
@@ -141,8 +145,9 @@ fn find_in_parent_folders(scope: &FileScope, arguments: &[Value]) -> EvalResult 
     with_text(arguments, search)
 }
 
-/// Evaluates `get_env` with the variables that the settings give to the unit. The default does not
-/// count, because the real environment may have the variable.
+/// Evaluates `get_env` using the environment variables that our settings define for the unit. Any
+/// other variable is unknown even if the call has a default, because the real environment may set
+/// it.
 fn get_env(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     with_text(arguments, |name| {
         let value = scope.context.environment_variable(name);
@@ -162,8 +167,8 @@ fn mark_as_read<'a>(scope: &FileScope, arguments: &'a [Value]) -> Result<&'a Val
     Ok(path)
 }
 
-/// Records the globs that the unit marks as read. The list of matches is unknown, like that of
-/// `fileset` in a unit.
+/// Records the globs that the unit marks as read. The resulting list of matches is unknown, as it
+/// is for `fileset` in a unit.
 fn mark_glob_as_read(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     let texts = arguments.iter().filter_map(Value::as_text);
     for glob in texts.filter(|text| !text.starts_with("--terragrunt-")) {
@@ -186,7 +191,8 @@ fn read_terragrunt_config(scope: &FileScope, arguments: &[Value]) -> EvalResult 
     })
 }
 
-/// The file that the argument of `read_terragrunt_config` names. `None` outside of the boundary.
+/// Resolves the path passed to `read_terragrunt_config`, where a directory refers to its
+/// `terragrunt.hcl`. Returns `None` if the file is outside the repository.
 pub(super) fn locate_config(scope: &FileScope, path: &str) -> Option<(PathBuf, Arc<PathEntry>)> {
     let mut path = scope.resolve_path(path);
     let mut entry = scope.function_entry(&path)?;
@@ -225,7 +231,8 @@ fn read_tfvars_file(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     })
 }
 
-/// The constant arguments of a file as an object.
+/// Reads a variables file into an object, evaluating its arguments as constants. The result is
+/// unknown if the file can't be read or parsed.
 pub(super) fn read_variables_file(context: &UnitContext, entry: &Arc<PathEntry>) -> Value {
     let Some(file) = context.config_file(entry).filter(|it| it.is_complete()) else {
         context.add_broken_file(entry);

@@ -1,12 +1,16 @@
-//! The reasons why the root module of a unit is not completely known.
+//! Lists the reasons why we may not fully know a Terragrunt unit's root module.
+//!
+//! Terragrunt assembles the module at run time from a download, local files and generated code. If
+//! any of these is unavailable, a resource that seems to be missing may still exist. We then report
+//! the reason instead of predicting the apply.
 
 use gantrycd_base::limits::Limit;
 use serde::{Deserialize, Serialize};
 
-/// Why a unit may have more blocks or values than were found. Its recorded resources are still
-/// compared, but the result of its next apply is unknown.
+/// Why a unit may contain more blocks or values than we found. The resources in its state are still
+/// compared with other stacks, but the result of its next apply is unknown.
 ///
-/// The message continues a sentence about the unit after "because".
+/// Each message is worded to follow "because" in a sentence about the unit.
 #[derive(
     Clone,
     Copy,
@@ -31,17 +35,16 @@ pub enum UnitGap {
     UnknownSource,
     #[error("`source` doesn't point to a module in this repository")]
     MissingSource,
-    /// The `unit` block of a stack file has a source that is remote or unknown.
+    /// The `unit` block in a stack file has a remote or unknown `source`.
     #[error("the `unit` block has a remote or unknown `source`")]
     UnreadTemplate,
-    /// A file has a syntax error, is encrypted, or cannot be opened.
+    /// A file has a syntax error, is encrypted or can't be opened.
     #[error("a Terragrunt file is unreadable or has a syntax error")]
     UnreadableFile,
     #[error("an included file is unknown or missing")]
     UnknownInclude,
     #[error("the result of a `generate` block is unknown")]
     UnknownGeneratedFile,
-    /// A hook or `exclude_from_copy` may change the files.
     #[error("a hook or `exclude_from_copy` may change the module's files")]
     ChangedFiles,
     #[error("a hook may change the state before the apply")]

@@ -1,32 +1,38 @@
-//! Visits the expressions of a file, and decides whether an error in one fails the whole file.
+//! Walks the expressions in a Terragrunt file and determines whether an error in one of them would
+//! make the whole file fail.
+//!
+//! That depends on the *guards* around the expression: conditionals, loops, `try` and `can`. For
+//! example, a missing output is harmless in `try(dependency.vpc.outputs.id, null)`, so removing it
+//! upstream doesn't break this unit.
 
 use gantrycd_language::eval::{Location, Value, try_evaluate};
 use gantrycd_language::syntax::{Body, Expression, ExpressionKind, Guard, Part};
 
 use super::scope::FileScope;
 
-/// Whether an error in an expression fails its file.
+/// Whether an error in an expression makes its whole file fail.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Failure {
     Certain,
-    /// It does if this unknown condition is true.
+    /// The file fails if the unknown condition at this location is true.
     If(Location),
-    /// Other unknown values decide.
+    /// The outcome depends on unknown values in some other way.
     Unknown,
-    /// Terragrunt skips the expression, or has a fallback for it.
+    /// Terragrunt skips the expression or has a fallback for it. We also assume this behind an
+    /// unknown condition that may be testing whether an attribute exists.
     Never,
 }
 
-/// The conditions around an expression, the outermost first.
+/// The guards that enclose the expression being visited, outermost first.
 pub(super) struct Guards<'a, 'unit> {
     scope: &'a FileScope<'unit>,
     stack: Vec<Guard<'a>>,
 }
 
-/// Returns whether the parts of the expression are to be visited too.
+/// A callback for each expression, which returns whether to visit its subexpressions too.
 type Visitor<'a> = dyn FnMut(&Expression, &Guards) -> bool + 'a;
 
-/// Visits each expression of a body and of its nested blocks.
+/// Visits every expression in a body, including its nested blocks.
 pub(super) fn visit_body(scope: &FileScope, body: &Body, visitor: &mut Visitor) {
     for attribute in &body.attributes {
         visit_expression(scope, &attribute.value, visitor);
@@ -36,7 +42,8 @@ pub(super) fn visit_body(scope: &FileScope, body: &Body, visitor: &mut Visitor) 
     }
 }
 
-/// Visits an expression that Terragrunt always evaluates, and its parts.
+/// Visits an expression and its subexpressions, assuming that Terragrunt evaluates it
+/// unconditionally.
 pub(super) fn visit_expression(scope: &FileScope, expression: &Expression, visitor: &mut Visitor) {
     let stack = Vec::new();
     Guards { scope, stack }.visit(Part::Plain(expression), visitor);
@@ -62,7 +69,8 @@ impl<'a> Guards<'a, '_> {
         self.stack.truncate(depth);
     }
 
-    /// Evaluates the conditions for the current expression.
+    /// Evaluates the guards to determine whether an error in the current expression would fail the
+    /// file.
     pub(super) fn failure(&self) -> Failure {
         let failures = self.stack.iter().map(|guard| self.failure_behind(*guard));
         failures.fold(Failure::Certain, Failure::and)
@@ -100,7 +108,7 @@ impl<'a> Guards<'a, '_> {
         }
     }
 
-    /// Evaluates an expression, which is unknown if it uses the variable of a loop.
+    /// Evaluates an expression. The result is unknown if it uses a variable of an enclosing loop.
     pub(super) fn evaluate(&self, expression: &Expression) -> Value {
         if self.uses_loop_variable(expression) {
             return Value::unknown();
@@ -123,7 +131,7 @@ impl<'a> Guards<'a, '_> {
 }
 
 impl Failure {
-    /// The failure of an expression that is behind both conditions.
+    /// Combines the results of two guards that both enclose an expression.
     pub(super) fn and(self, other: Self) -> Self {
         match (self, other) {
             (Self::Never, _) | (_, Self::Never) => Self::Never,

@@ -1,4 +1,10 @@
-//! Decides what a hook may change before the apply.
+//! Determines whether a Terragrunt `before_hook` or `after_hook` may change a unit's files, state
+//! or workspace before the apply.
+//!
+//! Hooks can run any program, so the module we read may not be the one that gets applied. We don't
+//! run them. Instead, we recognize harmless commands such as `tflint`, and give the unit a gap (a
+//! reason why its next apply can't be predicted) for the rest. Users can also declare a hook
+//! harmless in the settings.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +19,7 @@ use super::root_module::is_module_input;
 use super::scope::FileScope;
 use super::sections::{may_be_true, may_mention};
 
-/// Programs that write no file into the root module.
+/// Programs that don't write files into the root module.
 const HARMLESS_PROGRAMS: &[&str] = &[
     "checkov",
     "echo",
@@ -25,7 +31,7 @@ const HARMLESS_PROGRAMS: &[&str] = &[
     "true",
 ];
 
-/// The commands of `aws`, `az` and `gcloud` that write files.
+/// Subcommands of `aws`, `az` and `gcloud` that may write or delete files.
 const DOWNLOAD_COMMANDS: &[&str] = &[
     "clone",
     "copy",
@@ -39,10 +45,11 @@ const DOWNLOAD_COMMANDS: &[&str] = &[
     "sync",
 ];
 
-/// Their options whose value is neither a command nor a path.
+/// Cloud CLI options whose value is neither a subcommand nor a path, so an unknown value is
+/// harmless.
 const ACCOUNT_OPTIONS: &[&str] = &["--profile", "--project", "--region", "--subscription"];
 
-/// The commands of Terraform that add resources to a state, or remove them.
+/// Terraform subcommands that add resources to the state or remove them from it.
 const STATE_COMMANDS: &[&str] = &["import", "mv", "push", "rm"];
 
 /// A `before_hook` or an `after_hook`.
@@ -50,7 +57,7 @@ const STATE_COMMANDS: &[&str] = &["import", "mv", "push", "rm"];
 pub(super) struct Hook {
     pub(super) label: Arc<str>,
     is_before: bool,
-    /// Its possible effect on the next apply.
+    /// How the hook may affect the next apply, or `None` if it is harmless.
     pub(super) gap: Option<UnitGap>,
     pub(super) may_select_workspace: bool,
 }
@@ -77,14 +84,15 @@ impl Hook {
         })
     }
 
-    /// Whether it takes the place of a hook of an included file.
+    /// Whether this hook overrides `inherited`, a hook from an included file.
     pub(super) fn replaces(&self, inherited: &Self) -> bool {
         self.is_before == inherited.is_before && self.label == inherited.label
     }
 }
 
-/// Whether a hook for these commands may run before the apply. A pipeline can run other commands,
-/// such as `validate`, in the directory of the apply.
+/// Whether a hook for `commands` may run before the apply. This includes a `before_hook` for
+/// anything but `destroy`, because a pipeline may run commands such as `validate` in the same
+/// directory first.
 fn may_precede_apply(commands: &Value, is_before: bool) -> bool {
     if !is_before {
         return may_mention(commands, "init") || may_mention(commands, "read-config");
@@ -93,7 +101,7 @@ fn may_precede_apply(commands: &Value, is_before: bool) -> bool {
     !commands.is_known() || names.any(|name| name != Some("destroy"))
 }
 
-/// The effect that the `execute` list of a hook may have. `None` if it is harmless.
+/// Classifies what a hook's `execute` list may change. Returns `None` if the command is harmless.
 fn find_hook_gap(command: &Value) -> Option<UnitGap> {
     let words: Vec<_> = command.elements().iter().map(Value::as_text).collect();
     match words.first().copied().flatten() {
@@ -104,7 +112,8 @@ fn find_hook_gap(command: &Value) -> Option<UnitGap> {
     }
 }
 
-/// Whether a command may download files of the module. `None` stands for an unknown word.
+/// Whether a cloud CLI command may download files into the module. `None` represents an unknown
+/// argument.
 fn may_download(words: &[Option<&str>]) -> bool {
     words.windows(2).any(|pair| match pair[1] {
         Some(word) => {
@@ -114,8 +123,8 @@ fn may_download(words: &[Option<&str>]) -> bool {
     })
 }
 
-/// Whether a call of the tool may edit the state. The command is the first word after the program,
-/// or the second one, as in `state rm`.
+/// Whether a Terraform or OpenTofu command may modify the state. The subcommand is the first
+/// argument that isn't an option, or the one after `state`, as in `state rm`.
 fn may_edit_state(words: &[Option<&str>]) -> bool {
     let is_option = |word: &Option<&str>| word.is_some_and(|it| it.starts_with('-'));
     let mut commands = words.iter().skip(1).filter(|it| !is_option(it));

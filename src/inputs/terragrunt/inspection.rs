@@ -1,4 +1,9 @@
-//! Evaluates units again for a user who reads their values, so that secrets get a mark.
+//! Re-evaluates Terragrunt units in order to show their values to the user, for example in a hover.
+//! We call this an *inspection*.
+//!
+//! Terragrunt has no notion of sensitive values, so an inspection marks likely secrets itself,
+//! based on their names and on the module's sensitive variables. It also tracks which function
+//! calls, such as `run_cmd`, make a value unknown.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,35 +17,38 @@ use parking_lot::Mutex;
 use super::scope::FileScope;
 use super::unit::Unit;
 
-/// Shorter secrets are not searched for in other values, because they would match by chance.
+/// The minimum length of a secret that we search for in other values. Shorter ones would match by
+/// coincidence.
 const MIN_SECRET_LENGTH: usize = 4;
 
-/// The values that a user asks about.
+/// The value that the user wants to see for each unit.
 #[derive(Clone, Copy)]
 pub enum UnitQuestion<'a> {
-    /// The merged `inputs`.
+    /// The unit's `inputs`, after merging its includes.
     Inputs,
-    /// An expression of the file with this path.
+    /// An expression in the file at the given path.
     Expression(&'a Path, &'a Expression),
 }
 
-/// The name of a function without a known result, and its call.
+/// The name and location of a function call whose result is unknown.
 type UnknownCall = (Box<str>, Location);
 
-/// The answer to a [`UnitQuestion`] in one unit.
+/// The answer to a [`UnitQuestion`] for one unit.
 pub struct UnitAnswer {
     pub value: Value,
-    /// The calls that make it unknown, sorted.
+    /// The function calls that make `value` partly or entirely unknown, sorted.
     pub unknown_calls: Vec<UnknownCall>,
 }
 
+/// Collects the answers to a [`UnitQuestion`] while units are being re-evaluated.
 pub(super) struct UnitInspection<'a> {
     question: UnitQuestion<'a>,
-    /// Those of all inspected units, because units share the files that they read.
+    /// The secret strings from all inspected units. They are pooled because units share the files
+    /// they read.
     pub(super) secret_texts: Vec<String>,
-    /// By the directory of the unit or of the stack file.
+    /// The answers so far, keyed by the directory of the unit or stack file.
     values: DashMap<PathBuf, Value>,
-    /// By the number of their mark.
+    /// The unknown calls, indexed by the reference number in their `Marks`.
     unknown_calls: Mutex<Vec<UnknownCall>>,
 }
 
@@ -97,7 +105,8 @@ impl<'a> UnitInspection<'a> {
     }
 }
 
-/// The texts in the sensitive parts of a value that are long enough to search for.
+/// Returns the strings in a value's sensitive parts that are long enough to search for in other
+/// values.
 pub fn list_marked_texts(value: &Value) -> Vec<String> {
     if !value.is_sensitive() {
         return value.children().flat_map(list_marked_texts).collect();
@@ -117,8 +126,8 @@ fn collect_texts(value: &Value, texts: &mut BTreeSet<String>) {
 }
 
 impl Unit {
-    /// Whether the unit's module marks this variable as a secret. Terragrunt has no sensitive
-    /// values, but the variables that get them are marked.
+    /// Whether the unit's module marks the variable `name` as a secret. Terragrunt has no sensitive
+    /// values of its own, so we rely on the variables that receive its inputs.
     pub fn has_sensitive_variable(&self, name: &str) -> bool {
         let variable = self.module.variables.get(name);
         variable.is_some_and(|block| block.secret_mark().is_sensitive())
@@ -126,13 +135,14 @@ impl Unit {
 }
 
 impl FileScope<'_> {
-    /// Records the value if this is the inspected file.
+    /// Evaluates and records the inspected expression, if it belongs to this scope's file.
     pub(super) fn inspect(&self) {
         if let Some(inspection) = self.context.shared.inspection
             && let UnitQuestion::Expression(file, expression) = inspection.question
             && *file == *self.file.path
         {
-            // Otherwise the next unit would reuse the file, and get no value.
+            // Otherwise the next unit would reuse the file's cached result and never record a
+            // value.
             self.context.mark_unit_specific();
             let directory = self.context.directory;
             if !inspection.values.contains_key(directory) {
@@ -142,7 +152,8 @@ impl FileScope<'_> {
         }
     }
 
-    /// In an inspection, marks the secrets of a value that has this name.
+    /// During an inspection, marks the parts of `value` as sensitive that `name` or their own keys
+    /// suggest are secrets. Otherwise returns the value unchanged.
     pub(super) fn hide_secrets(&self, name: &str, value: Value) -> Value {
         match self.context.shared.inspection {
             Some(_) => value.hidden_by_name(name),

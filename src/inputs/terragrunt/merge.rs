@@ -1,4 +1,10 @@
-//! Merges included files into a unit.
+//! Merges a Terragrunt unit's configuration with the files it includes, following Terragrunt's
+//! rules for each `merge_strategy`.
+//!
+//! The including file is the *child*, and takes precedence over the included *parent*. A shallow
+//! merge replaces each of the parent's inputs as a whole, whereas a deep merge combines objects
+//! recursively and concatenates lists. Finally, `terragrunt.autoinclude.hcl` takes precedence over
+//! the file next to it.
 
 use gantrycd_language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 
@@ -31,8 +37,9 @@ impl MergeStrategy {
 }
 
 impl FileScope<'_> {
-    /// The sections of the file over those of its includes. Terragrunt starts with the last include.
-    /// `autoinclude` is the block of a stack file, which replaces the file with that name.
+    /// Merges this file's sections over those of its includes, starting with the last `include` as
+    /// Terragrunt does. `autoinclude` is a stack file's `autoinclude` block, which is used instead
+    /// of `terragrunt.autoinclude.hcl`.
     pub(super) fn merged_sections(&self, autoinclude: Option<Sections>) -> Sections {
         self.inspect();
         let includes = self.includes().iter().rev();
@@ -43,7 +50,8 @@ impl FileScope<'_> {
         })
     }
 
-    /// Completes the sections of this file with its references to outputs, and its autoinclude.
+    /// Adds this file's references to dependency outputs to `own`, and merges the autoinclude block
+    /// or file over the result.
     fn add_autoinclude(&self, mut own: Sections, block: Option<Sections>) -> Sections {
         own.output_references = find_output_references(self, &self.file.body);
         match block.or_else(|| self.read_autoinclude()) {
@@ -52,7 +60,7 @@ impl FileScope<'_> {
         }
     }
 
-    /// The sections of `terragrunt.autoinclude.hcl` beside this file.
+    /// Evaluates the `terragrunt.autoinclude.hcl` next to this file, if there is one.
     fn read_autoinclude(&self) -> Option<Sections> {
         let context = self.context;
         if context.is_in_autoinclude.get() {
@@ -148,8 +156,8 @@ impl Sections {
     }
 }
 
-/// Appends the child's blocks. `combine` gives the value for a label that both have, which keeps the
-/// parent's position. `None` drops both blocks.
+/// Appends the child's blocks to the parent's. If both use the same label, `combine` computes the
+/// merged value, which keeps the parent's position. If it returns `None`, both blocks are dropped.
 fn merge_blocks(
     mut blocks: Vec<LabeledBlock>,
     child: Vec<LabeledBlock>,
@@ -174,7 +182,8 @@ fn merge_blocks(
     blocks
 }
 
-/// Merges two objects, either of which may be known only in part. `None` if Terragrunt refuses it.
+/// Merges two objects, either of which may be partly unknown. Returns `None` if Terragrunt would
+/// reject the merge because a list overrides a value of another type.
 fn merge_objects(parent: &Value, child: &Value, is_deep: bool) -> Option<Value> {
     let inherited = parent
         .entries()

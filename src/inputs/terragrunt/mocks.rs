@@ -1,4 +1,8 @@
-//! The `mock_outputs` of a `dependency` block, as they count for an apply.
+//! Models how the `mock_outputs` of a Terragrunt `dependency` block affect an apply.
+//!
+//! Mocks can substitute for outputs that the upstream unit lacks, so a missing output doesn't
+//! necessarily fail the apply. They are ignored if `mock_outputs_allowed_terraform_commands` rules
+//! out `apply`.
 
 use gantrycd_language::eval::{KeyLookup, Value};
 
@@ -7,9 +11,11 @@ use super::sections::{LabeledBlock, field, may_mention};
 #[derive(Clone, Default, Debug)]
 pub(super) struct Mocks {
     values: Option<Box<Value>>,
-    /// Whether they fill in missing outputs. Otherwise they only replace a state without any.
+    /// Whether mocks fill in individual missing outputs. Otherwise they only apply when the state
+    /// has no outputs at all.
     pub(super) are_merged: bool,
-    /// Whether they may replace or change recorded outputs.
+    /// Whether mocks may override or alter outputs that do exist in the state, as with
+    /// `skip_outputs` or a deep merge.
     may_win: bool,
 }
 
@@ -39,7 +45,8 @@ impl Mocks {
         (self.values.as_ref()).is_some_and(|it| !matches!(it.get(output), KeyLookup::Absent))
     }
 
-    /// The value that the unit gets for the outputs of a state. `None` if it is unknown.
+    /// Combines the upstream state's `outputs` with the mocks to get the value that the unit sees.
+    /// Returns `None` if the result is unknown.
     pub(super) fn apply(&self, outputs: Value) -> Option<Value> {
         match &self.values {
             _ if self.may_win => None,

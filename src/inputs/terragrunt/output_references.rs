@@ -1,4 +1,9 @@
-//! Finds the references of one file to the outputs of dependencies.
+//! Finds a Terragrunt file's references to dependency outputs, such as `dependency.vpc.outputs.id`,
+//! so that we can tell which units break when an output is removed.
+//!
+//! This also covers index syntax, `lookup`, and dependencies declared in a file loaded with
+//! `read_terragrunt_config`. Each reference records whether a missing output would make the file
+//! fail, which it wouldn't inside `try`, for example.
 
 use std::cell::LazyCell;
 use std::path::Path;
@@ -14,46 +19,49 @@ use super::guards::{Failure, Guards, visit_expression};
 use super::scope::FileScope;
 use super::sections::LabeledBlock;
 
-/// `dependency.NAME.outputs.OUTPUT`, or a start of it.
+/// A reference of the form `dependency.NAME.outputs.OUTPUT`, or a prefix such as
+/// `dependency.NAME.outputs`.
 #[derive(Clone, Debug)]
 pub(super) struct OutputReference {
-    /// `None` if it can be any dependency.
+    /// The label of the `dependency` block, or `None` if the reference may be to any of them.
     pub(super) dependency: Option<Arc<str>>,
-    /// The file that declares the dependency, if `read_terragrunt_config` has given it.
+    /// The file that declares the dependency, if it was loaded with `read_terragrunt_config`.
     pub(super) declaring_file: Option<Arc<ReadConfig>>,
     pub(super) location: Location,
-    /// `None` if all outputs escape as one value.
+    /// The selected output, or `None` if the outputs are used as a whole object.
     pub(super) output: Option<SelectedName>,
-    /// The name after that of the output.
+    /// The name selected from the output, such as `id` in `outputs.vpc.id`.
     pub(super) member: Option<SelectedName>,
     pub(super) failure: Failure,
-    /// The expression around it, if only an evaluation shows whether it needs an output.
+    /// The enclosing expression, if it has to be evaluated to find out whether it requires an
+    /// output.
     pub(super) expression: Option<Arc<DependentInput>>,
 }
 
-/// The last name of a reference.
+/// A name that a reference selects, such as `id` in `outputs.id` or `outputs["id"]`.
 #[derive(Clone, Debug)]
 pub struct SelectedName {
     pub text: Arc<str>,
-    /// Without quotes.
+    /// The location of the name, excluding any quotes.
     pub location: Location,
-    /// The whole reference, in the same file.
+    /// The span of the whole reference, in the same file as `location`.
     pub reference: Span,
-    /// Whether the name is written at `location`, and not computed there.
+    /// Whether the name is spelled out at `location`, instead of being computed by an expression.
     pub is_literal: bool,
 }
 
-/// A file with `dependency` blocks that `read_terragrunt_config` has evaluated.
+/// A file evaluated by `read_terragrunt_config` that declares or refers to dependencies.
 #[derive(Debug)]
 pub(super) struct ReadConfig {
-    /// The paths of its dependencies start at the directory of this path.
+    /// The file's path. The paths of its dependencies are relative to its directory.
     pub(super) path: Arc<Path>,
     pub(super) dependencies: Vec<LabeledBlock>,
     pub(super) references: Vec<OutputReference>,
 }
 
-/// The references in a body, and in the files that it reads. Call it after the evaluation of the
-/// body, which finds these files.
+/// Returns the output references in `body` and in the files that it loads with
+/// `read_terragrunt_config`. Call this after evaluating the body, since that is what discovers
+/// those files.
 pub(super) fn find_output_references(scope: &FileScope, body: &Body) -> Vec<OutputReference> {
     let mut found = Vec::new();
     if !scope.file.mentions_outputs && scope.context.read_configs().is_empty() {
@@ -81,7 +89,8 @@ pub(super) fn find_output_references(scope: &FileScope, body: &Body) -> Vec<Outp
     found
 }
 
-/// Splits `merge(a, { b = c })` into `a` without a key, and `c` with the key `b`.
+/// Splits an object expression into its keys and values, looking through `merge`. For example,
+/// `merge(a, { b = c })` becomes `a` with an empty key, and `c` with the key `b`.
 fn split_object(object: &Expression) -> Vec<(&str, &Expression)> {
     if let Some(merge) = object.call_of("merge") {
         return merge.arguments.iter().flat_map(split_object).collect();
@@ -121,14 +130,15 @@ fn find_in_expression(scope: &FileScope, root: &Expression) -> Vec<OutputReferen
         } else if let ExpressionKind::Attribute(block, _) = &expression.kind
             && matches!(&block.kind, ExpressionKind::Attribute(root, _) if is_dependency_root(root))
         {
-            // Such as `dependency.a.config_path`.
+            // An attribute other than `outputs`, such as `dependency.a.config_path`.
             return false;
         } else if let Some(config) = as_read_config(scope, expression, guards) {
             let failure = guards.failure();
             found.extend(config.references.iter().map(|reference| OutputReference {
                 declaring_file: (reference.declaring_file.clone()).or_else(|| Some(config.clone())),
                 failure: reference.failure.clone().and(failure.clone()),
-                // Its labels are those of the other file.
+                // The expression uses the other file's dependency labels, so it can't be
+                // re-evaluated for this unit.
                 expression: None,
                 ..reference.clone()
             }));
@@ -143,7 +153,8 @@ fn as_output_reference(
     expression: &Expression,
     guards: &Guards,
 ) -> Option<OutputReference> {
-    // Each name with the expression before it. The longest reference has a label and three names.
+    // Collect each selected name with the expression it is selected from. The longest form we need
+    // has four: `LABEL.outputs.OUTPUT.MEMBER`.
     let mut steps = Vec::new();
     let mut root = expression;
     while steps.len() < 4
@@ -180,7 +191,8 @@ fn is_dependency_root(expression: &Expression) -> bool {
     matches!(&expression.kind, ExpressionKind::Variable(name) if **name == *"dependency")
 }
 
-/// The label and the file of the `dependency` block that has this value.
+/// Finds the `dependency` block that evaluated to `value` among the files loaded with
+/// `read_terragrunt_config`, and returns its label and file.
 fn find_read_block(
     scope: &FileScope,
     value: &Value,
@@ -197,12 +209,13 @@ fn find_read_block(
             .find(|block| locate_path(&block.value) == location)?;
         Some((block.label.clone(), Some(file.clone())))
     });
-    // Several files can include one block, and its path then has several meanings.
+    // Several files may include the same block, in which case its path is ambiguous.
     let found = matches.next()?;
     matches.next().is_none().then_some(found)
 }
 
-/// The file of a call of `read_terragrunt_config`, if it has dependencies.
+/// If `expression` calls `read_terragrunt_config` on a file that declares or refers to
+/// dependencies, returns that file.
 fn as_read_config(
     scope: &FileScope,
     expression: &Expression,
@@ -218,7 +231,8 @@ fn as_read_config(
     configs.into_iter().find(|config| *config.path == *path)
 }
 
-/// Splits `source.name`, `source[key]` or `lookup(source, key)`, if the key is known.
+/// Splits `source.name`, `source[key]` or `lookup(source, key)` into the source and the selected
+/// name. Returns `None` for other expressions, or if the key is unknown.
 fn split_last_name<'a>(
     scope: &FileScope,
     expression: &'a Expression,

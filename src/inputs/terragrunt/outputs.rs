@@ -1,6 +1,10 @@
-//! The outputs that a unit may declare in the parts of its root module that are not certain.
+//! Determines which outputs may be declared in the uncertain parts of a Terragrunt unit's root
+//! module.
 //!
-//! Most reasons for an unknown apply hide resources or providers, but no output.
+//! To report that a consumer reads a nonexistent output, we need to know all the outputs that could
+//! exist. That is often possible even when the apply can't be predicted, because most uncertainty
+//! only hides resources or providers. For example, with `source = local.dev ? "./a" : "./b"` we can
+//! read the outputs of both modules.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -14,42 +18,44 @@ use crate::packages::UnitSource;
 use super::context::UnitContext;
 use super::sections::Located;
 
-/// A `source` with more alternatives is unknown.
+/// The maximum number of alternatives that we explore for a conditional `source` before treating it
+/// as unknown.
 const MAX_SOURCES: usize = 16;
 
-/// The outputs of a unit beyond those of its module.
+/// The outputs that a unit may declare in addition to those in its known root module.
 #[derive(Clone, Default, Debug)]
 pub struct FurtherOutputs {
-    /// The outputs that some branch of an unknown condition declares.
+    /// The outputs declared in at least one branch of an unknown condition.
     pub names: BTreeSet<Box<str>>,
     pub unread: Option<UnreadOutputs>,
     /// Whether an unknown part may declare any output.
     pub is_unknown: bool,
 }
 
-/// A part of a unit that was not read, and may declare any output.
+/// A part of a unit that we couldn't read, and that may declare any output.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum UnreadOutputs {
     /// The hook with this label may write files.
     Hook(Box<str>),
-    /// Only some branches of `source` were read. Holds their conditions, as in ``if `local.dev` ``.
+    /// Only some branches of `source` could be read. Holds the conditions for those branches, as in
+    /// ``if `local.dev` ``.
     Source(Box<str>),
 }
 
-/// One value of a `source`, with the results of the conditions that choose it.
+/// One possible value of a conditional `source`, with the condition results that select it.
 struct SourceBranch {
     pieces: Vec<TextPiece>,
     conditions: Vec<(String, bool)>,
 }
 
 impl FurtherOutputs {
-    /// Adds the outputs of some code. `None` stands for any output.
+    /// Adds possible outputs by name. `None` means that any output may exist.
     pub(super) fn add(&mut self, names: Option<BTreeSet<Box<str>>>) {
         self.is_unknown |= names.is_none();
         self.names.extend(names.into_iter().flatten());
     }
 
-    /// Adds the outputs of the local modules that an unknown `source` can name.
+    /// Adds the outputs of each local module that an unknown `source` may evaluate to.
     pub(super) fn add_sources(&mut self, context: &UnitContext, source: &Located) {
         let branches = SourceBranch::list(context, source).unwrap_or_default();
         let mut read = Vec::new();

@@ -1,5 +1,10 @@
-//! Builds the root module of a unit as Terragrunt does: from the files of its source, then those
-//! beside `terragrunt.hcl`, then the generated ones.
+//! Assembles a unit's root module in memory, the way Terragrunt does in its cache before running
+//! Terraform.
+//!
+//! It starts with the files of the `source` module, copies the files next to `terragrunt.hcl` over
+//! them, and then applies the `generate` blocks. If a step can't be reproduced, for instance
+//! because the source hasn't been downloaded, we record a *gap* to say that the module may contain
+//! more than we found.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -21,11 +26,11 @@ use super::generated::{GeneratedFile, has_signature};
 use super::outputs::{FurtherOutputs, list_outputs};
 use super::sections::{LabeledBlock, Sections, field};
 
-/// The environment variables that replace the `source` of a unit.
+/// The environment variables that override a unit's `source`.
 const SOURCE_VARIABLES: [&str; 2] = ["TG_SOURCE", "TG_SOURCE_MAP"];
 
-/// The directory of a root module, the addresses of its files, and whether these are all. Units with
-/// equal keys share one module.
+/// The key under which units share a root module: its directory, the memory addresses of its parsed
+/// files, and whether that list is complete.
 pub(super) type ModuleKey = (Arc<Path>, Vec<usize>, bool);
 
 /// Whether Terraform may read a file with this name.
@@ -40,21 +45,23 @@ fn is_source_replaced(context: &UnitContext) -> bool {
         .any(|name| environment.contains_key(name))
 }
 
-/// The files with which Terragrunt runs Terraform.
+/// The files in the directory where Terragrunt runs Terraform.
 pub(super) struct RootFiles {
-    /// The directory at which the paths of module calls start.
+    /// The directory that the paths in module calls are relative to.
     directory: Arc<Path>,
-    /// The real directory of the files beside `terragrunt.hcl`.
+    /// The on-disk directory that contains the unit's `terragrunt.hcl`.
     pub(super) own_directory: Arc<Path>,
-    /// By name. `None` is a file with unknown content.
+    /// The files by name, with `None` for a file whose contents are unknown.
     by_name: BTreeMap<Box<str>, Option<Arc<ConfigFile>>>,
     pub(super) generated: Vec<Arc<GeneratedFile>>,
-    /// The directory that a local `source` names.
+    /// The directory that `source` points to, if it is local.
     pub(super) local_source: Option<Arc<Path>>,
     pub(super) remote_source: Option<RemoteSource>,
-    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    /// When our cached copy of the module was downloaded, if its source isn't pinned (such as a
+    /// branch or version range).
     pub(super) current_at: Option<SystemTime>,
-    /// Whether a person wrote a resource or a module call beside `terragrunt.hcl`.
+    /// Whether the files next to `terragrunt.hcl` may contain a handwritten resource or module
+    /// call.
     pub(super) has_own_code: bool,
     pub(super) further_outputs: FurtherOutputs,
 }
@@ -144,7 +151,8 @@ impl RootFiles {
         Ok(())
     }
 
-    /// The directory and the files of the remote source in a stored package.
+    /// Returns the directory and files of the remote source from our own cache of downloaded
+    /// modules.
     fn find_stored(&mut self, context: &UnitContext) -> Option<(Arc<Path>, Vec<TrackedFile>)> {
         let copy = context.packages().find(self.remote_source.as_ref()?)?;
         self.current_at = copy.current_at;
@@ -153,7 +161,8 @@ impl RootFiles {
         Some((copy.directory.path.clone(), files.collect()))
     }
 
-    /// Applies the `generate` argument of `remote_state`. Its file has only the backend.
+    /// Applies the `generate` argument of `remote_state`, which may overwrite an existing file. The
+    /// new file isn't added, because it contains nothing but the backend.
     fn replace_by_backend(&mut self, context: &UnitContext, generate: &Value) {
         if let Some(name) = generate.entry_value("path").and_then(Value::as_text)
             && let Err(gap) = self.make_room(name.trim_start_matches("./"), generate)
@@ -178,11 +187,12 @@ impl RootFiles {
         for (name, blocks) in enabled {
             let result = match blocks[..] {
                 [block] => self.generate(context, &name, block),
-                // Terragrunt writes them in any order.
+                // Several blocks write the same file, and Terragrunt doesn't define their order.
                 _ => Err(UnitGap::UnknownGeneratedFile),
             };
             if let Err(gap) = result {
-                // A variables file hides no block, and Terraform may not even read it.
+                // An unknown variables file can't hide any blocks, and Terraform may not even read
+                // it.
                 if is_configuration(&name) || gap == UnitGap::ExistingFile {
                     context.add_gap(gap);
                 }
@@ -191,7 +201,9 @@ impl RootFiles {
         }
     }
 
-    /// The name of the file that a block generates, if Terraform may read it. Applies `if_disabled`.
+    /// Returns the name of the file that a `generate` block writes, or `None` if the block is
+    /// disabled or Terraform wouldn't read the file. For a disabled block, this applies
+    /// `if_disabled`.
     fn target_name(&mut self, block: &LabeledBlock) -> Result<Option<String>, UnitGap> {
         let path = field(&block.value, "path").ok_or(UnitGap::UnknownGeneratedFile)?;
         let path = path.as_text().ok_or(UnitGap::UnknownGeneratedFile)?;
@@ -246,7 +258,8 @@ impl RootFiles {
         Ok(())
     }
 
-    /// Accounts for the outputs of a block whose `path` or `disable` is unknown.
+    /// Records the possible outputs of a `generate` block whose file we can't place, for example
+    /// because `path` or `disable` is unknown.
     fn add_possible_file(&mut self, context: &UnitContext, block: &LabeledBlock) {
         let path = block.value.entry_value("path").and_then(Value::as_text);
         let name = path.map_or("unknown.tf", |path| file_name(Path::new(path)));
@@ -257,7 +270,8 @@ impl RootFiles {
         }
     }
 
-    /// Applies `if_exists`. Returns whether Terragrunt writes the file.
+    /// Applies `if_exists`, removing any file that would be overwritten. Returns whether Terragrunt
+    /// writes the new file.
     fn make_room(&mut self, name: &str, block: &Value) -> Result<bool, UnitGap> {
         if !self.by_name.contains_key(name) {
             return Ok(true);
@@ -273,7 +287,8 @@ impl RootFiles {
         }
     }
 
-    /// Removes a file. Terragrunt refuses that unless it has generated the file.
+    /// Removes a file. Like Terragrunt, this reports an error if the file exists but wasn't
+    /// generated by Terragrunt.
     fn remove_signed(&mut self, name: &str) -> Result<bool, UnitGap> {
         match self.by_name.remove(name) {
             Some(file) if !file.as_deref().is_some_and(has_signature) => Err(UnitGap::ExistingFile),
@@ -281,17 +296,18 @@ impl RootFiles {
         }
     }
 
-    /// Whether Terraform would find any configuration.
+    /// Whether Terraform would find any configuration files.
     pub(super) fn has_code(&self) -> bool {
         self.by_name.keys().any(|name| is_configuration(name))
     }
 
-    /// The file with this name, if Terraform may read it.
+    /// Looks up a configuration or variables file by name. The inner `None` means that its contents
+    /// are unknown.
     pub(super) fn get(&self, name: &str) -> Option<&Option<Arc<ConfigFile>>> {
         self.by_name.get(name)
     }
 
-    /// The `.tfvars` files by name.
+    /// Returns the `.tfvars` files with their names.
     pub(super) fn variable_files(&self) -> Vec<(Box<str>, Option<Arc<ConfigFile>>)> {
         let files = self
             .by_name
@@ -302,7 +318,7 @@ impl RootFiles {
             .collect()
     }
 
-    /// Builds the root module from the files. Call it last, when all gaps are known.
+    /// Builds the root module from the files. Call this last, once all gaps have been recorded.
     pub(super) fn to_module(&self, context: &UnitContext) -> Arc<Module> {
         let named = self
             .by_name
@@ -326,7 +342,7 @@ impl RootFiles {
     }
 }
 
-/// The file with the `contents` of a `generate` block.
+/// Builds the in-memory file from a `generate` block's `contents`.
 fn render(
     context: &UnitContext,
     name: &str,
@@ -334,7 +350,8 @@ fn render(
 ) -> Result<Arc<GeneratedFile>, UnitGap> {
     let contents = field(&block.value, "contents").unwrap_or_else(|| Value::text(""));
     let pieces = TextPiece::split(&contents, &block.location);
-    // Each unknown piece needs a search through the others.
+    // Filling in each unknown piece requires searching the rest of the text, so charge the budget
+    // for the quadratic cost.
     let unknown = pieces.iter().filter(|it| it.known_text().is_none()).count();
     if !context
         .budget

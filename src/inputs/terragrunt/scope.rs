@@ -1,4 +1,10 @@
-//! Resolves the references of one Terragrunt file, as one unit sees it.
+//! Resolves the references in a Terragrunt file, such as `local.x`, `include.root.locals.x`,
+//! `feature.x.value` and `values.x`, and connects the evaluator to Terragrunt's functions.
+//!
+//! A shared file such as `root.hcl` evaluates differently for each unit that includes it, so a
+//! [`FileScope`] represents one file as seen by one unit. Locals are evaluated on demand and
+//! cached. References to `dependency` are left unknown, because no state is available at this
+//! stage.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::path::{Path, PathBuf};
@@ -21,22 +27,25 @@ use super::guards::{Failure, visit_body};
 use super::merge::MergeStrategy;
 use super::sections::Sections;
 
-/// One file in the evaluation of a unit.
+/// The scope for evaluating one Terragrunt file on behalf of one unit.
 pub struct FileScope<'a> {
     pub(super) context: &'a UnitContext<'a>,
     pub(super) file: Arc<TerragruntFile>,
-    /// The directory in which the file seems to lie. A stack file can copy it there.
+    /// The directory that the file appears to be in. This differs from its real directory if a
+    /// stack file copies it.
     pub(super) file_directory: PathBuf,
-    /// The value of `get_terragrunt_dir`: the directory of the unit, or of the file that is read.
+    /// The result of `get_terragrunt_dir()`: the unit's directory, or that of the file loaded with
+    /// `read_terragrunt_config`.
     pub(super) directory: PathBuf,
     pub(super) is_included: bool,
-    /// The value of `values`, if a stack file sets it.
+    /// The `values` object, if a stack file passes one.
     values: Option<Value>,
-    /// Whether an expression needed `values`, and there were none.
+    /// Whether an expression referred to `values` although none were available.
     lacks_values: Cell<bool>,
-    /// In a stack file: the value of `unit` and `stack`.
+    /// In a stack file, an object with the values of the `unit` and `stack` variables.
     pub(super) components: OnceCell<Value>,
-    /// By the address of their attribute. `None` while a value is being evaluated.
+    /// Cached attribute values, sorted by the attribute's memory address. A value is `None` while
+    /// it is being evaluated, or if it exceeded the budget.
     results: RefCell<Vec<(usize, Option<Value>)>>,
     pub(super) includes: OnceCell<Vec<Include<'a>>>,
     sections: OnceCell<Sections>,
@@ -45,16 +54,17 @@ pub struct FileScope<'a> {
 /// An `include` block.
 pub(super) struct Include<'a> {
     pub(super) label: Box<str>,
-    /// The value of `path`.
+    /// The location of the `path` argument's value.
     pub(super) location: Location,
     pub(super) strategy: MergeStrategy,
     is_exposed: bool,
-    /// `None` if the file is unknown.
+    /// The included file's scope, or `None` if the file or merge strategy is unknown.
     pub(super) scope: Option<FileScope<'a>>,
 }
 
 impl<'a> FileScope<'a> {
-    /// The scope of a unit's own file, or of a stack file.
+    /// Creates the scope for a file that isn't itself included, such as a unit's own file or a
+    /// stack file, and loads its includes.
     pub fn new(
         context: &'a UnitContext<'a>,
         file: Arc<TerragruntFile>,
@@ -64,7 +74,7 @@ impl<'a> FileScope<'a> {
         Self::without_includes(context, file, directory, values).with_includes()
     }
 
-    /// The scope of another file in the same directory, for the same unit.
+    /// Creates a scope for another file in the same directory, on behalf of the same unit.
     pub(super) fn sibling(&self, file: Arc<TerragruntFile>) -> Self {
         let scope = Self {
             file_directory: self.file_directory.clone(),
@@ -139,7 +149,7 @@ impl<'a> FileScope<'a> {
         self.includes.get().map_or(&[], Vec::as_slice)
     }
 
-    /// The blocks and arguments of this file alone.
+    /// Returns this file's evaluated blocks and arguments, without merging its includes.
     pub(super) fn sections(&self) -> &Sections {
         let body = &self.file.body;
         self.sections.get_or_init(|| {
@@ -152,12 +162,12 @@ impl<'a> FileScope<'a> {
         evaluate(expression, self, &self.file.path)
     }
 
-    /// The value of an argument. `None` if it is not set, or null.
+    /// Evaluates an argument in `body`. Returns `None` if it is unset or null.
     pub(super) fn attribute(&self, body: &Body, name: &str) -> Option<Value> {
         Some(self.evaluate(body.attribute(name)?)).filter(|value| !value.is_null())
     }
 
-    /// The arguments of a block as an object.
+    /// Evaluates a block's arguments into an object.
     pub(super) fn block_value(&self, block: &NestedBlock) -> Value {
         let entries = block
             .body
@@ -174,17 +184,19 @@ impl<'a> FileScope<'a> {
         }
     }
 
-    /// The absolute form of a path that starts at the unit.
+    /// Resolves a path relative to `get_terragrunt_dir()`, and normalizes it.
     pub(super) fn resolve_path(&self, path: &str) -> PathBuf {
         normalize(&self.directory.join(path))
     }
 
-    /// The entry for `file`, `fileexists` or `templatefile`, whose paths start at this file.
+    /// Looks up a path for `file`, `fileexists` or `templatefile`, which resolve paths relative to
+    /// this file.
     fn entry_beside(&self, path: &str) -> Option<Arc<PathEntry>> {
         self.function_entry(&normalize(&self.file_directory.join(path)))
     }
 
-    /// The entry that a function in this file reads. `None` outside of the repository.
+    /// Looks up a path that a function in this file reads. Returns `None` if it is outside the
+    /// repository.
     pub(super) fn function_entry(&self, path: &Path) -> Option<Arc<PathEntry>> {
         self.context.function_entry(path, &self.file.path)
     }
@@ -194,7 +206,8 @@ impl<'a> FileScope<'a> {
         blocks.flat_map(|block| &block.body.attributes)
     }
 
-    /// Evaluates an attribute once. `None` if it refers to itself.
+    /// Evaluates an attribute and caches the result. Returns `None` on a reference cycle, or if the
+    /// value exceeds the budget.
     pub(super) fn evaluate_once(&self, attribute: &Attribute) -> Option<Value> {
         let key = std::ptr::from_ref(attribute).addr();
         let find = || self.results.borrow().binary_search_by_key(&key, |it| it.0);
@@ -215,14 +228,15 @@ impl<'a> FileScope<'a> {
             .for_each(|local| _ = self.evaluate_once(local));
     }
 
-    /// All locals as an object.
+    /// Evaluates all of the file's locals into an object.
     pub(super) fn locals(&self) -> Value {
         let value = |local| self.evaluate_once(local).unwrap_or_else(Value::unknown);
         let entries = self.local_attributes().map(|it| self.entry(it, value(it)));
         Value::object(entries.collect())
     }
 
-    /// Resolves `NAME` of `local.NAME`, after `names_before` other names.
+    /// Resolves the local called `name`. `names_before` is the number of names between the
+    /// reference's root and `name`: 0 for `local.x`, and 2 for `include.root.locals.x`.
     fn resolve_local(&self, name: &str, names_before: usize) -> Option<ResolvedReference> {
         match self.local_attributes().find(|it| *it.name.text == *name) {
             Some(local) => Some(ResolvedReference::new(
@@ -251,7 +265,8 @@ impl<'a> FileScope<'a> {
         Some(ResolvedReference::new(value, used))
     }
 
-    /// The values from the stack file, or else from the file beside the unit.
+    /// Returns the `values` passed by a stack file, falling back to the unit's
+    /// `terragrunt.values.hcl`.
     fn values(&self) -> Option<Value> {
         let values = self.values.clone().or_else(|| {
             let entry = self.context.entry(&self.directory.join(VALUES_FILE))?;
@@ -262,7 +277,8 @@ impl<'a> FileScope<'a> {
         Some(self.hide_secrets("values", values?))
     }
 
-    /// Whether the file fails without the `values` of a stack file. Call it after the evaluation.
+    /// Whether the file is a template that needs `values` from a stack file but didn't receive any.
+    /// Call this after evaluating the file.
     pub(super) fn is_template(&self) -> bool {
         let mut needs_values = false;
         if self.lacks_values.get() {
@@ -279,7 +295,7 @@ impl<'a> FileScope<'a> {
     }
 }
 
-/// An object without attributes, so that the next name of the reference is an error.
+/// Resolves a reference to an empty object, so that selecting its next name is an error.
 fn missing_attribute(names_used: usize) -> ResolvedReference {
     ResolvedReference::new(Value::object(Vec::new()), names_used)
 }
@@ -302,8 +318,8 @@ impl Scope for FileScope<'_> {
         }
     }
 
-    /// Whether an unresolved reference is certainly an error, which holds only for `values`. A file
-    /// that is read may get the `values` of its reader.
+    /// Whether an unresolved reference is definitely an error. This is only the case for `values`,
+    /// and not within `read_terragrunt_config`, where a file may inherit its caller's `values`.
     fn lacks_variable(&self, root: &str) -> bool {
         root == "values" && !self.context.is_in_read_file()
     }
@@ -320,7 +336,8 @@ impl Scope for FileScope<'_> {
         self.entry_beside(path).is_some_and(|it| it.is_file())
     }
 
-    /// Whether a file is certainly missing. Unlike in a module, no apply creates the file first.
+    /// Whether a file is definitely missing. In a Terraform module, an apply might create the file
+    /// first, but that can't happen here.
     fn lacks_file(&self, path: &str) -> bool {
         self.entry_beside(path).is_some_and(|it| !it.exists())
     }

@@ -1,4 +1,9 @@
-//! Evaluates the blocks and arguments of one Terragrunt file.
+//! Evaluates the parts of a Terragrunt file that determine what a unit applies: `terraform`,
+//! `inputs`, `generate`, `remote_state`, dependencies and exclusions.
+//!
+//! We call these the file's *sections*. Each file is evaluated into its own [`Sections`], which
+//! `merge` then combines with those of the files it includes. This module also has helpers for
+//! inspecting blocks whose values may be partly unknown.
 
 use std::sync::Arc;
 
@@ -13,19 +18,20 @@ use super::hooks::Hook;
 use super::output_references::OutputReference;
 use super::scope::FileScope;
 
-/// A value, and the text that stands for it in the unit's own file.
+/// A value with the location to show for it. For an inherited `source` or `remote_state`, this is
+/// the `include` in the unit's own file.
 #[derive(Clone)]
 pub struct Located {
     pub value: Value,
     pub(super) location: Location,
 }
 
-/// A block with a label, as an object.
+/// A labeled block, with its arguments evaluated into an object.
 #[derive(Clone, Debug)]
 pub(super) struct LabeledBlock {
     pub(super) label: Arc<str>,
     pub(super) value: Value,
-    /// The header of the block.
+    /// The location of the block header.
     pub(super) location: Location,
 }
 
@@ -35,13 +41,15 @@ impl LabeledBlock {
     }
 }
 
-/// The parts of a configuration that decide what a unit applies. `None` means not set.
+/// The parts of a Terragrunt configuration that determine what a unit applies. `None` means that a
+/// section isn't set.
 #[derive(Clone, Default)]
 pub struct Sections {
     pub(super) source: Option<Located>,
     pub(super) extra_arguments: Vec<LabeledBlock>,
     pub(super) inputs: Option<Value>,
-    /// The inputs without the defaults of features, if the unit reads such a default.
+    /// The inputs with `feature` defaults treated as unknown. Only set if the unit reads such a
+    /// default.
     pub(super) inputs_without_defaults: Option<Value>,
     pub(super) dependent_inputs: Vec<DependentInput>,
     pub(super) open_inputs: Vec<Option<DependentInput>>,
@@ -50,20 +58,21 @@ pub struct Sections {
     pub(super) generate: Vec<LabeledBlock>,
     pub(super) remote_state: Option<Located>,
     pub(super) dependencies: Vec<LabeledBlock>,
-    /// The lists in `dependencies` blocks.
+    /// The `paths` list from each `dependencies` block.
     pub dependency_paths: Vec<Located>,
     pub(super) output_references: Vec<OutputReference>,
     pub(super) exclusion: UnitExclusion,
     pub(super) hooks: Vec<Hook>,
-    /// Whether `exclude_from_copy` may leave out files of the root module.
+    /// Whether `exclude_from_copy` may omit files from the root module.
     pub(super) may_omit_files: bool,
-    /// Counts only if the sections are merged into a unit.
+    /// A reason why the root module isn't fully known. It only takes effect if these sections are
+    /// merged into a unit.
     pub(super) gap: Option<UnitGap>,
 }
 
 impl Sections {
-    /// Evaluates the blocks and arguments of a Terragrunt file. `body` is the whole file of the
-    /// scope, or an `autoinclude` block in it.
+    /// Evaluates the blocks and arguments of a Terragrunt file. `body` is either the scope's entire
+    /// file or an `autoinclude` block within it.
     pub(super) fn read(scope: &FileScope, body: &Body) -> Self {
         let located = |body: &Body, name: &str| {
             let value = scope.attribute(body, name)?;
@@ -82,7 +91,7 @@ impl Sections {
         if scope.file.has_broken_inputs
             && let Some(inputs) = &mut sections.inputs
         {
-            // An input that is missing may be in the broken text.
+            // The text that failed to parse may define more inputs.
             *inputs = Value::partial(inputs.entries().to_vec(), true).with_marks(inputs.marks);
         }
         if let Some(inputs) = body.attribute("inputs")
@@ -134,7 +143,8 @@ impl Sections {
         sections
     }
 
-    /// Stands for an included file that is not known.
+    /// Creates placeholder sections for a file whose contents are unknown, such as a missing
+    /// include.
     pub(super) fn unknown(location: &Location) -> Self {
         let unknown = Located {
             value: Value::unknown(),
@@ -161,8 +171,9 @@ impl Sections {
         self.generate.extend(blocks);
     }
 
-    /// The object that `read_terragrunt_config` and an exposed `include` give. A section that is not
-    /// set is unknown, because Terragrunt's versions differ there.
+    /// Builds the object returned by `read_terragrunt_config` or by an `include` with
+    /// `expose = true`. An unset `inputs`, `source` or `remote_state` is unknown, because
+    /// Terragrunt versions handle that case differently.
     pub fn to_value(&self, scope: &FileScope) -> Value {
         let by_label = |blocks: &[LabeledBlock], convert: fn(&Value) -> Value| {
             let entries = blocks
@@ -200,7 +211,8 @@ impl Sections {
     }
 }
 
-/// Makes the expression of an unknown `enabled` its origin, so that findings can quote it.
+/// If a dependency's `enabled` is unknown, sets its origin to the expression itself so that
+/// findings can quote the condition.
 fn locate_condition(scope: &FileScope, block: &NestedBlock, value: &mut Value) {
     let is_unknown = |entry: &ValueEntry| *entry.key == *"enabled" && !entry.value.is_known();
     let condition = block.body.attribute("enabled");
@@ -216,7 +228,8 @@ fn locate_condition(scope: &FileScope, block: &NestedBlock, value: &mut Value) {
     }
 }
 
-/// The value of an argument of a block. `None` if it is certainly not set, or null.
+/// Looks up an argument in an evaluated block. Returns `None` if it is null or definitely unset,
+/// and an unknown value if the block may set it.
 pub(super) fn field(block: &Value, name: &str) -> Option<Value> {
     match block.entry_value(name) {
         Some(value) => Some(value.clone()).filter(|it| !it.is_null()),
@@ -228,7 +241,8 @@ pub(super) fn may_be_true(value: &Value) -> bool {
     value.as_bool() != Some(false)
 }
 
-/// Whether a list of texts may have an element with this part.
+/// Whether a string, or any string in a collection, may contain the substring `part`. Unknown
+/// values are assumed to contain it.
 pub(super) fn may_mention(list: &Value, part: &str) -> bool {
     match &list.data {
         ValueData::Text(text) => text.contains(part),

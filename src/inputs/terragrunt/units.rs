@@ -1,4 +1,10 @@
-//! All units of a workspace, and their update after an edit.
+//! Maintains all Terragrunt units in a workspace, and updates them incrementally after an edit.
+//!
+//! Evaluation starts from *entry files*: a `terragrunt.hcl` yields one unit, and a stack file
+//! (`terragrunt.stack.hcl`) may yield many. An update re-evaluates the entry files that read a
+//! changed path, and then decides which results are real units, as opposed to templates or shared
+//! includes. [`UnitFiles`] is a detached copy of the files, for inspecting values or trying out
+//! edits.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ffi::OsStr;
@@ -23,23 +29,23 @@ use super::inspection::{UnitAnswer, UnitInspection, UnitQuestion};
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
 
-/// A file that Terragrunt must parse, and that is unreadable or has a syntax error.
+/// A file that Terragrunt needs to parse but that is unreadable or contains a syntax error.
 #[derive(Clone)]
 pub struct BrokenFile {
-    /// `None` if it is unreadable.
+    /// The parsed contents, or `None` if the file is unreadable.
     pub content: Option<Arc<ConfigFile>>,
-    /// The files of the units, and the stack files, that need it.
+    /// The `terragrunt.hcl` files and stack files that need this file.
     pub entry_files: BTreeSet<Arc<Path>>,
 }
 
-/// The units that one `terragrunt.hcl` or stack file stands for.
+/// The result of evaluating one `terragrunt.hcl` or stack file.
 #[derive(Clone, Default)]
 struct EntryFile {
     is_stack_file: bool,
     units: Vec<Arc<Unit>>,
     copied_directories: Vec<Arc<Path>>,
     unread: Vec<Location>,
-    /// The broken files that stack files need. Each unit has its own list.
+    /// The broken files that were found while evaluating stack files. Each unit keeps its own list.
     broken_files: Vec<TrackedFile>,
     reads: Vec<Arc<PathEntry>>,
 }
@@ -68,7 +74,8 @@ impl EntryFile {
         }
     }
 
-    /// The only unit of the file, if it can replace the unit of `old` without a new index.
+    /// Returns the file's only unit if it can simply replace the one in `old`, without running
+    /// [`Units::index`] again.
     fn replacement_for(&self, old: &Self) -> Option<&Arc<Unit>> {
         let ([new], [old]) = (&self.units[..], &old.units[..]) else {
             return None;
@@ -87,13 +94,14 @@ impl EntryFile {
 }
 
 impl Unit {
-    /// Whether its source may be any module of the workspace.
+    /// Whether the unit's `source` is unknown, so that it could point to any module in the
+    /// workspace.
     pub(crate) fn may_use_any_module(&self) -> bool {
         self.has_unknown_source
             || self.gap == Some(UnitGap::UnreadableFile) && self.source.is_none()
     }
 
-    /// Stands for everything in it that the discovery of stacks reads.
+    /// Hashes the properties of the unit that stack discovery depends on.
     fn layout_hash(&self) -> u64 {
         let local = self.backend.as_ref().filter(|backend| backend.is_local());
         let is_remote = self.backend.is_some() && local.is_none();
@@ -106,38 +114,40 @@ impl Unit {
     }
 }
 
-/// The result of an update of the units.
+/// What changed in a call to [`Units::update`].
 pub(crate) enum UnitChanges {
     None,
-    /// Only the unit in this directory has a new version.
+    /// Only the unit in this directory was re-evaluated.
     One(Arc<Path>),
-    /// Any unit may have a new version.
+    /// Any unit may have changed, but not in a way that affects stack discovery.
     Any,
-    /// Stacks may also be added or removed, or have other states.
+    /// Stacks may also have been added or removed, or may use different state.
     Layout,
 }
 
-/// The units of a workspace. Empty if it does not use Terragrunt.
+/// All Terragrunt units in a workspace. This is empty if the workspace doesn't use Terragrunt.
 #[derive(Clone, Default)]
 pub struct Units {
     files: FileCache,
-    /// `None` until a new file is evaluated.
+    /// The result for each `terragrunt.hcl` and stack file, or `None` while it is awaiting
+    /// evaluation.
     entry_files: FxHashMap<Arc<Path>, Option<EntryFile>>,
-    /// The settings with which the units were evaluated.
+    /// The settings that the units were evaluated with.
     settings: WorkspaceFile,
     extent: WorkspaceExtent,
     by_directory: FxHashMap<Arc<OsStr>, Arc<Unit>>,
-    /// The directories that units or stack files copy, and those that stack files generate.
+    /// The directories that units or stack files copy from, and those that stack files generate.
     copied_directories: HashSet<Arc<Path>>,
     unread_stacks: Vec<Location>,
     broken_files: BTreeMap<Arc<Path>, BrokenFile>,
     is_index_outdated: bool,
-    /// The sum of the layout hashes of the units, and of the hashes of the copied directories.
+    /// The sum of the units' layout hashes and the copied directories' hashes. If it changes, stack
+    /// discovery is affected.
     layout_hash: Option<u64>,
 }
 
 impl Units {
-    /// Records the new version of a file of the workspace. `None` removes it.
+    /// Records a new version of a workspace file, or its removal if `file` is `None`.
     pub(crate) fn track(&mut self, path: &Arc<Path>, file: Option<TrackedFile>) {
         if is_entry_file(file_name(path)) {
             match file {
@@ -148,12 +158,14 @@ impl Units {
         let had_stack_files = self.files.has_stack_files();
         self.files.track(path, file);
         if !had_stack_files && self.files.has_stack_files() {
-            // No dependency has looked for a stack file so far.
+            // Dependencies were resolved without looking for stack files, so re-evaluate
+            // everything.
             self.entry_files.values_mut().for_each(|file| *file = None);
         }
     }
 
-    /// Sets the stored packages. If they are new, the next update evaluates all units.
+    /// Sets the store of downloaded modules. If it has changed, the next update re-evaluates every
+    /// unit.
     pub(crate) fn use_packages(&mut self, packages: &Arc<PackageStore>) {
         if !Arc::ptr_eq(&self.files.packages, packages) {
             self.files.packages = packages.clone();
@@ -161,17 +173,17 @@ impl Units {
         }
     }
 
-    /// Looks for changes in the files that the workspace does not track.
+    /// Checks the disk for changes to files that the workspace doesn't track.
     pub(crate) fn reload(&mut self) {
         self.files.reload();
     }
 
-    /// Reads the files that the workspace does not track through an overlay.
+    /// Sets the overlay (older versions of files) through which untracked files are read.
     pub(crate) fn use_overlay(&mut self, overlay: &Overlay) {
         self.files.use_overlay(overlay);
     }
 
-    /// Evaluates the units whose files or environment changed.
+    /// Re-evaluates the units whose files or environment have changed.
     pub(crate) fn update(
         &mut self,
         root: &Path,
@@ -192,7 +204,7 @@ impl Units {
         if outdated.is_empty() && !is_index_outdated {
             return UnitChanges::None;
         }
-        // Neighbours read the same files.
+        // Keep neighboring units together, since they tend to read the same files.
         outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
         let shared: BTreeMap<_, _> = extent
             .tops(root)
@@ -208,7 +220,7 @@ impl Units {
         };
         let replacements: Vec<_> = outdated.into_par_iter().map(evaluate).collect();
         drop(shared);
-        // A key press in the file of a unit needs no new index.
+        // Fast path: a keystroke in a unit's own file usually doesn't require reindexing.
         if let ([Some(unit)], false) = (&replacements[..], is_index_outdated)
             && let Some(known) = self.by_directory.get_mut(unit.directory.as_os_str())
             && known.location.path == unit.location.path
@@ -236,7 +248,8 @@ impl Units {
         }
     }
 
-    /// Decides which directories are units.
+    /// Determines which directories are real units, leaving out templates, generated copies and
+    /// files that are only meant to be included.
     fn index(&mut self) {
         let files = || {
             self.entry_files
@@ -292,7 +305,7 @@ impl Units {
         &self.broken_files
     }
 
-    /// All units, in no fixed order.
+    /// Iterates over all units in an unspecified order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Arc<Unit>> {
         self.by_directory.values()
     }
@@ -301,18 +314,19 @@ impl Units {
         self.by_directory.get(directory.as_os_str())
     }
 
-    /// The directories that Terragrunt copies before it runs Terraform, and the copies that stack
-    /// files make.
+    /// Returns the directories that Terragrunt copies before running Terraform, and the copies that
+    /// stack files generate.
     pub(crate) fn copied_directories(&self) -> &HashSet<Arc<Path>> {
         &self.copied_directories
     }
 
-    /// The stack files, and the blocks in them, whose units are not known. Sorted.
+    /// Returns the sorted locations of stack files, and blocks within them, whose units couldn't be
+    /// determined.
     pub fn unread_stacks(&self) -> &[Location] {
         &self.unread_stacks
     }
 
-    /// A cheap copy of the files, from which units can be evaluated again.
+    /// Returns a cheap copy of the files, from which units can be re-evaluated.
     pub fn to_editable_copy(&self) -> UnitFiles {
         UnitFiles {
             files: self.files.fork(),
@@ -322,7 +336,8 @@ impl Units {
     }
 }
 
-/// The files of a workspace at one moment.
+/// A snapshot of a workspace's files and settings, for evaluating units without affecting
+/// [`Units`].
 #[derive(Default)]
 pub struct UnitFiles {
     files: FileCache,
@@ -331,15 +346,17 @@ pub struct UnitFiles {
 }
 
 impl UnitFiles {
-    /// Whether Terragrunt finds a configuration at a path: a file, or a directory with the file of a
-    /// unit or a stack. This includes files that the workspace excludes.
+    /// Whether Terragrunt would find a configuration at `path`: either a file, or a directory
+    /// containing a unit's file or a stack file. This includes files that are excluded from the
+    /// workspace.
     pub fn has_configuration(&self, path: &Path) -> bool {
         let names = UNIT_FILES.into_iter().chain([STACK_FILE]);
         let mut paths = names.map(|name| path.join(name)).chain([path.to_owned()]);
         paths.any(|path| self.files.entry(&path).is_file())
     }
 
-    /// The answer in each unit. `None` if the unit does not evaluate the file of the expression.
+    /// Re-evaluates `units` to answer `question` for each of them. An answer is `None` if the unit
+    /// doesn't evaluate the file that contains the expression.
     pub fn inspect(
         &self,
         root: &Path,
@@ -359,7 +376,8 @@ impl UnitFiles {
             .flat_map_iter(|path| EntryFile::read(&shared, path).units)
             .for_each(|unit| inspection.record_inputs(&unit));
         let levels = match question {
-            // A stack file has one value for all units below it.
+            // An expression in a stack file has the same value for all units below it, so search
+            // the parent directories too.
             UnitQuestion::Expression(file, _) if file_name(file) == STACK_FILE => usize::MAX,
             _ => 1,
         };
@@ -374,7 +392,7 @@ impl UnitFiles {
             .collect()
     }
 
-    /// Returns a copy with other versions of some files.
+    /// Returns a copy in which the `edited` files replace their current versions.
     pub fn with_files<'a>(&self, edited: impl IntoIterator<Item = &'a Arc<ConfigFile>>) -> Self {
         let mut files = self.files.fork();
         for file in edited {
@@ -391,7 +409,7 @@ impl UnitFiles {
         }
     }
 
-    /// Evaluates a unit again, with these files.
+    /// Re-evaluates a unit against these files. Returns `None` if they no longer produce it.
     pub fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
         let top = self.extent.top_of(root, &unit.directory);
         let shared = SharedContext::new(root, top, &self.settings, &self.files);
@@ -401,7 +419,8 @@ impl UnitFiles {
     }
 }
 
-/// Whether `terragrunt scaffold` renders a file before Terragrunt parses it.
+/// Whether a file is a template that `terragrunt scaffold` renders first, so that it needn't be
+/// valid HCL.
 fn is_scaffold_template(path: &Path) -> bool {
     let mut directories = path.ancestors().skip(1);
     directories.any(|it| it.ends_with(".boilerplate"))

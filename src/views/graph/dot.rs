@@ -1,4 +1,8 @@
-//! Renders the graph for Graphviz: <https://graphviz.org/doc/info/lang.html>.
+//! Renders the stack graph in Graphviz's DOT language: <https://graphviz.org/doc/info/lang.html>.
+//!
+//! Arrows point from a consumer to the stack it depends on, and are dotted if the dependency only
+//! starts with the next apply. Cycles are orange, and stacks in other repositories are gray. Dashed
+//! red lines join stacks that manage the same object or have otherwise conflicting resources.
 
 use std::fmt::Write;
 
@@ -9,10 +13,10 @@ use crate::report::{OutputSyntax, escape_output};
 
 use super::{Graph, timing_name};
 
-/// Tooltips do not list more objects than this.
+/// The maximum number of objects listed in a tooltip.
 const MAX_TOOLTIP_LINES: usize = 12;
 
-/// Renders the graph with owners to the left of their readers.
+/// Renders the graph with upstream stacks to the left of their consumers.
 pub(super) fn render(graph: &Graph) -> String {
     let mut out = String::from(
         "digraph stacks {\n  rankdir=RL\n  node [shape=box, style=rounded, \
@@ -101,7 +105,8 @@ fn quote(name: &str) -> String {
     format!("\"{}\"", escape(name))
 }
 
-/// Escapes text in quotes. Graphviz also reads HTML entities there.
+/// Escapes text for use in a quoted DOT string. This includes `&`, because Graphviz interprets HTML
+/// entities there.
 fn escape(text: &str) -> String {
     let mut out = String::new();
     for c in escape_control_characters(text).chars() {

@@ -1,4 +1,9 @@
-//! Renders the graph as JSON, for programs and for the HTML page. The format is stable.
+//! Renders the stack graph as JSON, for other programs and for our own HTML page. The format is
+//! stable, so existing fields must keep their names and meaning.
+//!
+//! The document lists the stacks, the dependencies from a consumer (`reader`) to an upstream stack
+//! (`owner`), the objects that several stacks manage (`duplicates`), other conflicts between
+//! resources (`overlaps`), and the breaking changes that the next applies would cause (`harms`).
 
 use gantrycd_checks::Finding;
 use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack, is_broken};
@@ -15,8 +20,9 @@ use crate::report::json::{
 };
 use crate::report::uses::{link_object_json, locate_end};
 
-/// The graph. `cycle` is an index in `cycles`, and the `duplicates` of a line are indices in
-/// `duplicates`.
+/// Builds the JSON that the HTML page and the JSON format have in common. Each `cycle` field is an
+/// index into `cycles`, and a line's `duplicates` and `overlaps` are indices into the top-level
+/// arrays of the same name.
 pub(super) fn graph_json(graph: &Graph) -> Value {
     let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
     let dependencies = graph
@@ -47,7 +53,8 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
     })
 }
 
-/// The graph with the parts that the HTML page does not show.
+/// Builds the complete JSON document, which extends [`graph_json`] with the parts that the HTML
+/// page doesn't show.
 pub(super) fn document_json(graph: &Graph) -> Value {
     let readers = graph.unowned_readers();
     let readers: Vec<_> = readers.iter().map(|it| reader_json(graph, it)).collect();
@@ -133,7 +140,8 @@ fn end_json(graph: &Graph, end: &LinkEnd) -> Value {
     json!({ "address": block.address, "source": source })
 }
 
-/// A row or a whole stack, located at its block or at its state.
+/// Describes a resource instance or a whole stack by its address and the location of its block or
+/// state. Adds a URL for a resource in another repository.
 fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
     let snapshot = graph.snapshot;
     let row = row.into();

@@ -1,7 +1,8 @@
-//! Computes the positions of the stacks and lines in a picture.
+//! Computes where to draw the stacks and lines of the stack graph. All lengths are in pixels.
 //!
-//! Owners are left of their readers. Connected stacks are laid out together, stacks without a line
-//! in a grid below. A larger graph becomes [`lists`]. Lengths are in pixels.
+//! In a small graph, each group of connected stacks is arranged in columns, with upstream stacks
+//! (*owners*) to the left of their consumers (*readers*). Stacks without any connections go in a
+//! grid underneath. A graph that is too large for this is laid out as [`lists`] instead.
 
 pub(crate) mod groups;
 pub mod layered;
@@ -16,40 +17,42 @@ use petgraph::unionfind::UnionFind;
 use super::Graph;
 use ranks::Ranks;
 
-/// With more stacks, layers do not fit on a screen at a readable size.
+/// The maximum number of stacks for the layered layout. Any more wouldn't fit on a screen at a
+/// readable size.
 const MAX_LAYERED_STACKS: usize = 40;
 
 /// The height of a stack's box.
 pub const BOX_HEIGHT: f64 = 40.0;
 
-/// The smallest and the largest width of a box.
+/// The minimum and maximum width of a box.
 const BOX_WIDTHS: (f64, f64) = (96.0, 310.0);
 
-/// Names have a monospace font, so that they cannot overflow their boxes.
+/// The width of one character. Names use a monospace font, so that we can compute how much room
+/// they need.
 pub(super) const LETTER_WIDTH: f64 = 7.2;
 
-/// The space beside the name in a box.
+/// The total horizontal padding around the name in a box.
 const PADDING: f64 = 22.0;
 
-/// The space between two stacks of a list.
+/// The vertical gap between two stacks.
 const ROW_GAP: f64 = 14.0;
 
-/// The space between two lists of a column.
+/// The horizontal gap between columns that have no lines between them.
 const COLUMN_GAP: f64 = 18.0;
 
-/// The space between two columns, where lines cross.
+/// The horizontal gap between columns in the layered layout, which leaves room for lines to cross.
 const COLUMN_DISTANCE: f64 = 84.0;
 
-/// The space around the picture and between parts that no line connects.
+/// The margin around the picture and between unconnected parts of the graph.
 const MARGIN: f64 = 32.0;
 
-/// The height of the title above the grid.
+/// The height of the title above the grid of unconnected stacks.
 const TITLE_HEIGHT: f64 = 26.0;
 
-/// The best ratio of width and height.
+/// The preferred ratio of the picture's width to its height.
 const ASPECT: f64 = 1.8;
 
-/// A position from the upper left corner.
+/// A position relative to the top-left corner.
 #[derive(Clone, Copy, PartialEq, Default, Debug)]
 pub struct Point {
     pub x: f64,
@@ -67,26 +70,26 @@ impl Point {
 #[derive(Default, Debug)]
 pub struct Layout {
     pub size: Point,
-    /// All boxes have the same size.
+    /// The width of every stack's box.
     pub box_width: f64,
     pub box_height: f64,
-    /// The text in the box of each stack.
+    /// The text in each stack's box.
     pub captions: Vec<StackCaption>,
-    /// The upper left corner of each stack.
+    /// The top-left corner of each stack's box.
     pub stacks: Vec<Point>,
-    /// The line of each dependency, from reader to owner.
+    /// The route of each dependency, from the consumer to the upstream stack.
     pub dependencies: Vec<Route>,
-    /// The lines between duplicates.
+    /// The route of each line between conflicting stacks, in the order of `Graph::duplicate_lines`.
     pub lines: Vec<Route>,
-    /// The text above the grid or above all lists, with its upper left corner.
+    /// The top-left corner and text of the title above the grid, or above all lists.
     pub title: Option<(Point, String)>,
-    /// The same for each list.
+    /// The top-left corner and text of each list's label.
     pub labels: Vec<(Point, String)>,
 }
 
 #[derive(Clone, Copy, Default, Debug)]
 pub struct StackCaption {
-    /// The directory or the repository, in smaller letters. It can be empty.
+    /// The stack's directory or repository, shown in a smaller font above the name. May be empty.
     pub(crate) above: &'static str,
     pub name: &'static str,
 }
@@ -102,7 +105,7 @@ impl StackCaption {
         Self { above, name }
     }
 
-    /// The width, in letters of the name.
+    /// Returns the caption's width, measured in characters of the name's font.
     fn letters(&self) -> usize {
         let above = self.above.chars().count();
         let name = self.name.chars().count();
@@ -110,15 +113,15 @@ impl StackCaption {
     }
 }
 
-/// The points of a line.
+/// The points that a line passes through.
 pub(super) type Route = Vec<Point>;
 
-/// The layout of connected stacks.
+/// The layout of one group of connected stacks.
 #[derive(Default)]
 pub struct LayoutPart {
-    /// The stacks and their upper left corners.
+    /// Each stack's index and top-left corner.
     pub stacks: Vec<(usize, Point)>,
-    /// By dependency, the points where its line enters the columns that it passes, from left to
+    /// For each dependency, the points where its line enters the intermediate columns, from left to
     /// right.
     passed_columns: BTreeMap<usize, Vec<Point>>,
     pub size: Point,
@@ -160,7 +163,8 @@ impl Layout {
         layout
     }
 
-    /// Places the parts in rows, the highest first.
+    /// Packs the connected groups into rows, tallest first. Returns their `passed_columns`,
+    /// translated to the final positions.
     fn place_parts(&mut self, mut parts: Vec<LayoutPart>) -> BTreeMap<usize, Vec<Point>> {
         let area = |part: &LayoutPart| (part.size.x + MARGIN) * (part.size.y + MARGIN);
         let total_area: f64 = parts.iter().map(area).sum();
@@ -189,7 +193,7 @@ impl Layout {
         passed_columns
     }
 
-    /// Places the stacks without a line in a grid, row by row.
+    /// Places the stacks without connections in a grid, row by row.
     fn place_unconnected(&mut self, stacks: &[usize]) {
         if stacks.is_empty() {
             return;
@@ -224,7 +228,7 @@ impl Layout {
         }
         for line in &graph.duplicate_lines {
             let mut route = self.route_between(line.stacks[0], line.stacks[1], &[]);
-            // above the other lines of its stacks
+            // Shift the line up so that it doesn't coincide with the stacks' dependency lines.
             route
                 .iter_mut()
                 .for_each(|point| point.y -= self.box_height / 4.0);
@@ -232,8 +236,8 @@ impl Layout {
         }
     }
 
-    /// The line from one stack to another. `passed` has the left ends of the columns that it
-    /// passes.
+    /// Routes a line from one stack to another. `passed` contains the points where it enters each
+    /// intermediate column from the left.
     fn route_between(&self, from: usize, to: usize, passed: &[Point]) -> Route {
         if self.stacks[from].x > self.stacks[to].x {
             let mut route = self.route_between(to, from, passed);
@@ -245,19 +249,19 @@ impl Layout {
         let right = |point: Point| point.moved(self.box_width, 0.0);
         let mut route = vec![right(from)];
         route.extend(passed.iter().flat_map(|left| [*left, right(*left)]));
-        // within one column, the line is an arc on the right
+        // If both stacks are in the same column, the line is an arc on their right side.
         route.push(if from.x == to.x { right(to) } else { to });
         route
     }
 }
 
-/// The width that the longest name needs.
+/// Returns the box width that fits the longest caption, within [`BOX_WIDTHS`].
 fn box_width(letters: impl Iterator<Item = usize>) -> f64 {
     let letters = letters.max().unwrap_or_default() as f64;
     (letters * LETTER_WIDTH + PADDING).clamp(BOX_WIDTHS.0, BOX_WIDTHS.1)
 }
 
-/// The groups of stacks that lines connect, and the stacks without a line.
+/// Splits the graph into its groups of connected stacks, and the stacks without any connections.
 fn connected_parts(graph: &Graph) -> (Vec<Vec<usize>>, Vec<usize>) {
     let mut joined = UnionFind::new(graph.stacks.len());
     for dependency in &graph.dependencies {

@@ -1,8 +1,10 @@
-//! Parses generated code with holes: pieces whose text is unknown.
+//! Parses the code from a Terragrunt `generate` block when it contains *holes*: interpolations or
+//! directives whose text is unknown, such as `region = "${get_env("REGION")}"`.
 //!
-//! A hole in a string makes the string unknown, and a hole that is a whole expression makes that
-//! unknown. Any other hole makes its top-level block unknown. No replacement changes a length, so all
-//! spans stay valid.
+//! We first parse the code with a placeholder in each hole to see where it falls, and then
+//! substitute text that makes the surrounding construct unknown. That construct is the string or
+//! expression if the hole is in a string or is a whole expression, and otherwise the top-level
+//! block. Substitutions are padded to the same length, so all spans stay valid.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,22 +15,23 @@ use gantrycd_language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 
 use crate::config::ConfigFile;
 
-/// Stands for a hole until its position is known. It parses as a name and as literal text.
+/// The placeholder for a hole during the first parse. It is valid both as an identifier and inside
+/// a string.
 const PROBE: &str = "terragrunt___";
-/// A reference that no module resolves.
+/// A reference that doesn't resolve in any module, and so evaluates to an unknown value.
 const UNKNOWN_REFERENCE: &str = "terragrunt";
 const UNKNOWN_INTERPOLATION: &str = "${terragrunt}";
-/// The body of a block whose content is unknown. It must not parse.
+/// The replacement for a block body whose contents are unknown. It is deliberately a syntax error.
 const UNKNOWN_BODY: &str = "?";
 
-/// Code with its holes filled.
+/// Generated code, parsed after filling in its holes.
 pub(super) struct ParsedPieces {
     pub(super) file: Arc<ConfigFile>,
-    /// The span of each piece.
+    /// The span of each piece in `file`.
     pub(super) spans: Vec<Span>,
     /// Whether a hole may add blocks, top-level arguments or a backend.
     pub(super) may_have_more: bool,
-    /// The position of the first piece that is a hole outside of all blocks' bodies.
+    /// The index of the first piece that is a hole outside any block body.
     pub(super) outer_hole: Option<usize>,
 }
 
@@ -37,7 +40,7 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
     let mut spans = Vec::with_capacity(pieces.len());
     for piece in pieces {
         let start = text.len();
-        // A `Source` would drop a byte order mark, and so move all spans.
+        // `Source` would strip a byte order mark, which would shift all spans.
         let known = piece
             .known_text()
             .map(|it| it.trim_start_matches('\u{feff}'));
@@ -87,7 +90,8 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
             outer_hole,
         };
     }
-    // Two spans are apart, or one contains the other. The outer one must come last.
+    // Any two spans are either disjoint or nested. Apply the shorter ones first, so that an outer
+    // replacement overwrites the inner ones.
     replacements.sort_by_key(|(span, _)| (span.len(), *span));
     replacements.dedup();
     for (span, new_text) in replacements {
@@ -110,7 +114,8 @@ fn is_in_comment(file: &ConfigFile, hole: Span) -> bool {
     comments.any(|comment| comment.span.contains(hole))
 }
 
-/// The replacement for a hole in an expression of a body.
+/// Returns the span to replace and its new text, for a hole inside one of the body's expressions.
+/// Returns `None` if the hole can't be confined to an expression.
 fn fill_in_body(body: &Body, hole: Span, is_directive: bool) -> Option<(Span, &'static str)> {
     let mut attributes = body.attributes.iter();
     let mut blocks = body.blocks.iter();
@@ -126,13 +131,13 @@ fn fill(expression: &Expression, hole: Span, is_directive: bool) -> Option<(Span
     let is_hole = |part: &Expression| part.span == hole && !is_directive;
     match &expression.kind {
         ExpressionKind::Variable(_) if is_hole(expression) => Some((hole, UNKNOWN_REFERENCE)),
-        // The hole may be any number of elements.
+        // The hole may expand to any number of elements, so the whole list is unknown.
         ExpressionKind::Tuple(elements) if elements.iter().any(is_hole) => {
             Some((expression.span, UNKNOWN_REFERENCE))
         }
         ExpressionKind::Template(template) if has_literal_around(&template.parts, hole) => {
             let mut literals = template.parts.iter();
-            // `$${` would be an escape.
+            // After a `$`, our interpolation would turn into the escape sequence `$${`.
             let follows_dollar = literals.any(|part| {
                 matches!(
                     part,

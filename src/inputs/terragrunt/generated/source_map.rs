@@ -1,4 +1,9 @@
-//! Maps a span of generated code to the characters that a person wrote.
+//! Maps a span in the output of a Terragrunt `generate` block back to the source that the user
+//! wrote.
+//!
+//! The generated file exists only in memory, so findings in it have to be shown elsewhere: in the
+//! block's `contents` template, or where an interpolated value is defined. The generated text is a
+//! sequence of *pieces* (literal text and interpolations), each of which remembers its location.
 
 use std::path::Path;
 
@@ -7,12 +12,13 @@ use gantrycd_language::eval::{Location, PieceText, TextPiece};
 
 use super::GeneratedFile;
 
-/// Gives the text of a file.
+/// Looks up a file's source text by its path.
 type SourceLookup<'a> = &'a dyn Fn(&Path) -> Option<&'a Source>;
 
 impl GeneratedFile {
-    /// The written text behind a span. Within one interpolated value, this is the literal that the
-    /// value comes from. Otherwise it is a part of the template.
+    /// Returns the source location that produced `span` in the generated file. For a span within a
+    /// single interpolated value, this is where the value originates, if known. Otherwise it is the
+    /// corresponding part of the template.
     pub fn locate(&self, span: Span, sources: SourceLookup) -> Option<Location> {
         let first = self.piece_at(span.start)?;
         let last = self.last_piece(span)?;
@@ -37,7 +43,8 @@ impl GeneratedFile {
         ))
     }
 
-    /// The expression or the text in the template that gives the piece at an offset.
+    /// Returns the location of the template expression or literal text that produced the piece at
+    /// `offset`.
     pub fn locate_piece(&self, offset: u32) -> Option<&Location> {
         self.piece_at(offset).map(|(_, piece)| &piece.location)
     }
@@ -52,7 +59,7 @@ impl GeneratedFile {
     }
 }
 
-/// A part of a literal piece, or the whole `${…}` of another piece.
+/// Locates `part` of a piece in its template. For an interpolation, this returns the entire `${…}`.
 fn locate_in_template(piece: &TextPiece, part: Span, sources: SourceLookup) -> Location {
     let location = &piece.location;
     if let PieceText::Literal(text) = &piece.text {
@@ -70,7 +77,8 @@ fn locate_in_template(piece: &TextPiece, part: Span, sources: SourceLookup) -> L
     Location::new(&location.path, with_braces.unwrap_or(location.span))
 }
 
-/// A part of `text`, which was written at `written`. All of `written` if that computes the text.
+/// Locates `part` of the string `text` within its source at `written`. Falls back to all of
+/// `written` if the string is computed there instead of spelled out.
 fn locate_in(text: &str, part: Span, written: &Location, sources: SourceLookup) -> Location {
     let source = sources(&written.path).and_then(|it| it.text().get(written.span.range()));
     let aligned = source.and_then(|source| align(text, part, source));
@@ -78,8 +86,8 @@ fn locate_in(text: &str, part: Span, written: &Location, sources: SourceLookup) 
     Location::new(&written.path, span)
 }
 
-/// Finds a part of a decoded text in its written form. Decoding only removes indents and resolves
-/// escapes. `None` if `written` is no such form.
+/// Maps `part` of a decoded string to a span in its source form, `written`. The two may differ only
+/// in stripped whitespace and escape sequences. Returns `None` if they can't be aligned.
 fn align(text: &str, part: Span, written: &str) -> Option<Span> {
     let mut rest = written;
     let mut start = None;
@@ -109,7 +117,8 @@ fn align(text: &str, part: Span, written: &str) -> Option<Span> {
         .then(|| Span::new(start, end.max(start)))
 }
 
-/// Whether a backslash and `escaped` stand for `wanted`, the start of `text`. A heredoc keeps both.
+/// Whether a backslash followed by `escaped` decodes to `wanted`, the first character of `text`.
+/// Heredocs don't process backslash escapes, so both characters may appear in `text` unchanged.
 fn is_escape(escaped: char, wanted: char, text: &str) -> bool {
     match (escaped, wanted) {
         ('n', '\n') | ('r', '\r') | ('t', '\t') | ('"', '"') => true,

@@ -1,21 +1,26 @@
-//! Groups stacks by the start and the end of their names, which a label then shows only once.
+//! Groups stacks by a common prefix and suffix of their names, to keep the list layout for large
+//! graphs compact.
+//!
+//! For example, `live/web@prod` and `live/db@prod` can be listed as `web` and `db` under the label
+//! `live/*@prod`. We try several ways of splitting the names and pick the one that takes the least
+//! space.
 
 use std::collections::BTreeMap;
 
-/// Labels have at most this many directories below the common one.
+/// The maximum number of directories in a label, below the directory that all stacks share.
 const MAX_DEPTH: usize = 4;
 
-/// Separators in a stack name. They precede a workspace or backend file, a directory, and a
-/// repository.
+/// The separators at which a name's suffix may start, with `None` for no suffix. They precede a
+/// workspace or backend file, a directory, and a repository, respectively.
 const SEPARATORS: [Option<&str>; 4] = [None, Some("@"), Some("/"), Some(" in ")];
 
-/// A stack, with the part of its name that its label lacks.
+/// A stack's index, and the part of its name that the group's label doesn't show.
 pub(super) type GroupMember<'a> = (usize, &'a str);
 
-/// The stacks, by the start and the end of their names.
+/// Groups of stacks, keyed by the prefix and suffix of their names.
 pub(super) type NameGroups<'a> = BTreeMap<(&'a str, &'a str), Vec<GroupMember<'a>>>;
 
-/// The directory that all names start with, including its slash.
+/// Returns the longest directory prefix that all names share, including its trailing slash.
 pub(super) fn common_directory<'a>(names: &[&'a str]) -> &'a str {
     let first = names.first().copied().unwrap_or_default();
     let mut directories = first.rmatch_indices('/').map(|(slash, _)| &first[..=slash]);
@@ -23,7 +28,7 @@ pub(super) fn common_directory<'a>(names: &[&'a str]) -> &'a str {
     common.unwrap_or_default()
 }
 
-/// The grouping that needs the least room.
+/// Returns the grouping of `names` that takes the least space.
 pub fn group_names<'a>(names: &[&'a str]) -> NameGroups<'a> {
     let cuts = SEPARATORS
         .into_iter()
@@ -32,7 +37,8 @@ pub fn group_names<'a>(names: &[&'a str]) -> NameGroups<'a> {
     groupings.min_by_key(estimate_area).unwrap_or_default()
 }
 
-/// Cuts each name after `depth` directories, and before the last `separator`.
+/// Groups names by a prefix of up to `depth` directories, and a suffix that starts at the last
+/// `separator`.
 fn group_at<'a>(names: &[&'a str], depth: usize, separator: Option<&str>) -> NameGroups<'a> {
     let mut groups = NameGroups::new();
     for (stack, name) in names.iter().enumerate() {
@@ -50,7 +56,8 @@ fn group_at<'a>(names: &[&'a str], depth: usize, separator: Option<&str>) -> Nam
     groups
 }
 
-/// The lines of all lists, times the average length of labels or of names, whichever is larger.
+/// Estimates a grouping's area as its total number of lines times the average length of either the
+/// labels or the names, whichever is larger.
 fn estimate_area(groups: &NameGroups) -> usize {
     let labels: Vec<_> = groups
         .keys()

@@ -1,6 +1,9 @@
-//! A layout for graphs with few stacks, by `rust-sugiyama`: it orders the stacks of a column so
-//! that few lines cross, and keeps lines short. Lines pass between the stacks of a column, not
-//! behind them.
+//! Lays out a small group of connected stacks in columns, for the picture of the stack graph.
+//!
+//! `Ranks` has already assigned each stack to a column. We use `rust-sugiyama` to position the
+//! stacks within their columns so that lines are short and rarely cross. A line that spans several
+//! columns gets a placeholder vertex in each intermediate one, so it passes between the stacks
+//! instead of behind them.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +13,15 @@ use rust_sugiyama::from_vertices_and_edges;
 use super::ranks::{Arc, Ranks};
 use super::{BOX_HEIGHT, COLUMN_DISTANCE, LayoutPart, Point, ROW_GAP};
 
-/// Higher columns do not fit on a screen. They are easier to read as several lists.
+/// The maximum number of stacks in a column. Taller columns don't fit on a screen, and are easier
+/// to read as lists.
 const MAX_COLUMN_STACKS: usize = 24;
 
-/// The time grows with the square of stacks and passed columns: 0.1 s for 200, over 1 s for 700.
+/// The maximum number of vertices, counting both stacks and placeholders for lines. Layout time is
+/// quadratic: 0.1 s for 200 vertices, and over 1 s for 700.
 const MAX_VERTICES: usize = 220;
 
-/// The space for a line in a column that it passes.
+/// The vertical space reserved for a line that passes through a column.
 const LINE_HEIGHT: f64 = 8.0;
 
 pub(super) fn is_small_enough(ranks: &Ranks) -> bool {
@@ -26,14 +31,15 @@ pub(super) fn is_small_enough(ranks: &Ranks) -> bool {
     highest.is_some_and(|count| count <= MAX_COLUMN_STACKS) && stacks + passes <= MAX_VERTICES
 }
 
-/// The vertices are the stacks, followed by one for each column that a line passes.
+/// The graph passed to `rust-sugiyama`. Its vertices are the stacks, followed by a placeholder for
+/// each column that a line passes through.
 #[derive(Default)]
 struct SugiyamaInput {
     vertices: Vec<(u32, (f64, f64))>,
     /// The column of each vertex.
     columns: Vec<usize>,
     edges: Vec<(u32, u32)>,
-    /// The vertices of passed columns, by dependency.
+    /// The placeholder vertices for each dependency's line.
     line_vertices: BTreeMap<usize, std::ops::Range<usize>>,
     stacks: Vec<usize>,
 }
@@ -51,7 +57,7 @@ impl SugiyamaInput {
         for arc in &ranks.arcs {
             input.add_line(arc, at[&arc.left], at[&arc.right]);
         }
-        // `rust-sugiyama` does not support parallel edges
+        // `rust-sugiyama` doesn't support parallel edges.
         input.edges.sort_unstable();
         input.edges.dedup();
         input
@@ -59,7 +65,7 @@ impl SugiyamaInput {
 
     fn add_vertex(&mut self, column: usize, height: f64) -> u32 {
         let at = self.vertices.len() as u32;
-        // the width does not matter, because the x coordinate comes from the column
+        // The width doesn't matter, because the column determines the x coordinate.
         self.vertices.push((at, (height, 1.0)));
         self.columns.push(column);
         at
@@ -89,7 +95,7 @@ pub fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
         vertex_spacing: ROW_GAP,
         dummy_vertices: false,
         dummy_size: 1.0,
-        // all edges lead to the next column, so this gives our columns
+        // Every edge leads to the next column, so this ranking reproduces our own columns.
         ranking_type: RankingType::MinimizeEdgeLength,
         c_minimization: CrossingMinimization::Barycenter,
         transpose: true,

@@ -1,5 +1,9 @@
-//! A layout for graphs with many stacks: labelled lists side by side. In a group, owners come before
-//! their readers. Lines pass behind the stacks.
+//! Lays out a stack graph that is too large for the layered layout, as labeled lists placed side by
+//! side.
+//!
+//! Stacks with similar names are grouped under a label such as `live/*@prod`, with upstream stacks
+//! listed before their consumers. The lists are then packed into columns to approximate a screen's
+//! aspect ratio. Lines aren't routed around the stacks, and simply pass behind them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -14,13 +18,13 @@ use super::{ASPECT, COLUMN_GAP, Layout, MARGIN, Point, StackCaption, box_width};
 
 const BOX_HEIGHT: f64 = 20.0;
 
-/// The height of a label, and of a box with the space below it.
+/// The height of one row, which holds either a label or a box plus the gap below it.
 const ROW_HEIGHT: f64 = 24.0;
 
-/// The space beside a list for the lines within it.
+/// The space next to a list for the arcs between its own stacks.
 const ARC_WIDTH: f64 = 64.0;
 
-/// A group, or a part of one that is too long for a column.
+/// A group of stacks under one label, or part of a group that is too long for one column.
 struct LabelledList<'a> {
     label: String,
     members: &'a [GroupMember<'a>],
@@ -83,7 +87,8 @@ impl Layout {
     }
 }
 
-/// Sorts the stacks of each group by their column. Stacks without a line come last.
+/// Sorts each group's stacks by rank, so that upstream stacks come first. Stacks without
+/// connections come last.
 fn sort_by_rank(groups: &mut NameGroups, parts: &[Ranks]) {
     let columns = parts
         .iter()
@@ -96,12 +101,13 @@ fn sort_by_rank(groups: &mut NameGroups, parts: &[Ranks]) {
     }
 }
 
-/// `live/*@prod`
+/// Formats a group's prefix and suffix as a label such as `live/*@prod`.
 fn format_label((start, end): (&str, &str)) -> String {
     format!("{start}*{end}")
 }
 
-/// The columns that fit into the smallest screen.
+/// Tries a range of column heights, and returns the packing that fits the smallest screen with our
+/// preferred aspect ratio.
 fn choose_columns<'a>(groups: &'a NameGroups, column_width: f64) -> Vec<Vec<LabelledList<'a>>> {
     let rows: usize = groups.values().map(|members| members.len() + 1).sum();
     let ideal = (rows as f64 * column_width / (ROW_HEIGHT * ASPECT)).sqrt() as usize;
@@ -114,7 +120,8 @@ fn choose_columns<'a>(groups: &'a NameGroups, column_width: f64) -> Vec<Vec<Labe
     best.map(|(_, columns)| columns).unwrap_or_default()
 }
 
-/// Puts each list into the first column with enough free rows, the largest groups first.
+/// Packs the groups into columns of `height` rows. Starting with the largest group, each list goes
+/// into the first column with enough room.
 fn fill_columns<'a>(groups: &'a NameGroups, height: usize) -> Vec<Vec<LabelledList<'a>>> {
     let mut groups: Vec<_> = groups.iter().collect();
     groups.sort_by_key(|(_, members)| Reverse(members.len()));

@@ -1,5 +1,9 @@
-//! Assigns stacks to columns: each stack is right of the stacks that it reads from, except in
-//! cycles.
+//! Assigns connected stacks to columns (*ranks*) for the picture of the stack graph, so that each
+//! consumer is to the right of the upstream stacks it depends on.
+//!
+//! A cycle makes that impossible, so we first reverse enough edges to break all cycles. Edges that
+//! are only *uses*, such as a hard-coded ID, are added afterward and reversed if they contradict
+//! the order established by the other edges.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -11,21 +15,21 @@ use petgraph::visit::EdgeRef as _;
 
 use crate::graph::Graph;
 
-/// The columns of connected stacks.
+/// The column assignment for one group of connected stacks.
 pub struct Ranks {
-    /// The sorted stacks of each column, from left to right.
+    /// The columns from left to right, each with its sorted stack indices.
     pub columns: Vec<Vec<usize>>,
     pub arcs: Vec<Arc>,
 }
 
-/// A line between two columns.
+/// A line between two stacks in different columns.
 #[derive(Clone, Copy, Debug)]
 pub struct Arc {
     pub left: usize,
     pub right: usize,
-    /// The distance of the columns.
+    /// The distance between the two stacks, in columns.
     pub length: usize,
-    /// An index in [`Graph::dependencies`]. `None` for a line between duplicates.
+    /// An index into [`Graph::dependencies`], or `None` for a line between conflicting stacks.
     pub dependency: Option<usize>,
 }
 
@@ -40,7 +44,7 @@ impl Ranks {
         let (mut arrows, mut dag) = remove_cycles(others);
         arrows.extend(follow_order(uses, &mut dag));
         let mut rank = assign_ranks(&dag, stacks);
-        // removes empty columns
+        // Renumber the ranks to remove empty columns.
         let used: BTreeSet<usize> = rank.values().copied().collect();
         let numbers: BTreeMap<usize, usize> = used.into_iter().zip(0..).collect();
         rank.values_mut().for_each(|rank| *rank = numbers[rank]);
@@ -63,11 +67,11 @@ impl Ranks {
     }
 }
 
-/// From a stack to another, with the dependency.
+/// A directed edge: the source stack, the target stack and the dependency's index, if it has one.
 type Arrow = (usize, usize, Option<usize>);
 
-/// Dependencies from owner to reader, and those lines between duplicates without which the stacks
-/// would not be connected.
+/// Returns an edge from the upstream stack to the consumer for each dependency. Lines between
+/// conflicting stacks are only included where they are needed to keep `stacks` connected.
 fn arrows(graph: &Graph, stacks: &[usize]) -> Vec<Arrow> {
     let stacks: HashSet<usize> = stacks.iter().copied().collect();
     let dependencies = graph.dependencies.iter().enumerate();
@@ -87,7 +91,7 @@ fn arrows(graph: &Graph, stacks: &[usize]) -> Vec<Arrow> {
     arrows
 }
 
-/// Reverses arrows until there is no cycle. Also returns the arrows as a graph.
+/// Reverses edges until no cycle remains. Returns the edges both as a list and as a graph.
 fn remove_cycles(mut arrows: Vec<Arrow>) -> (Vec<Arrow>, DiGraphMap<usize, ()>) {
     let mut at = BTreeMap::new();
     let mut graph = StableDiGraph::<usize, ()>::new();
@@ -110,7 +114,8 @@ fn remove_cycles(mut arrows: Vec<Arrow>) -> (Vec<Arrow>, DiGraphMap<usize, ()>) 
     (arrows, dag)
 }
 
-/// Adds arrows to a graph without cycles. Reverses those that contradict its order.
+/// Adds edges to an acyclic graph, reversing any that would create a cycle. Returns the edges as
+/// they were added.
 fn follow_order(mut arrows: Vec<Arrow>, dag: &mut DiGraphMap<usize, ()>) -> Vec<Arrow> {
     for (from, to, _) in &mut arrows {
         let [start, end] = [*from, *to].map(|stack| dag.add_node(stack));
@@ -122,8 +127,8 @@ fn follow_order(mut arrows: Vec<Arrow>, dag: &mut DiGraphMap<usize, ()>) -> Vec<
     arrows
 }
 
-/// The column of each stack: right of its owners. Stacks with more readers than owners are next to
-/// their first reader, which shortens lines.
+/// Assigns each stack a column to the right of all its upstream stacks. To shorten lines, a stack
+/// with more consumers than upstream stacks is then moved next to its leftmost consumer.
 fn assign_ranks(dag: &DiGraphMap<usize, ()>, stacks: &[usize]) -> BTreeMap<usize, usize> {
     let order = toposort(dag, None).unwrap_or_default();
     let mut rank: BTreeMap<usize, usize> = stacks.iter().map(|stack| (*stack, 0)).collect();
