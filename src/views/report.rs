@@ -1,8 +1,9 @@
-//! Everything known about one resource.
+//! Collects what is known about a resource or a stack, and puts it into words.
 //!
-//! Hover, code lens, hints, the tree and `explain` print parts of it, so each sentence is written
-//! once. A [`ResourceReport`] only looks things up and is cheap enough for long lists; an
-//! [`Explanation`] evaluates the configuration again, for one resource that a user asks about.
+//! Hovers, code lenses, inlay hints, the tree view and `explain` all show parts of this
+//! information, so sharing it keeps their wording consistent. A [`ResourceReport`] only looks up
+//! existing results and is cheap enough for long lists. An [`Explanation`] evaluates the
+//! configuration again, so it is meant for the resource that a user asks about.
 
 mod apply_order;
 mod block_objects;
@@ -57,36 +58,35 @@ use gantrycd_claims::RowRef;
 use gantrycd_identity::{Identity, NoIdentity};
 use gantrycd_plan::{IdentityAfter, ReplacementUncertainty};
 
-/// The identity of a resource, recorded and planned.
+/// A resource instance's identity, both in the state and after the next apply.
 pub struct ResourceReport<'a> {
     snapshot: &'a Snapshot,
-    /// Its row.
     pub(crate) row: RowRef,
-    /// The identity in the state.
+    /// The identity according to the state.
     pub recorded: IdentityStatus<'a>,
-    /// The identity after the next apply; `None` if the apply does not change it.
+    /// The identity after the next apply, or `None` if the apply isn't known to change it.
     pub(crate) planned: Option<IdentityStatus<'a>>,
 }
 
-/// The identity of a resource at one time.
+/// What is known about a resource's identity, either before or after the next apply.
 #[derive(Clone, Copy)]
 pub enum IdentityStatus<'a> {
-    /// It claims this identity.
+    /// The resource manages the object with this identity.
     Claims(&'a Identity),
-    /// A data source that reads the object with this identity.
+    /// The data source reads the object with this identity.
     Reads(&'a Identity),
-    /// A data source that will read another object, whose realm is unknown.
+    /// The data source will read a different object, whose realm is unknown.
     ReadsUnknown,
-    /// It will get another id, which is unknown before the apply.
+    /// The resource will have a new ID that is unknown until the apply.
     UnknownId,
-    /// It has no identity, for this reason.
+    /// The resource has no identity, for the given reason.
     NoIdentity(&'a NoIdentity),
-    /// Not applied yet, or removed by the next apply.
+    /// The resource hasn't been created yet, or the next apply removes it.
     NotInState,
 }
 
 impl<'a> ResourceReport<'a> {
-    /// Looks up what is known about a row.
+    /// Looks up the current and planned identity of a resource instance.
     pub fn new(snapshot: &'a Snapshot, row: RowRef) -> Self {
         let resolved = snapshot.row(row);
         let recorded = match (&resolved.claim, resolved.lookup.as_deref()) {
@@ -112,8 +112,10 @@ impl<'a> ResourceReport<'a> {
         }
     }
 
-    /// Why the next apply may replace it. Many values are unknown, so such a doubt counts only if
-    /// another stack needs the object.
+    /// Returns the reason why the next apply might replace the resource.
+    ///
+    /// Unknown argument values are common, so they are only reported if another stack needs the
+    /// object. An argument that differs from the state is reported either way.
     pub(crate) fn replacement_uncertainty(&self) -> Option<ReplacementUncertainty> {
         let uncertainty = self.snapshot.row(self.row).extras.replacement_uncertainty?;
         (matches!(uncertainty, ReplacementUncertainty::Differs(_))
@@ -121,7 +123,7 @@ impl<'a> ResourceReport<'a> {
         .then_some(uncertainty)
     }
 
-    /// The recorded identity; without one, the planned identity.
+    /// Returns the identity in the state, falling back on the planned one.
     pub(crate) fn identity(&self) -> Option<&'a Identity> {
         let planned = || self.planned.and_then(IdentityStatus::identity);
         self.recorded.identity().or_else(planned)
@@ -129,7 +131,7 @@ impl<'a> ResourceReport<'a> {
 }
 
 impl<'a> IdentityStatus<'a> {
-    /// The identity that it claims or reads.
+    /// Returns the identity of the object that the resource manages or reads, if any.
     pub(crate) fn identity(self) -> Option<&'a Identity> {
         match self {
             IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => Some(identity),

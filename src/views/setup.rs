@@ -1,8 +1,10 @@
-//! Finds the settings that a repository needs, and the next step for each stack without a state.
+//! Works out the settings that a repository needs, and the next step for each stack without state.
 //!
-//! Users pass backend arguments and variable files on the command line, so the analysis cannot see them.
-//! A [`Proposal`] guesses them from pipelines and from the files themselves. The analysis never uses
-//! a guess: `init` writes it into `gantrycd.hcl`, where the user can review it.
+//! Backend arguments, variable files and workspaces are often chosen on the command line, as in
+//! `terraform init -backend-config=prod.hcl`, where the analysis can't see them. A [`Proposal`]
+//! guesses them from CI pipelines and from the files in the repository. The analysis never uses
+//! these guesses directly. Instead, `init` writes them to `gantrycd.hcl`, where the user can review
+//! them.
 
 mod atlantis;
 mod backend_config;
@@ -55,25 +57,25 @@ pub(crate) use remedy::RefreshScope;
 pub use settings_edit::SettingsEdit;
 pub use unchecked_lines::UncheckedLines;
 
-/// The settings that `init` adds, and the questions that it leaves to the user.
+/// The settings that `init` would add, and the questions that it leaves for the user to answer.
 #[derive(Default)]
 pub struct Proposal {
     settings: BTreeMap<StackSelector, NewSettings>,
-    /// The directories or files that each question concerns.
+    /// Maps each question to the directories or files that it concerns.
     pub questions: BTreeMap<String, BTreeSet<String>>,
-    /// The files of pipelines that name a stack, relative to the root.
+    /// The pipeline files that mention a stack, relative to the workspace root.
     pub pipeline_files: BTreeSet<String>,
 }
 
-/// The stacks of one directory, or some of them.
+/// The label of a `stack` block, which selects some or all of the stacks in one directory.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct StackSelector {
     directory: String,
-    /// Empty, `@NAME` or `@*`.
+    /// Empty for the whole directory, or `@NAME` or `@*` to select environments or workspaces.
     suffix: String,
 }
 
-/// The keys that a `stack` block gets. An empty list stays unset.
+/// The settings to add to one `stack` block. Empty lists are omitted.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 struct NewSettings {
     tool: Option<&'static str>,
@@ -82,11 +84,11 @@ struct NewSettings {
     backend_environments: Vec<String>,
     workspaces: Vec<String>,
     var_files: Vec<String>,
-    /// Whether `var_files` is written also if it is empty.
+    /// Whether to write `var_files` even if it is empty.
     needs_no_file: bool,
 }
 
-/// A choice that only the user can make.
+/// A decision that can't be made from the files, and is left to the user.
 #[derive(Clone, Debug, thiserror::Error)]
 enum FileQuestion {
     #[error("It's unclear which of these backend files belong together: {0}. Set `backend_files`")]
@@ -148,7 +150,8 @@ enum FileQuestion {
 }
 
 impl Proposal {
-    /// Reads all small files of the workspace.
+    /// Builds a proposal from the workspace's pipelines, backend files and variable files. This is
+    /// slow, because it reads all small files in the workspace.
     pub fn new(snapshot: &Snapshot) -> Self {
         let mut proposal = Self::default();
         let repository = Repository::read(snapshot, &mut proposal);
@@ -168,7 +171,8 @@ impl Proposal {
         proposal
     }
 
-    /// Adds a block for each directory that is probably a stack, although it has no backend.
+    /// Adds a `stack` block for each directory that is probably a stack despite having no backend,
+    /// and asks about those whose role is unclear.
     pub fn add_unnamed_stacks(&mut self, snapshot: &Snapshot) {
         for name in snapshot.list_unused(LikelyRole::Stack) {
             self.settings
@@ -183,7 +187,8 @@ impl Proposal {
         }
     }
 
-    /// The proposal, if it completes a backend. Reads no file if all backends are complete.
+    /// Returns a proposal if it would complete at least one backend configuration. No files are
+    /// read unless some backend looks incomplete.
     pub fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
         let has_gap = snapshot.stacks.iter_lazy().any(|stack| {
             let backend = stack.backend.as_ref().filter(|it| it.takes_files());
@@ -197,7 +202,7 @@ impl Proposal {
         (proposal.completed_count() > 0).then_some(proposal)
     }
 
-    /// The number of directories that get backend files or arguments.
+    /// Counts the directories for which backend files, arguments or environments are proposed.
     fn completed_count(&self) -> usize {
         let completed = self
             .settings
@@ -206,7 +211,8 @@ impl Proposal {
         completed.count()
     }
 
-    /// The options that the settings lack, and their key.
+    /// Returns a description of the backend options that the settings lack, and the name of the
+    /// setting that holds them.
     fn missing_options(&self) -> (&'static str, &'static str) {
         let settings = self.settings.values();
         if settings.clone().any(|it| !it.backend_files.is_empty()) {
@@ -218,13 +224,13 @@ impl Proposal {
         }
     }
 
-    /// Recommends `init`.
+    /// Returns the remedy that tells the user to run `init`.
     fn remedy(&self) -> GapRemedy {
         let directories = count_noun(self.completed_count(), "directory");
         GapRemedy::AddBackendOptions(self.missing_options().0, directories)
     }
 
-    /// Two sentences that recommend `init`.
+    /// Explains in two sentences what is missing and that `init` can add it.
     pub fn recommendation(&self) -> String {
         let directories = count_noun(self.completed_count(), "directory");
         let (options, key) = self.missing_options();
@@ -234,7 +240,8 @@ impl Proposal {
         )
     }
 
-    /// Asks for the variables that the `var_files` of the new settings leave without a value.
+    /// Asks about the variables that still have no value in stacks that set `var_files`.
+    /// `with_settings` is a snapshot that includes the proposed settings.
     pub fn ask_for_values(&mut self, with_settings: &Snapshot) {
         let mut names = BTreeSet::new();
         let mut directories = BTreeSet::new();
@@ -281,7 +288,8 @@ impl Proposal {
         }
     }
 
-    /// Adds the options of `init` and `apply`.
+    /// Proposes the backend options, workspaces and variable files that a directory is initialized
+    /// and applied with.
     fn add_options(
         &mut self,
         repository: &Repository,
@@ -301,7 +309,8 @@ impl Proposal {
         for (suffix, texts) in arguments.by_suffix {
             let settings = self.entry(directory, &suffix);
             settings.backend_config = texts;
-            // The block of an environment hides that of its directory.
+            // An environment's block takes precedence over its directory's block, so it has to
+            // repeat the variable files.
             if settings.var_files.is_empty() {
                 settings.var_files.clone_from(&var_files);
             }
@@ -309,7 +318,8 @@ impl Proposal {
         arguments.question.map_or(Ok(()), Err)
     }
 
-    /// Returns the Terraform workspaces of the directory, also if the settings list them already.
+    /// Proposes a directory's Terraform workspaces unless the settings already list them, and
+    /// returns their names either way.
     fn add_workspaces(
         &mut self,
         repository: &Repository,
@@ -328,7 +338,8 @@ impl Proposal {
         choice.names
     }
 
-    /// Adds the stacks of a directory whose backend stays incomplete.
+    /// Proposes workspaces or environments for a directory whose backend couldn't be completed, so
+    /// that its stacks are at least analyzed separately.
     fn add_environments(&mut self, repository: &Repository, directory: &StackDirectory) {
         let workspaces = self.add_workspaces(repository, directory);
         if !workspaces.is_empty() {
@@ -359,7 +370,8 @@ impl Proposal {
                 for (suffix, files) in lists {
                     let name = format!("{}{suffix}", directory.name);
                     let block = repository.snapshot.settings().stack.find(&[&name]);
-                    // Without a block of its own, a workspace would get the files of `default`.
+                    // If `default` has files, even a workspace without any needs its own block, or
+                    // it would inherit them.
                     if (has_default_files || !files.is_empty())
                         && block.is_none_or(|it| it.var_files.is_none())
                     {

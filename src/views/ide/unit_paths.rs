@@ -1,4 +1,9 @@
-//! Go to definition from `source` and `include` in Terragrunt's files.
+//! Implements go to definition for paths in Terragrunt files.
+//!
+//! An `include` block leads to the included file, the `source` of a `terraform` block to the
+//! module's main file, and the `source` of a `unit` block to the unit's own configuration. A shared
+//! file is evaluated separately for each unit (a directory that Terragrunt can apply), so one path
+//! can have several targets.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +18,7 @@ use gantrycd_language::eval::Location;
 use super::definition::Definition;
 use super::target::sorted_targets;
 
-/// The files that the path at the cursor names, in all units that evaluate it.
+/// Finds the files that the path under the cursor refers to, across all units that evaluate it.
 pub(super) fn path_definition(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -55,10 +60,11 @@ pub(super) fn path_definition(
     (!targets.is_empty()).then_some(Definition { span, targets })
 }
 
-/// The `main.tf` of a unit's source, or else its first file. `None` if the source was not read.
+/// Finds the file to open for a unit's `source`: `main.tf` or another `main.*` file, or else the
+/// first file by name. Returns `None` if the source module wasn't loaded.
 fn find_main_file<'a>(snapshot: &Snapshot, unit: &'a Unit) -> Option<&'a Arc<Path>> {
     let directory = &*unit.module.directory;
-    // Without its source, the module has only the files beside `terragrunt.hcl`.
+    // If the source wasn't loaded, the module only contains the files next to `terragrunt.hcl`.
     let is_read = unit.local_source.is_some() || Some(directory) != unit.own_file()?.parent();
     let paths = unit.module.files.iter().map(|file| &file.path);
     let in_source = paths.filter(|path| {

@@ -1,4 +1,9 @@
-//! Sorts stacks into waves, so that each apply finds what it needs.
+//! Works out the order in which to apply several stacks, as waves that can each run in parallel.
+//!
+//! The graph starts with the hard constraints ("waits"): for example, a stack that reads a new
+//! output must wait for the stack that adds it. Weaker preferences, such as applying an upstream
+//! stack before its consumers, are then added in order of priority, skipping any that would create
+//! a cycle.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,26 +20,30 @@ use gantrycd_inputs::project::StackId;
 use petgraph::algo::{has_path_connecting, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 
-/// A stack, and one that is applied before it.
+/// A stack, followed by a stack to apply before it.
 type LaterAndEarlier = (StackId, StackId);
 
-/// The order in which some stacks can be applied.
+/// The order in which to apply a set of stacks, and any problems that make it unsafe.
 pub struct ApplyOrder {
-    /// The stacks of one wave are sorted, and can be applied at the same time.
+    /// The groups of stacks to apply, in order. The stacks within a wave are sorted and can be
+    /// applied in parallel.
     pub waves: Vec<Vec<StackId>>,
-    /// Stacks that must wait for each other. They share a wave, although no order is safe.
+    /// Groups of stacks that must wait for each other. Each group shares a wave, although no order
+    /// is safe.
     pub cycles: Vec<Vec<StackId>>,
-    /// Each pair is a stack and a stack that it must wait for. The second one is in no wave.
+    /// The constraints in which a stack must wait for one that is outside the set, and therefore in
+    /// no wave.
     pub outside: Vec<LaterAndEarlier>,
-    /// The unfinished moves in which one of the applies destroys an object.
+    /// The unfinished moves between stacks in which one of the applies would destroy an object.
     pub losses: Vec<MoveLoss>,
 }
 
-/// An apply destroys objects that another stack starts to declare.
+/// An unfinished move, in which one stack's apply destroys objects that another stack has started
+/// to declare.
 pub struct MoveLoss {
-    /// One sentence, with the advice.
+    /// A sentence that describes the problem and how to fix it.
     pub message: String,
-    /// Whether data is lost, so that no order is safe.
+    /// Whether a destroyed object is irreplaceable, which makes every apply order unsafe.
     pub loses_data: bool,
 }
 
@@ -43,7 +52,7 @@ impl ApplyOrder {
         Self::with_waits(snapshot, stacks, find_waits(snapshot))
     }
 
-    /// The order of all stacks that must wait, and of those that they wait for.
+    /// Orders all stacks that must wait for another, along with the stacks they wait for.
     pub fn for_waiting_stacks(snapshot: &Snapshot) -> Self {
         let waits = find_waits(snapshot);
         let stacks = waits.iter().flat_map(|(later, earlier)| [*later, *earlier]);
@@ -65,7 +74,8 @@ impl ApplyOrder {
         let (given_up, lasting): (Vec<&StackDependency>, Vec<_>) = dependencies
             .filter(|dependency| stacks.contains(&dependency.owner.stack))
             .partition(|dependency| is_given_up(&snapshot.claims, dependency));
-        // The resources of such a reader may still use the object by its name.
+        // When both sides drop a dependency, prefer applying the consumer first. Until then, its
+        // resources may still use the object by name.
         let readers_first = given_up.iter().map(|it| (it.owner.stack, it.reader.stack));
         add_preferences(&mut graph, readers_first.collect());
         let (new, possibly_new) = find_needed_objects(snapshot, stacks);
@@ -92,19 +102,19 @@ impl ApplyOrder {
         }
     }
 
-    /// Whether the waves can be applied without a failure or a loss of moved data.
+    /// Whether the order is free of cycles and of unfinished moves that would lose data.
     pub fn is_safe(&self) -> bool {
         self.cycles.is_empty() && self.losses.iter().all(|loss| !loss.loses_data)
     }
 
-    /// The number of the wave of each stack, from 1.
+    /// Maps each stack to the number of its wave, starting at 1.
     pub fn wave_numbers(&self) -> BTreeMap<StackId, usize> {
         let waves = self.waves.iter().zip(1..);
         let stacks = waves.flat_map(|(wave, number)| wave.iter().map(move |it| (*it, number)));
         stacks.collect()
     }
 
-    /// One sentence for each cycle, with the advice.
+    /// Describes each cycle in one sentence, including how to resolve it.
     pub fn describe_cycles(&self) -> impl Iterator<Item = String> {
         self.cycles.iter().map(|cycle| {
             let stacks = describe_stacks(cycle.iter());
@@ -115,8 +125,10 @@ impl ApplyOrder {
     }
 }
 
-/// The stacks that have the name or the id of an object which another one may still have to create.
-/// The first set has only those pairs for which the evidence is good.
+/// Finds the pairs in which one stack uses the name or ID of an object that the other may still
+/// have to create.
+///
+/// The first set holds the new uses with strong evidence, and the second holds the rest.
 fn find_needed_objects(
     snapshot: &Snapshot,
     stacks: &BTreeSet<StackId>,
@@ -125,13 +137,13 @@ fn find_needed_objects(
     users.retain(|stack| snapshot.claims.has_stack(*stack));
     let mut certain = BTreeSet::new();
     let mut possible = BTreeSet::new();
-    // A single stack needs no order, and listing the links is slow.
+    // A single stack needs no ordering, so skip the slow search for links.
     if users.len() < 2 {
         return (certain, possible);
     }
     for link in links_from(&snapshot.claims, &users, configured_uses(snapshot)) {
         let pair = (link.user.stack(), link.owner.stack());
-        // A permission is valid before its object exists.
+        // A permission can refer to an object that doesn't exist yet, so it imposes no order.
         if !link.is_declared
             || !link.timing.is_planned()
             || link.kind == MentionKind::Permission
@@ -150,7 +162,8 @@ fn find_needed_objects(
     (certain, possible)
 }
 
-/// Finds the members of `stacks` that a reader depends on through stacks which are not among them.
+/// Finds the members of `stacks` that `reader` depends on indirectly, through stacks outside that
+/// set.
 fn find_indirect_owners(
     snapshot: &Snapshot,
     stacks: &BTreeSet<StackId>,
@@ -201,14 +214,14 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
     losses.collect()
 }
 
-/// Finds the pairs of stacks in which one apply must wait for the other, sorted and each once.
+/// Finds the pairs in which one stack's apply must wait for another's, sorted and deduplicated.
 fn find_waits(snapshot: &Snapshot) -> Vec<LaterAndEarlier> {
     let conflicts = find_order_conflicts(snapshot);
     let pairs: BTreeSet<_> = conflicts.iter().flat_map(Conflict::stack_pairs).collect();
     pairs.into_iter().collect()
 }
 
-/// Adds each pair that contradicts none of the pairs so far.
+/// Adds each pair to the graph as an edge, unless doing so would close a cycle.
 fn add_preferences(graph: &mut DiGraphMap<StackId, ()>, pairs: BTreeSet<LaterAndEarlier>) {
     let mut with_all = graph.clone();
     with_all.extend(&pairs);
@@ -216,7 +229,7 @@ fn add_preferences(graph: &mut DiGraphMap<StackId, ()>, pairs: BTreeSet<LaterAnd
     let components: BTreeMap<_, _> = components
         .flat_map(|(number, stacks)| stacks.into_iter().map(move |stack| (stack, number)))
         .collect();
-    // Only the few pairs on a cycle need a search.
+    // Only the few pairs that lie on a potential cycle need a path search.
     let (on_cycle, others): (Vec<_>, Vec<_>) =
         (pairs.into_iter()).partition(|(later, earlier)| components[later] == components[earlier]);
     graph.extend(others);
@@ -227,11 +240,13 @@ fn add_preferences(graph: &mut DiGraphMap<StackId, ()>, pairs: BTreeSet<LaterAnd
     }
 }
 
-/// Puts each stack into the first wave after all stacks that it waits for.
+/// Assigns each stack to the earliest wave that comes after all the stacks it waits for. Stacks in
+/// a cycle share a wave.
 fn sort_into_waves(graph: &DiGraphMap<StackId, ()>) -> Vec<Vec<StackId>> {
     let mut waves = Vec::<Vec<StackId>>::new();
     let mut positions = BTreeMap::new();
-    // Each component follows those to which it points.
+    // Components come in reverse topological order, so the stacks that one waits for already have a
+    // wave.
     for component in tarjan_scc(graph) {
         let earlier = component.iter().flat_map(|stack| graph.neighbors(*stack));
         let last = earlier.filter_map(|stack| positions.get(&stack)).max();

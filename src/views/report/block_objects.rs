@@ -1,5 +1,10 @@
-//! The objects that a block stands for: the instances of a resource, or all resources of a module call
-//! or of a Terragrunt unit. Hovers, lenses and references show the same relations for them.
+//! Finds the cloud objects that a block represents, so that hovers, code lenses and references
+//! agree on how the block relates to other stacks.
+//!
+//! A `resource` or `data` block represents its instances, whereas a module call or a Terragrunt
+//! unit represents all the managed resources inside it. Most are identified by a row (a resource
+//! instance in the state or plan). Those without one are only known through links, which record
+//! that another stack uses their name or ID.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,17 +21,17 @@ use super::related::{RelatedRow, RowRelation, group_links, list_stacks, related_
 
 #[derive(Clone, Default)]
 pub(crate) struct BlockObjects {
-    /// Sorted. Those of a call or a unit are its managed resources.
+    /// The resource instances, sorted. For a module call or a unit, data sources are left out.
     pub rows: Vec<RowRef>,
-    /// The links to the instances that have no row. Without a state, these are most.
+    /// The links to instances that have no row, which is most of them when no state is available.
     links: Vec<Link>,
-    /// The units that the block stands for. Other stacks can read their states.
+    /// The Terragrunt units that the block represents, whose state other stacks may read.
     units: Vec<StackId>,
 }
 
 impl BlockObjects {
-    /// Finds the objects of a block. There are none if the block is no resource, data source or
-    /// module call, and stands for no unit.
+    /// Finds the objects of a block. The result is empty unless the block is a resource, data
+    /// source or module call, or represents a Terragrunt unit.
     pub(crate) fn new(snapshot: &Snapshot, file: &ConfigFile, block: &BlockHeader) -> Self {
         if snapshot.is_terragrunt_file(&file.path) {
             return Self::for_units(snapshot, snapshot.units_of_block(file, block));
@@ -38,7 +43,8 @@ impl BlockObjects {
         }
     }
 
-    /// The objects of each block of a file. All its calls share one pass over the rows of a stack.
+    /// Finds the objects of every block in a file. All module calls share a single pass over each
+    /// stack's resource instances.
     pub(crate) fn list<'a>(
         snapshot: &Snapshot,
         file: &'a ConfigFile,
@@ -56,7 +62,8 @@ impl BlockObjects {
         })
     }
 
-    /// The objects of a call in the module of `file`, also those of nested calls.
+    /// Finds the objects inside the module call `name` in `file`'s module, including those in
+    /// nested modules.
     pub(crate) fn for_call(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> Self {
         let mut calls = Self::by_call(snapshot, file, Some(name));
         calls.remove(name).unwrap_or_default()
@@ -92,7 +99,8 @@ impl BlockObjects {
         }
     }
 
-    /// The objects of the call `only`, or else of all calls in the module of `file`, by name.
+    /// Groups objects by the name of the call in `file`'s module that contains them. If `only` is
+    /// set, other calls are skipped.
     fn by_call(
         snapshot: &Snapshot,
         file: &ConfigFile,
@@ -131,7 +139,8 @@ impl BlockObjects {
         calls
     }
 
-    /// The rows and blocks that claim, read, use or own the objects.
+    /// Lists the resources and blocks that manage, read, use or own the objects, including those
+    /// that read a unit's state.
     pub(crate) fn related(&self, snapshot: &Snapshot) -> Vec<RelatedRow> {
         let mut related = related_rows(snapshot, &self.rows);
         related.extend(group_links(self.links.iter().cloned(), RowRelation::User));
@@ -140,9 +149,10 @@ impl BlockObjects {
     }
 }
 
-/// The `dependency` blocks and the data sources that read the state of one of the sorted `owners`.
+/// Lists the `dependency` blocks and data sources that read the state of any stack in `owners`,
+/// which must be sorted.
 pub(crate) fn list_state_readers(snapshot: &Snapshot, owners: &[StackId]) -> Vec<RelatedRow> {
-    // Most blocks stand for no unit, and must not visit all dependencies.
+    // Most blocks don't represent a unit, so avoid scanning every dependency for them.
     if owners.is_empty() {
         return Vec::new();
     }
@@ -174,7 +184,8 @@ fn list_managed_rows(snapshot: &Snapshot, stack: StackId) -> impl Iterator<Item 
     rows.filter(|row| snapshot.address(*row).mode == Mode::Managed)
 }
 
-/// The name of the call through which `path` leaves one of the `callers`. The called module may be unread.
+/// Returns the name of the module call that `path` goes through in one of the `callers` modules.
+/// This works even if the called module wasn't loaded.
 fn find_call<'a>(
     tree: &ModuleTree,
     callers: &[ModuleNodeRef],
@@ -190,8 +201,8 @@ fn find_call<'a>(
     None
 }
 
-/// Finds the module path in the address of a block. The call of an unread module stands for its
-/// resources, so it is its own module.
+/// Extracts the module path from a block's address. A call to a module that wasn't loaded
+/// represents the resources inside it, so its whole address is the path.
 fn parse_module_path(block: &LinkedBlock) -> Option<ModulePath> {
     ModulePath::parse(&block.address).or_else(|| Some(Address::parse(&block.address)?.module))
 }

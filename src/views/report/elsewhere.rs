@@ -1,4 +1,8 @@
-//! The resources of other repositories that claim, read or own the same as some rows.
+//! Finds the resources in other repositories that are related to a local resource or output, for
+//! example because they manage the same bucket or read the output.
+//!
+//! "Elsewhere" means in another repository that publishes to the organization index. Without data
+//! from that index, the results are empty.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,13 +16,14 @@ use gantrycd_inputs::published::IndexRow;
 use super::related::related_rows_in;
 use super::{BlockObjects, RowRelation};
 
-/// A resource of another repository, and its relation to a resource of the workspace.
+/// A resource in another repository, and how it relates to a resource or output in this workspace.
 pub struct RelationElsewhere {
     pub relation: RowRelation,
     pub row: Arc<IndexRow>,
 }
 
-/// The relations of some rows, sorted by relation and stack.
+/// Lists the resources in other repositories that are related to `own`, sorted by relation and
+/// stack.
 pub fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelationElsewhere> {
     let Some(claims) = snapshot.claims_elsewhere() else {
         return Vec::new();
@@ -32,7 +37,8 @@ pub fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelationE
     )
 }
 
-/// The relations of an `output` block, or of the [objects of a block](BlockObjects).
+/// Lists the resources in other repositories that read an `output` block or, for any other block,
+/// are related to [its objects](BlockObjects).
 pub(crate) fn block_relations_elsewhere(
     snapshot: &Snapshot,
     file: &ConfigFile,

@@ -1,4 +1,8 @@
-//! The cluster or server of a resource and its proof, in words and as JSON.
+//! Describes a resource's endpoint, and how it was determined, as text or JSON.
+//!
+//! For providers such as Kubernetes, a resource's scope is the cluster or server that the provider
+//! connects to instead of a cloud account. Two namespaces named `web` are only the same object if
+//! their endpoints match, so users need to see which one was found, or why none was.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::scope_fix::format_key;
@@ -16,8 +20,8 @@ pub(crate) struct EndpointReport {
 }
 
 impl EndpointReport {
-    /// Finds the endpoint of a resource. Returns `None` unless the scope of the resource is a
-    /// cluster or a server.
+    /// Finds a resource's endpoint. Returns `None` if its provider isn't scoped to a cluster or
+    /// server.
     pub(crate) fn new(snapshot: &Snapshot, stack: StackId, address: &Address) -> Option<Self> {
         Some(Self {
             source: ProviderRules::for_type(&address.resource_type).endpoint()?,
@@ -25,7 +29,7 @@ impl EndpointReport {
         })
     }
 
-    /// Describes the endpoint and its evidence, or the reason why it is unknown.
+    /// Describes the endpoint and where it came from, or why it is unknown.
     pub(crate) fn describe(&self, markup: Markup) -> String {
         let quote = |value: &str| markup.code(value);
         let argument = format!(

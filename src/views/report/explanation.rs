@@ -1,4 +1,10 @@
-//! Everything known about one resource. For this, its configuration is evaluated again.
+//! Gathers everything known about one resource: its identity before and after the next apply, the
+//! rules and tags that determined it, related resources in other stacks, and its findings.
+//!
+//! The snapshot doesn't keep all of these details, so the resource's configuration is evaluated
+//! again. This module only collects the facts, which `text` and `explanation_json` render for the
+//! `explain` command. A resource that is only declared has no row (an instance in the state or
+//! plan), so many of the fields are optional.
 
 use std::collections::BTreeSet;
 
@@ -21,80 +27,88 @@ use super::{
     ResourceMatch, ResourceReport, RowRelation, related::linked_to_address, related_and_used_rows,
 };
 
-/// Everything known about a resource, for `explain`.
+/// Everything known about a resource, as shown by `explain`.
 pub struct Explanation<'a> {
     pub(crate) stack: StackId,
-    /// Its address; without keys if no state has an instance of its block.
+    /// The resource's address, which may lack instance keys if the resource has no row.
     pub address: Address,
-    /// How it is related to the query.
+    /// How the resource matched the query.
     pub(crate) relation: Relation,
-    /// Its identity; `None` if it is declared, but neither recorded nor planned.
+    /// The resource's identity, or `None` if it is declared but has no row.
     pub(crate) report: Option<ResourceReport<'a>>,
-    /// Its full provider source, if it is known.
+    /// The provider's full source address, if known.
     pub(crate) provider_source: Option<ArcStr>,
     pub(crate) endpoint: Option<EndpointReport>,
-    /// The block that declares it; without one, the `removed` or `import` block about it.
+    /// The block that declares the resource, or else the `removed` or `import` block that refers to
+    /// it.
     pub(crate) block: Option<BlockRef>,
-    /// For a block under `.terraform`: the call of its module that a user can edit.
+    /// The nearest location that the user can edit, if the block itself isn't editable. For a block
+    /// under `.terraform`, this is a module call.
     pub(crate) module_call: Option<Location>,
-    /// The ignore comment that opts its block out.
+    /// The ignore comment that opts the block out of having an identity.
     pub(crate) ignore_comment: Option<Location>,
-    /// The identity rules, applied to the state.
+    /// A step-by-step record of the identity rules, as applied to the state.
     pub(crate) recorded_trace: Option<Trace>,
-    /// The identity rules, applied to the configured tags.
+    /// A step-by-step record of the identity rules, as applied to the configured tags.
     pub(crate) planned_trace: Option<Trace>,
-    /// Why the next apply changes its identity or not.
+    /// Why the next apply does or doesn't change the identity.
     pub(crate) plan_reason: Option<PlanReason>,
-    /// Why it is not compared with other stacks.
+    /// Why the resource isn't compared with other stacks.
     pub(crate) gap: Option<GapReason>,
-    /// Why its next apply is unknown.
+    /// Why we can't tell what the next apply does to the resource.
     pub(crate) uncertainty: Option<Uncertainty>,
-    /// Why its next apply may replace it. An unknown value counts only if another stack needs it.
+    /// Why the next apply might replace the resource. An unknown argument value is only reported if
+    /// another stack needs the object.
     pub(crate) replacement_uncertainty: Option<ReplacementUncertainty>,
-    /// The configured tags of a managed resource. A data source uses tags as a filter.
+    /// The configured tags of a managed resource. `None` for a data source, whose tags are only a
+    /// filter.
     pub(crate) tags: Option<ConfiguredTags>,
-    /// Whether its type has tags, and how that is known.
+    /// Whether the resource type supports tags, and how we know.
     pub(crate) tag_support: Option<(TagSupport, Evidence)>,
-    /// The realm or opt-out in default tags that does not reach it.
+    /// A realm or opt-out in default tags or a shared tag map that has no effect on this resource.
     pub unreached_tag: Option<UnreachedTag>,
-    /// Rows that claim, read, use or own the same object, and those whose objects it uses.
+    /// The resources that manage, read, use or own the same object, and those whose objects this
+    /// resource uses.
     pub(crate) related: Vec<RelatedRow>,
-    /// For `terraform_remote_state`: the stacks whose state it reads.
+    /// For `terraform_remote_state` and `tfe_outputs`, the stacks whose state is read.
     pub(crate) read_states: Option<ReadStates>,
-    /// For `terraform_remote_state`: why it, or one of its instances, reads no known stack.
+    /// For `terraform_remote_state` and `tfe_outputs`, the reasons why no known stack owns the
+    /// state.
     pub(crate) missing_owners: BTreeSet<MissingOwner>,
-    /// Rows with the same id in another realm.
+    /// The resources with the same ID in a different realm.
     pub(crate) other_realms: Vec<OtherRealmRow<'a>>,
-    /// The findings about it.
+    /// The findings that concern the resource.
     pub(crate) findings: Vec<&'a Finding>,
 }
 
-/// The gantrycd tags that the configuration gives a resource.
+/// The identity and realm tags that a resource receives from its configuration.
 pub(crate) struct ConfiguredTags {
-    /// Both tags in both sections: own before default, identity before realm.
+    /// The resource's own identity and realm tags, followed by the same two from the provider's
+    /// default tags.
     pub tags: [ConfiguredTag; 4],
-    /// The provider block of the resource.
+    /// The provider block that the resource uses.
     pub provider: Option<BlockRef>,
-    /// The `ignore_changes` that covers its tags, or may do so.
+    /// The `ignore_changes` argument, if it may cover the resource's tags.
     pub ignore_changes: Option<Location>,
-    /// The `ignore_tags` of its provider that covers its tags, or may do so.
+    /// The provider's `ignore_tags` block, if it may cover the gantrycd tags.
     pub ignore_tags: Option<Location>,
 }
 
-/// One tag in one section of the configuration.
+/// An identity or realm tag, as configured on the resource or in the default tags.
 pub(crate) struct ConfiguredTag {
-    /// The section.
+    /// Whether the tag is the resource's own or one of the provider's defaults.
     pub section: Section,
-    /// The key of the tag.
     pub key: &'static str,
-    /// Its value and location.
+    /// The tag's value and location.
     pub tag: Tag,
-    /// Whether it decides the identity.
+    /// Whether the tag takes effect: it is set, known and not overridden, and the resource type
+    /// supports tags.
     pub is_effective: bool,
 }
 
 impl<'a> Explanation<'a> {
-    /// Explains a resource. `findings` are those of the snapshot.
+    /// Gathers the facts about `target`. Pass all of the snapshot's `findings`, from which the
+    /// relevant ones are selected.
     pub fn new(snapshot: &'a Snapshot, findings: &'a [Finding], target: &ResourceMatch) -> Self {
         let stack = snapshot.stacks.plan(target.stack);
         let address = &target.address;
@@ -209,24 +223,25 @@ impl<'a> Explanation<'a> {
         explanation
     }
 
-    /// The spelling of its tags.
+    /// Returns the tag keys and terminology that apply to the resource's type.
     pub(super) fn scheme(&self) -> &'static TagScheme {
         TagScheme::for_type(&self.address.resource_type)
     }
 
-    /// The recorded identity.
+    /// Returns the resource's identity according to the state.
     pub(super) fn recorded(&self) -> IdentityStatus<'a> {
         let report = self.report.as_ref();
         report.map_or(IdentityStatus::NotInState, |it| it.recorded)
     }
 
-    /// Its row in the state; `None` before the first apply.
+    /// Returns the resource's entry in the state, if it has one.
     pub(crate) fn record(&self) -> Option<&'a RecordedRow> {
         let report = self.report.as_ref()?;
         report.snapshot.stack(report.row).record(report.row.row)
     }
 
-    /// The related rows that `relation` and `has_timing` select.
+    /// Lists the related resource instances that have the given `relation` and whose timing
+    /// satisfies `has_timing`.
     pub(super) fn related(
         &self,
         relation: RowRelation,
@@ -238,8 +253,11 @@ impl<'a> Explanation<'a> {
             .filter_map(|it| it.end.row())
     }
 
-    /// Whether a finding names this resource, or is in its block or at one of its tags. A duplicate
-    /// concerns only the rows that take part in it.
+    /// Whether a finding names this resource, lies within its block, or points at one of its
+    /// effective tags.
+    ///
+    /// Instances can share a block, so a finding about a duplicate only applies to those that are
+    /// involved in it.
     fn is_affected_by(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
         let named_stack = finding.stack().filter(|it| snapshot.claims.has_stack(*it));
         let is_named = |stack: StackId, address: &Address| {
@@ -267,8 +285,8 @@ impl<'a> Explanation<'a> {
                 && self.is_decided_by(snapshot, finding)
     }
 
-    /// Whether a finding at one of its tags affects its identity. A finding about an invalid tag has
-    /// no effect if an earlier rule decides.
+    /// Whether a finding at one of the resource's tags is relevant to its identity. An invalid tag
+    /// is irrelevant if an earlier identity rule already decided the result.
     fn is_decided_by(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
         let Some(row) = self.report.as_ref().map(|it| snapshot.row(it.row)) else {
             return true;
@@ -287,7 +305,8 @@ impl<'a> Explanation<'a> {
     }
 }
 
-/// A row, and deposed objects at its address. A dependency names only one of them.
+/// Lists all rows at the same address as `row`, including deposed objects. A dependency refers to
+/// only one of them.
 fn rows_at_same_address(snapshot: &Snapshot, row: Option<RowRef>) -> Vec<RowRef> {
     let Some(own) = row else {
         return Vec::new();
@@ -302,7 +321,8 @@ fn rows_at_same_address(snapshot: &Snapshot, row: Option<RowRef>) -> Vec<RowRef>
 }
 
 impl ConfiguredTags {
-    /// Reads the tags of a resource. No tag is effective if its type has no tags.
+    /// Collects a resource's configured tags. If `has_tags` is false, the type doesn't support
+    /// tags, so none is marked as effective.
     fn new(snapshot: &Snapshot, stack: StackId, config: &ResourceConfig, has_tags: bool) -> Self {
         let [identity_key, realm_key] = config.scheme.keys();
         let own = &config.own_tags;

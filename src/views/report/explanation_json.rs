@@ -1,4 +1,8 @@
-//! An [`Explanation`] as JSON. Its keys and values are stable.
+//! Renders an [`Explanation`] as JSON for the `explain` command.
+//!
+//! The document describes one resource: its identity in the state (`recorded`) and after the next
+//! apply (`planned`), its configured tags, and its relations to other stacks. Scripts rely on the
+//! keys and values, so they must stay stable even where they differ from the names in the code.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Timing;
@@ -13,7 +17,7 @@ use super::json::{location_json, row_name_json, timed_state_json};
 use super::uses::end_json;
 use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
 
-/// Everything known about a resource.
+/// Converts everything known about a resource to a JSON object.
 pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
     let location = |it: &Location| location_json(snapshot, it);
     let related = |relation, has_timing: fn(Timing) -> bool| -> Vec<Value> {
@@ -120,7 +124,8 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
     merge_objects([fields, uses, endpoint, result_json(claim)])
 }
 
-/// The identity and the reason why there is none; one of them is null.
+/// Returns the identity fields and `no_identity`, the reason for having no identity. Whichever
+/// doesn't apply is null.
 fn result_json(result: Option<&IdentityResult>) -> Value {
     let identity = result.and_then(|result| result.as_ref().ok());
     let reason = result.and_then(|result| result.as_ref().err());
@@ -178,7 +183,7 @@ fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value>
         Some(_) if matches!(row.change.action, Action::Keep | Action::Update) => Action::Unknown,
         _ => row.change.action,
     };
-    // Scripts compare this text, so it has no marks around the names of arguments.
+    // Scripts compare this string, so the backticks around argument names are stripped below.
     let cause = row.change.evidence.describe_cause();
     let fields = json!({
         "outcome": outcome,
@@ -227,7 +232,8 @@ fn tag_json(snapshot: &Snapshot, configured: &ConfiguredTag) -> Value {
     })
 }
 
-/// The value of `takes_tags.how`. Scripts may compare it, so it keeps its released wording.
+/// Returns the value of `takes_tags.how`. Scripts may compare it, so the released wording must not
+/// change.
 fn tag_support_value(support: TagSupport, resource_type: &str) -> String {
     let noun = TagScheme::for_type(resource_type).noun;
     match support {

@@ -1,4 +1,8 @@
-//! The reason why one resource is not compared, in words.
+//! The wording that explains why a resource wasn't compared with other stacks.
+//!
+//! Detecting duplicates requires each resource's identity, which may be unavailable because the
+//! stack has no state or a value is unknown. We call this a gap, and tell the user about it so that
+//! a lack of findings isn't mistaken for a clean result.
 
 use gantrycd_base::text::{join_names, join_with};
 use gantrycd_plan::GapReason;
@@ -6,7 +10,7 @@ use gantrycd_plan::predict::MissingPart;
 
 use super::Markup;
 
-/// Explains why a resource that is not in the state has no identity.
+/// Explains why no identity could be predicted for a resource that isn't in the state.
 pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -> String {
     let text = match missing {
         MissingPart::Refused(reason) => &format!("no identity: {}", markup.reason(reason)),
@@ -44,7 +48,7 @@ pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -
     text.to_owned()
 }
 
-/// A clause after "because".
+/// Explains why a resource isn't compared, in a clause that can follow "because".
 pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
     let text = match reason {
         GapReason::NoState => "its stack has no state",

@@ -1,4 +1,7 @@
-//! Sums up the harm of the next applies, for the status bar, the tree and the graph.
+//! Summarizes harms for the editor's status bar, the tree view and the graph.
+//!
+//! A harm is the damage that one stack's next apply does to another, such as deleting a bucket that
+//! both manage or breaking a data source lookup.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +9,8 @@ use gantrycd_base::text::count_noun;
 use gantrycd_checks::Finding;
 use gantrycd_claims::Harm;
 
-/// `2 deletions, 1 failure`: the worst first. `None` if there is no harm.
+/// Counts harms by kind, worst first, as in `2 deletions, 1 failure`. Returns `None` if there are
+/// none.
 pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
     let mut counts: BTreeMap<Harm, usize> = BTreeMap::new();
     for harm in harms {
@@ -17,7 +21,7 @@ pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> 
     (!counts.is_empty()).then(|| parts.into_iter().collect::<Vec<_>>().join(", "))
 }
 
-/// The findings at the causes of harm, the worst first.
+/// Selects the findings that are reported in the stack causing a harm, worst first.
 pub(crate) fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding> {
     let mut findings: Vec<_> = all.filter(|it| it.caused_harm().is_some()).collect();
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.harm()));

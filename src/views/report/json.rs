@@ -1,7 +1,8 @@
-//! Parts that all JSON documents share. Their keys and values are stable.
+//! Building blocks shared by the JSON output formats, such as locations, resource names and state
+//! metadata. Scripts rely on their keys and values, so these must stay stable.
 //!
-//! Paths are relative to the workspace root. Lines and characters count from 0, characters in UTF-16
-//! units.
+//! Paths are relative to the workspace root. Lines and characters are zero-based, and characters
+//! are counted in UTF-16 code units.
 
 use std::time::UNIX_EPOCH;
 
@@ -14,10 +15,11 @@ use gantrycd_language::eval::Location;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// The version of the output format.
+/// The version of the JSON output format.
 pub const FORMAT_VERSION: u32 = 1;
 
-/// A path and a range. The fields of such types are sorted, like the keys of a [`Value`].
+/// A file path and a range within it. The fields of this type and its parts are declared
+/// alphabetically, to serialize in the same order as the keys of a [`Value`].
 #[derive(Serialize)]
 pub struct JsonLocation {
     pub(crate) path: Box<str>,
@@ -37,7 +39,8 @@ struct JsonPosition {
 }
 
 impl JsonLocation {
-    /// Converts a location to a relative path and a range. The range of a state is its start.
+    /// Converts a location to a relative path and a range. A location in a state file becomes an
+    /// empty range at the start of the file.
     pub fn new(snapshot: &Snapshot, location: &Location) -> Self {
         let location = snapshot.written_location(location.clone());
         Self {
@@ -65,16 +68,18 @@ pub fn range_json(source: &Source, span: Span) -> Value {
     ))
 }
 
-/// The name of a row. The address of a whole stack is null.
+/// Identifies a resource instance by `stack` and `address`. For a whole stack, `address` is null.
 pub fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
     let row = row.into();
     let address = row.row().map(|row| snapshot.address(row).to_string());
     json!({ "stack": row.stack.name(), "address": address })
 }
 
-/// The kind of a dependency, and the identity and type of its object. A state has neither.
+/// Returns a dependency's kind, along with the identity and resource type of the object it refers
+/// to. Both are null for a dependency on a whole state.
 pub fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency) -> Value {
-    // The reader has the type of the owner, and only one of them can be in another repository.
+    // Both ends have the same resource type and at most one is in another repository, so use a
+    // local one.
     let rows = dependency.owner.row().zip(dependency.reader.row());
     let row = rows.map(|(owner, reader)| {
         if owner.stack.is_elsewhere() {
@@ -88,7 +93,7 @@ pub fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency)
     merge_objects([fields, identity_json(snapshot.object_of(dependency))])
 }
 
-/// The state of a stack.
+/// Describes a stack's state file by its path, format, serial and lineage.
 pub fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     json!({
         "path": snapshot.relative(&state.path),
@@ -98,7 +103,8 @@ pub fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     })
 }
 
-/// The state of a stack. `modified` is when its file was last written.
+/// Like [`state_json`], but adds `modified`, the file's modification time in seconds since the Unix
+/// epoch.
 pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     let modified = state.modified;
     let since_epoch = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
@@ -106,7 +112,7 @@ pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value
     merge_objects([state_json(snapshot, state), time])
 }
 
-/// Formats a JSON document.
+/// Pretty-prints a JSON document with a trailing newline.
 pub fn format_json(document: &impl Serialize) -> String {
     serde_json::to_string_pretty(document).expect("all keys are texts") + "\n"
 }

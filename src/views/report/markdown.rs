@@ -1,6 +1,8 @@
-//! Writes users' text into Markdown, where it must not become a link, an image or a new paragraph.
+//! Embeds untrusted text, such as resource names and tag values, in Markdown.
 //!
-//! Only inline code protects a text. Escapes would work too, but Neovim shows their backslashes.
+//! Text from a repository must not turn into a link, an image or a new paragraph when rendered.
+//! Anything that might be markup is therefore wrapped in inline code. Backslash escapes would work
+//! too, but Neovim displays the backslashes.
 
 use std::fmt::Display;
 use std::sync::LazyLock;
@@ -8,7 +10,7 @@ use std::sync::LazyLock;
 use gantrycd_base::text::{describe_root_stack, escape_control_characters};
 use regex::{Captures, Regex};
 
-/// A name as inline code.
+/// Formats a name as inline code, even if it contains backticks or control characters.
 pub fn code(name: impl Display) -> String {
     let name = escape_control_characters(&name.to_string());
     let backtick_runs = name.split(|letter| letter != '`');
@@ -16,39 +18,41 @@ pub fn code(name: impl Display) -> String {
     if name.is_empty() {
         "`\"\"`".to_owned()
     } else if fence.len() > 1 || name.starts_with(' ') {
-        // Markdown removes one space on each side.
+        // Pad the name to separate it from the fence. Markdown strips one space from each side.
         format!("{fence} {name} {fence}")
     } else {
         format!("`{name}`")
     }
 }
 
-/// The name of a stack within a sentence.
+/// Formats a stack's name for use in a sentence. The root stack is described in words instead of as
+/// `.`.
 pub(crate) fn stack_name(name: &str) -> String {
     describe_root_stack(name).map_or_else(|| code(name), |words| prose(&words))
 }
 
-/// Writes the name of a stack after a noun such as `stack`. The words for the root stack have their
-/// own noun.
+/// Formats a stack's name after a noun such as `stack`. The noun is omitted for the root stack,
+/// whose description already includes one.
 pub(crate) fn stack_with_noun(noun: &str, name: &str) -> String {
     describe_root_stack(name)
         .map_or_else(|| format!("{noun} {}", code(name)), |words| prose(&words))
 }
 
-/// A sentence that may contain names, such as the title of a finding. Its inline code stays, and
-/// each word that could be markup becomes inline code.
+/// Converts a sentence that may contain names, such as a finding's title, to safe Markdown.
+/// Existing inline code is kept, and any word that could be markup becomes inline code.
 pub fn prose(sentence: &str) -> String {
     protect_words(sentence, str::to_owned)
 }
 
-/// Like [`prose`], but paths and addresses become inline code too.
+/// Like [`prose`], but also formats paths and addresses as inline code.
 pub fn prose_with_names(sentence: &str) -> String {
     static NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\w[\w.:/-]*[/_][\w.:/-]*\w").unwrap());
     protect_words(sentence, |word| NAME.replace_all(word, "`$0`").into_owned())
 }
 
-/// Our own Markdown without its emphasis and the targets of its links. Code keeps its backticks.
+/// Strips bold markers and link targets from Markdown that we generated. Inline code keeps its
+/// backticks.
 pub fn to_plain_text(markdown: &str) -> String {
     static MARKUP: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"(?<code>`+[^`]*`+)|\*\*|\[(?<label>(?:`[^`]*`|[^\]`])*)\]\([^)]*\)").unwrap()
@@ -56,8 +60,8 @@ pub fn to_plain_text(markdown: &str) -> String {
     MARKUP.replace_all(markdown, "$code$label").into_owned()
 }
 
-/// Turns each word that Markdown could take as markup into inline code. `write_plain` writes a word
-/// that has no markup.
+/// Wraps each word that Markdown could interpret as markup in inline code. The remaining words are
+/// formatted with `write_plain`.
 fn protect_words(sentence: &str, write_plain: impl Fn(&str) -> String) -> String {
     static WORD: LazyLock<Regex> = LazyLock::new(|| {
         let word = r"(?:(?<open>\(?)`(?<code>[^`]+)`(?<close>\)?)|(?<word>[^ ]+?))";
@@ -77,14 +81,14 @@ fn protect_words(sentence: &str, write_plain: impl Fn(&str) -> String) -> String
     WORD.replace_all(&sentence, protect).into_owned()
 }
 
-/// Whether Markdown may take the first word of a line as the number of a list item. A number starts
-/// a list if a full stop or a bracket follows it.
+/// Whether the first word of a line might start a numbered list, as `1.` or `1)` would. `end` is
+/// the punctuation and space that follow the word.
 fn may_start_list(word: &str, end: &str) -> bool {
     let is_count = word.bytes().all(|it| it.is_ascii_digit()) && end == " ";
     word.starts_with(|it: char| it.is_ascii_digit()) && !is_count
 }
 
-/// Whether a word has no markup, and no address that editors turn into a link.
+/// Whether a word is free of markup and of URLs that an editor would turn into links.
 fn is_plain(word: &str) -> bool {
     static PLAIN: LazyLock<Regex> = LazyLock::new(|| {
         let letters = r"[\p{L}\p{N}]+(?:_[\p{L}\p{N}]+)*";
@@ -96,10 +100,11 @@ fn is_plain(word: &str) -> bool {
     PLAIN.is_match(word) && !word.contains("://") && !word.to_lowercase().contains("www.")
 }
 
-/// A link. `label` is Markdown from this module.
+/// Builds a Markdown link. `label` must already have been made safe by a function in this module.
 pub fn link(label: &str, uri: &str) -> String {
     let uri = uri.replace('(', "%28").replace(')', "%29");
-    // VS Code can end a label within code that has several backticks.
+    // VS Code may end the label in the middle of inline code that is fenced by several backticks,
+    // so keep such a label outside the link.
     if label.contains("``") {
         format!("{label} ([open]({uri}))")
     } else {

@@ -1,4 +1,8 @@
-//! The reason why a reader of a state depends on no stack.
+//! Explains why a block that reads another stack's state couldn't be matched to any stack.
+//!
+//! A `terraform_remote_state` or `tfe_outputs` data source, or a Terragrunt dependency, normally
+//! resolves to an owner: the stack that writes that state. If it doesn't, perhaps because its `key`
+//! is unknown or the state belongs to another repository, the user is shown the reason.
 
 use std::collections::BTreeSet;
 
@@ -13,19 +17,21 @@ use serde_json::{Value, json};
 
 use super::describe_gap;
 
-/// Why an instance of a `terraform_remote_state` or `tfe_outputs` block, or a dependency of a
-/// Terragrunt unit, has no owner.
+/// Why no stack was found for an instance of a `terraform_remote_state` or `tfe_outputs` block, or
+/// for a Terragrunt dependency.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct MissingOwner {
-    /// The kind of the reason, for JSON.
+    /// The kind of reason, as it appears in JSON output.
     code: &'static str,
-    /// One or more clauses without a full stop.
+    /// The explanation, as one or more clauses without a final period.
     pub message: String,
 }
 
 impl MissingOwner {
-    /// The different reasons among the instances of a block. Empty if each instance has an owner, or
-    /// if there is none. An `address` with keys selects one instance.
+    /// Collects the distinct reasons across a block's instances. The result is empty if every
+    /// instance has an owner, or if there are no instances.
+    ///
+    /// If `address` matches a specific instance, only that instance is considered.
     pub(crate) fn find(
         snapshot: &Snapshot,
         stack: &Stack,
@@ -42,7 +48,8 @@ impl MissingOwner {
         reasons.flatten().collect()
     }
 
-    /// Like [`Self::find`], but a block without any dependency always has a reason.
+    /// Like [`Self::find`], but also gives a reason if the block has no dependency because it is
+    /// ignored or has no instances. Returns nothing for a block that doesn't read state.
     pub(crate) fn explain(
         snapshot: &Snapshot,
         stack: &Stack,
@@ -71,7 +78,8 @@ impl MissingOwner {
         reasons
     }
 
-    /// The dependencies of a unit that lead to no stack.
+    /// Lists a Terragrunt unit's dependencies that don't resolve to a stack, each with its location
+    /// and reason.
     pub(crate) fn find_in_unit<'a>(
         snapshot: &'a Snapshot,
         unit: &'a Unit,
@@ -147,6 +155,8 @@ impl MissingOwner {
     }
 }
 
+/// Says that no stack owns `state`, and counts the stacks that still might because their state
+/// location is unknown.
 fn describe_search(snapshot: &Snapshot, state: &str) -> String {
     let message = format!("no stack in this workspace owns the state {state}");
     let stacks = snapshot.stacks.iter_lazy();

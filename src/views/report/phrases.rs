@@ -1,4 +1,8 @@
-//! The sentences that several printers share.
+//! Wording shared by the editor and the command line, so that both describe an identity, a
+//! dependency or the age of a state in the same way.
+//!
+//! Functions that take a [`Markup`] can produce either plain text for a terminal or Markdown for a
+//! hover.
 
 use std::fmt::Display;
 use std::time::SystemTime;
@@ -17,12 +21,12 @@ use gantrycd_plan::Action;
 use super::markdown::{code, prose, stack_name};
 use super::{IdentityStatus, ResourceReport};
 
-/// How identities and reasons are written.
+/// The format in which to write names, identities and reasons.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Markup {
-    /// Without markup.
+    /// Plain text.
     Plain,
-    /// As Markdown, with identities as inline code.
+    /// Markdown, with names and identities as inline code.
     Markdown,
 }
 
@@ -61,7 +65,8 @@ impl Markup {
 }
 
 impl IdentityStatus<'_> {
-    /// `ARN in realm R`, `reads ARN`, `no identity: REASON` or `not in the state`.
+    /// Describes the status in a phrase such as `ARN in realm R`, `reads ARN`,
+    /// `no identity: REASON` or `not in the state`.
     pub fn describe(self, markup: Markup) -> String {
         match self {
             IdentityStatus::Claims(identity) => markup.identity(identity),
@@ -77,7 +82,8 @@ impl IdentityStatus<'_> {
 }
 
 impl ResourceReport<'_> {
-    /// The recorded identity; without one, the planned identity or the reason why there is none.
+    /// Describes the identity in the state. If there is none, describes the planned identity, or
+    /// failing that, why the resource has no identity.
     pub(crate) fn summary(&self, markup: Markup) -> String {
         let has_planned = self.planned.and_then(IdentityStatus::identity).is_some();
         match self.describe_planned(markup) {
@@ -86,7 +92,8 @@ impl ResourceReport<'_> {
         }
     }
 
-    /// `the next apply replaces it, because `cidr_block` changes`; `None` without a sign of that.
+    /// Describes a certain or possible replacement, as in "the next apply replaces it, because
+    /// `cidr_block` changes". Returns `None` if nothing suggests one.
     pub(crate) fn describe_replacement(&self, markup: Markup) -> Option<String> {
         let change = &self.snapshot.row(self.row).change;
         let (verb, cause) = match change.action {
@@ -103,14 +110,15 @@ impl ResourceReport<'_> {
         ))
     }
 
-    /// `after the next apply: STATUS`; `None` if the next apply does not change the identity.
+    /// Describes the planned identity as `after the next apply: STATUS`. Returns `None` if the
+    /// apply isn't known to change it.
     pub(crate) fn describe_planned(&self, markup: Markup) -> Option<String> {
         let planned = self.planned?.describe(markup);
         Some(timing_prefix(Timing::AfterApply).to_owned() + &planned)
     }
 }
 
-/// The words before a fact that holds only until the next apply, or only after it.
+/// Returns the prefix for a fact that only holds until the next apply, or only after it.
 pub(crate) fn timing_prefix(timing: Timing) -> &'static str {
     match timing {
         Timing::Always => "",
@@ -119,7 +127,8 @@ pub(crate) fn timing_prefix(timing: Timing) -> &'static str {
     }
 }
 
-/// `` `ADDRESS` in stack `NAME` ``, or ``the state of stack `NAME` `` for a whole stack.
+/// Names a resource instance as "`ADDRESS` in stack `NAME`", or a whole stack as "the state of
+/// stack `NAME`".
 pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     let row = row.into();
     match row.row() {
@@ -128,7 +137,8 @@ pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     }
 }
 
-/// Names a resource with its stack. A resource in a hidden repository has no address.
+/// Names a resource along with its stack. `address` is `None` for a resource in a repository whose
+/// details are hidden.
 pub(super) fn name_resource(address: Option<String>, stack: StackId) -> String {
     match address {
         Some(address) => describe_resource(address, stack.name()),
@@ -136,14 +146,15 @@ pub(super) fn name_resource(address: Option<String>, stack: StackId) -> String {
     }
 }
 
-/// `` `READER` in stack `a` reads `OWNER` in stack `b` ``.
+/// Describes a dependency as "`READER` in stack `a` reads `OWNER` in stack `b`".
 pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
     let reader = snapshot.reader_name(dependency);
     let reader = describe_resource(reader, dependency.reader.stack.name());
     format!("{reader} reads {}", row_name(snapshot, dependency.owner))
 }
 
-/// `ADDRESS`, or `the state` for a whole stack.
+/// Names a resource instance without its stack. Returns `the state` for a whole stack, and
+/// `a resource` if the address is hidden.
 pub(crate) fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
     match row.row() {
         Some(row) => (snapshot.address_text(row)).unwrap_or_else(|| "a resource".to_owned()),
@@ -151,8 +162,8 @@ pub(crate) fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
     }
 }
 
-/// The serial and the age of a stack's state, each after a comma. `settings` decide whether the
-/// state is too old.
+/// Describes the serial and age of a stack's state, as a suffix in which each part starts with a
+/// comma. `settings` determines whether the state is flagged as too old.
 pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
     let Some(state) = stack.state.as_ref().or(stack.absent_state.as_ref()) else {
         return String::new();
@@ -161,7 +172,7 @@ pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>)
     serial.unwrap_or_default() + &describe_state_age(stack, settings)
 }
 
-/// Like [`describe_state`], without the serial.
+/// Like [`describe_state`], but without the serial.
 pub(crate) fn describe_state_age(
     stack: &StackDefinition,
     settings: Option<&StateSettings>,
@@ -170,7 +181,8 @@ pub(crate) fn describe_state_age(
         return String::new();
     };
     let now = SystemTime::now();
-    // Only a stored state has an age. The time of any other file may be the time of the clone.
+    // Only cached state has a reliable age. Another file's timestamp may just be the time at which
+    // the repository was cloned.
     let cached_at = state.file.cached_at;
     let age = cached_at.and_then(|time| now.duration_since(time).ok());
     let verb = match stack.published {
@@ -185,7 +197,8 @@ pub(crate) fn describe_state_age(
     [cached, old, outdated].into_iter().flatten().collect()
 }
 
-/// Says which arguments keep a backend or a block from locating a state.
+/// Explains why a state's location is unknown: either the backend type is unsupported, or `subject`
+/// has missing or unknown arguments.
 pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
     let AddressGap::Arguments { missing, unknown } = gap else {
         return "gantrycd-ls can't locate state for this backend type".to_owned();
@@ -200,7 +213,8 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
     format!("{subject} {}", Vec::from_iter(parts).join(", and "))
 }
 
-/// The help for a name that is a directory with several stacks, and no stack itself.
+/// Suggests the stacks in `directory`, for when the user named the directory instead of one of its
+/// stacks. Returns `None` if there are none.
 pub fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String> {
     let stacks = snapshot
         .stacks

@@ -1,28 +1,30 @@
-//! Keeps output from controlling the terminal or the pipeline that shows it.
+//! Escapes our output so that it can't control the terminal or CI pipeline that displays it.
 //!
-//! GitHub Actions runs a line that starts with `::`, also after spaces, and `##[…]` anywhere in a
-//! line. Azure Pipelines does the same with `##vso[…]`. So even quoted source code and JSON can
-//! contain a command. One escaped character disarms it.
+//! GitHub Actions treats a line as a command if it starts with `::`, even after spaces, or contains
+//! `##[…]` anywhere. Azure Pipelines does the same for `##vso[…]`. Even quoted source code or JSON
+//! can therefore contain a command. Escaping a single character is enough to neutralize it.
 
 use std::fmt::Write as _;
 
 use gantrycd_base::text::is_control_character;
 use memchr::{memchr, memmem, memrchr};
 
-/// The format of an output. It decides how a character is escaped.
+/// The format of the output, which determines how a character is escaped.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum OutputSyntax {
-    /// Text for people. It may have colours, so names in it must have no control characters.
+    /// Human-readable text. ANSI escape codes are left intact to allow colors, so the caller must
+    /// escape control characters in any names it includes.
     Text,
-    /// Our own commands for GitHub Actions, one on each line.
+    /// Our own GitHub Actions commands, one per line, whose leading `::` is preserved.
     Annotations,
-    /// JSON, and the strings of HCL and YAML. Their readers get the original text.
+    /// JSON, or HCL and YAML strings. Parsing the output restores the original text.
     Json,
-    /// XML, HTML and the strings of Graphviz. Their readers get the original text.
+    /// XML, HTML or Graphviz strings. Parsing the output restores the original text.
     Xml,
 }
 
-/// Escapes pipeline commands, and control characters that are not part of the layout.
+/// Escapes pipeline commands and control characters, except for newlines, tabs and the ANSI escape
+/// character.
 pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
     let bytes = output.as_bytes();
     let mut escaped = String::with_capacity(output.len());
@@ -39,7 +41,8 @@ pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
     escaped + &output[copied..]
 }
 
-/// Sorted positions in the few lines that may need an escape.
+/// Returns the sorted byte offsets that might need escaping, so that most lines can be copied
+/// without a closer look.
 fn find_suspects(text: &str) -> Vec<usize> {
     const RUN: usize = 64;
     let bytes = text.as_bytes();
@@ -51,7 +54,7 @@ fn find_suspects(text: &str) -> Vec<usize> {
     let mut suspects: Vec<_> = colons.chain(memmem::find_iter(bytes, "##")).collect();
     let is_plain = |byte: u8| matches!(byte, b'\n' | b' '..=b'~');
     for (run, start) in bytes.chunks(RUN).zip((0..).step_by(RUN)) {
-        // Without an early exit, it compares many bytes at once.
+        // Unlike `all`, `fold` has no early exit, which lets the compiler vectorize the check.
         if !run.iter().fold(true, |all, byte| all & is_plain(*byte)) {
             suspects.extend((start..start + run.len()).filter(|at| !is_plain(bytes[*at])));
         }

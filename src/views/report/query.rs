@@ -1,4 +1,8 @@
-//! Finds the resources that a user asks about: by address, identity, or line of a file.
+//! Resolves the argument of `explain` to the resources that the user means.
+//!
+//! A query is tried as a file position (`main.tf:12`), then as an address
+//! (`live/web/aws_s3_bucket.logs`), and finally as an identity such as an ARN. A match is usually a
+//! row (a resource instance in the state or plan), but can also be a block that is only declared.
 
 use std::path::{Path, PathBuf};
 
@@ -14,36 +18,36 @@ use gantrycd_plan::Stack;
 use super::describe_gap_reason;
 use super::suggestions::{find_nearest, not_found_message};
 
-/// How a query was understood.
+/// How a query was interpreted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum QueryKind {
-    /// An address, of one stack or of any.
+    /// A resource address, with or without a stack prefix.
     Address,
-    /// An ARN, or the id of an identity tag.
+    /// An object's ID, such as an ARN or the value of an identity tag.
     Identity,
-    /// A line of a file.
+    /// A position in a file.
     Location,
 }
 
-/// How a resource is related to a query.
+/// How a resource matched a query. Matches are listed in the order of these variants.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Relation {
-    /// It claims the identity.
+    /// The resource manages the object with the requested identity.
     Claims,
-    /// It will claim it after the next apply.
+    /// The resource will manage the object after the next apply.
     WillClaim,
-    /// It reads the object with this identity.
+    /// The data source reads the object with the requested identity.
     Reads,
-    /// It will read it after the next apply.
+    /// The data source will read the object after the next apply.
     WillRead,
-    /// Its state has the ARN, but it claims another identity or none.
+    /// The resource's state contains the requested ARN, but it has a different identity or none.
     RecordsArn,
-    /// The query names it.
+    /// The query selected the resource directly, by address or position.
     Requested,
 }
 
 impl Relation {
-    /// Its name in JSON.
+    /// Returns the name used in JSON output.
     pub(super) fn name(self) -> &'static str {
         match self {
             Relation::Claims => "claims",
@@ -55,7 +59,7 @@ impl Relation {
         }
     }
 
-    /// The relation in words, to follow the name of the resource.
+    /// Describes the relation in a phrase that can follow the resource's name.
     pub(super) fn phrase(self) -> &'static str {
         match self {
             Relation::Claims => "manages it",
@@ -68,14 +72,14 @@ impl Relation {
     }
 }
 
-/// The result of a query.
+/// The resources that a query found.
 #[derive(Debug)]
 pub struct ResourceMatches {
-    /// How the query was understood.
+    /// How the query was interpreted.
     pub query_kind: QueryKind,
-    /// The resources, sorted by relation, stack and row.
+    /// The first few matches. Those for an identity are sorted by relation, stack and row.
     pub matches: Vec<ResourceMatch>,
-    /// The number of further matches.
+    /// The number of matches left out because of the limit.
     pub omitted: usize,
 }
 
@@ -83,18 +87,19 @@ pub struct ResourceMatches {
 #[derive(Clone, Debug)]
 pub struct ResourceMatch {
     pub stack: StackId,
-    /// Its address; without keys if its block has no row.
+    /// The resource's address, which may lack instance keys if `row` is `None`.
     pub(crate) address: Address,
-    /// Its row; `None` if it is neither recorded nor planned.
+    /// The resource instance, or `None` if the resource is declared but is in neither the state nor
+    /// the plan.
     pub row: Option<RowRef>,
-    /// How it is related to the query.
+    /// How the resource matched the query.
     pub(crate) relation: Relation,
 }
 
 /// The maximum number of resources to explain. Further matches are only counted.
 const MAX_MATCHES: usize = 10;
 
-/// Why a query finds no resource.
+/// Why a query found no resource.
 #[derive(Debug, thiserror::Error)]
 pub enum QueryError {
     #[error("there is no stack named {}", quote(.0))]
@@ -113,15 +118,20 @@ pub enum QueryError {
     OtherBlock(String, String),
     #[error("no stack uses the block at {0}")]
     UnusedBlock(String),
-    /// The message names the most similar address or identity.
+    /// Nothing matched. The message suggests a similar address or identity, or explains that the
+    /// module wasn't analyzed.
     #[error("{0}")]
     NotFound(String),
 }
 
-/// Finds resources by `ADDRESS`, `STACK/ADDRESS`, `FILE:LINE`, `FILE:LINE:COLUMN` (both from 1), an
-/// ARN, the id of an identity tag, or `ID in realm REALM`. An address without a key matches all
-/// instances. A file is relative to `directory` or to the workspace root. With `stack`, only the
-/// stack with this name is searched.
+/// Finds the resources that `text` refers to, which may be:
+///
+/// - `ADDRESS` or `STACK/ADDRESS`. An address without a key matches all instances.
+/// - `FILE:LINE` or `FILE:LINE:COLUMN`, counting from 1. The file is relative to `directory` or the
+///   workspace root.
+/// - An ARN, the ID in an identity tag, or `ID in realm REALM`.
+///
+/// If `stack` is given, only the stack with that name is searched.
 pub fn find_resources(
     snapshot: &Snapshot,
     text: &str,
@@ -183,7 +193,8 @@ impl<'a> ResourceQuery<'a> {
         Err(QueryError::NotFound(message))
     }
 
-    /// The message for a module call, or an address in it, if the module was not read.
+    /// Explains the lack of matches if the query names a module that wasn't loaded, or an address
+    /// inside one.
     fn describe_unread_module(&self) -> Option<String> {
         self.stacks().find_map(|stack| {
             let rest = self.text.strip_prefix(&format!("{}/", stack.name));
@@ -197,7 +208,7 @@ impl<'a> ResourceQuery<'a> {
         })
     }
 
-    /// The stacks to search.
+    /// Returns the stacks to search.
     fn stacks(&self) -> impl Iterator<Item = &'a Stack> + Clone {
         let wanted = self.stack;
         let stacks = self.snapshot.stacks.plan_all().map(|stack| &**stack);
@@ -224,7 +235,8 @@ impl<'a> ResourceQuery<'a> {
         found
     }
 
-    /// The rows of a stack whose recorded or planned address is wanted.
+    /// Finds a stack's resource instances whose address satisfies `is_wanted`, either now or after
+    /// a `moved` block takes effect.
     fn rows_with_address(
         &self,
         stack: StackId,
@@ -251,7 +263,7 @@ impl<'a> ResourceQuery<'a> {
         }
     }
 
-    /// A resource that a stack declares, but its state does not have.
+    /// Builds a match without a row, provided that the stack's configuration declares `address`.
     fn declared_match(&self, stack: StackId, address: &Address) -> Option<ResourceMatch> {
         self.snapshot.declared_config(stack, address)?;
         Some(ResourceMatch {
@@ -351,7 +363,7 @@ impl<'a> ResourceQuery<'a> {
         Ok(found)
     }
 
-    /// The modules of the searched stacks that a file is part of.
+    /// Lists the module nodes that include `file`, limited to the stacks being searched.
     fn module_nodes_of(&self, file: &ConfigFile) -> impl Iterator<Item = ModuleNodeRef> {
         let nodes = self.snapshot.nodes_of_file(file).iter().copied();
         nodes.filter(|node| self.stacks().any(|stack| stack.id == node.stack))
@@ -380,7 +392,7 @@ impl<'a> ResourceQuery<'a> {
         found
     }
 
-    /// The address of a block in a stack, without keys.
+    /// Returns the address of a resource block in the module `at`, without instance keys.
     fn block_address(&self, at: ModuleNodeRef, block: &BlockHeader) -> Option<Address> {
         let tree = self.snapshot.stacks.plan(at.stack).tree.as_ref()?;
         let calls = tree.call_path(at.node).into_iter();
@@ -394,7 +406,7 @@ impl<'a> ResourceQuery<'a> {
         })
     }
 
-    /// The rows of the called module and of the modules below it.
+    /// Finds the resource instances in a called module, including its nested modules.
     fn find_by_module_call(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
         let is_wanted_call = |call: &BlockRef| call.file.path == file.path && call.id() == block.id;
         let mut found = Vec::new();
@@ -416,7 +428,8 @@ impl<'a> ResourceQuery<'a> {
         found
     }
 
-    /// The rows that a `moved`, `removed` or `import` block of a root module names.
+    /// Finds the resource instances that a `moved`, `removed` or `import` block refers to. Only
+    /// blocks in a root module are supported.
     fn find_by_refactoring(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
         let body = file.body(block.id);
         let endpoints: Vec<MoveEndpoint> = ["from", "to"]
@@ -434,7 +447,8 @@ impl<'a> ResourceQuery<'a> {
     }
 }
 
-/// Whether an address is the wanted one. A missing key matches all keys.
+/// Whether `address` matches `wanted`. Where `wanted` omits a resource or module instance key, any
+/// key matches.
 pub fn address_matches(wanted: &Address, address: &Address) -> bool {
     let ours = wanted.module.steps();
     let theirs = address.module.steps();
@@ -461,7 +475,7 @@ pub fn parse_file_line(text: &str) -> Option<(&str, u32, Option<u32>)> {
     }
 }
 
-/// The last part of a path with `/` or `\`.
+/// Returns the last component of a path, accepting both `/` and `\` as separators.
 fn file_name(path: &str) -> &str {
     path.rsplit(['/', '\\']).next().unwrap_or(path)
 }

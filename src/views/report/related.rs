@@ -1,4 +1,11 @@
-//! The other rows that claim, read, use or own the same object.
+//! Finds the resources that are related to a given one, for phrases such as "also managed by",
+//! "read by" and "used by" in hovers, code lenses and `explain`.
+//!
+//! A row is a resource instance in the state or plan, and it claims the cloud object that it
+//! manages. Rows are related if they claim the same object, if one looks up the other's object with
+//! a data source, if they overlap, or if one links to the other by containing its ID or name. This
+//! module also finds the stacks whose state a data source reads, and rows that have the same ID in
+//! a different realm.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -19,40 +26,44 @@ use serde::{Deserialize, Serialize};
 
 use super::{BlockObjects, IdentityStatus, Relation, ResourceReport, timing_prefix};
 
-/// A row that claims, reads, uses or owns the object of another row.
+/// A resource instance or block that is related to the resource being described.
 #[derive(Clone)]
 pub struct RelatedRow {
-    /// The related row. Only a link can have a block in its place.
+    /// The related resource instance, or a block if there is no row for it.
     pub end: LinkEnd,
     pub(crate) confidence: Confidence,
-    /// How it uses the object.
+    /// The role that `end` plays in the relation.
     pub(crate) relation: RowRelation,
-    /// When the relation holds.
+    /// When the relation holds, relative to the next apply.
     pub timing: Timing,
-    /// For a use: the attributes of the user that have the id or the name.
+    /// For a use, the consumer's attributes that contain the ID or name. Otherwise empty.
     pub(crate) attributes: Vec<ArcStr>,
-    /// Whether an apply ends the relation with harm.
+    /// Whether the next apply ends the relation by doing damage, such as destroying the object.
     pub(super) ends_with_harm: bool,
 }
 
 impl RelatedRow {
-    /// The timing for users: see [`Timing::unless_harmful`].
+    /// Returns the timing to display, which doesn't present a relation as temporary if it ends in
+    /// damage. See [`Timing::unless_harmful`].
     pub(crate) fn shown_timing(&self) -> Timing {
         self.timing.unless_harmful(self.ends_with_harm)
     }
 
-    /// Whether it has the address of one of some rows.
+    /// Whether the related resource is one of `rows`, meaning that it has the same address in the
+    /// same state.
     pub(crate) fn is_among(&self, snapshot: &Snapshot, rows: &[RowRef]) -> bool {
         let own = self.end.row();
         own.is_some_and(|own| {
-            // A call can have thousands of rows, and states are faster to compare once for each stack.
+            // A module call can contain thousands of rows, so compare states once per stack instead
+            // of once per row.
             let stacks = rows.chunk_by(|a, b| a.stack == b.stack);
             let in_state = stacks.filter(|rows| snapshot.is_same_state(rows[0].stack, own.stack));
             (in_state.flatten()).any(|row| snapshot.address(*row) == snapshot.address(own))
         })
     }
 
-    /// The words before it, such as `read by`.
+    /// Returns the words that introduce the related resource, such as `read by` or
+    /// `may be used by`.
     pub(crate) fn phrase(&self) -> &'static str {
         match (self.relation, self.confidence) {
             (RowRelation::User, Confidence::Possible(_)) => "may be used by",
@@ -61,7 +72,8 @@ impl RelatedRow {
         }
     }
 
-    /// ` in ATTRIBUTES` for a use, otherwise nothing. `name` writes an attribute.
+    /// Returns a suffix such as ` in ATTRIBUTES` for a use, or an empty string for other relations.
+    /// `name` formats each attribute.
     pub(crate) fn attribute_suffix(&self, name: impl Fn(&str) -> String) -> String {
         if self.attributes.is_empty() {
             return String::new();
@@ -74,25 +86,27 @@ impl RelatedRow {
     }
 }
 
-/// How a related row uses the object of another row.
+/// How another resource relates to the one being described.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Debug)]
 pub enum RowRelation {
-    /// Claims it, too.
+    /// The other resource manages the same object.
     Claimant,
-    /// A data source that reads it.
+    /// The other resource is a data source that reads the object, or a block that reads its stack's
+    /// state.
     Reader,
-    /// Claims what a data source reads.
+    /// The other resource manages the object that this data source reads.
     Owner,
-    /// One of the two harms the other through a slot, a list or a parent.
+    /// The two resources conflict through a slot (a bucket's only policy), a list (a zone's
+    /// networks) or a parent (the zone that contains a record).
     Overlapping,
-    /// A resource that has its id or name in an attribute.
+    /// The other resource contains the object's ID or name in an attribute.
     User,
-    /// Manages an object whose id or name the row has in an attribute.
+    /// This resource contains the ID or name of the other resource's object in an attribute.
     Used,
 }
 
 impl RowRelation {
-    /// The relations that have a lens, in the order of lenses.
+    /// The relations that are shown as code lenses, in display order.
     pub(crate) const WITH_LENS: [Self; 5] = [
         Self::Reader,
         Self::User,
@@ -101,7 +115,7 @@ impl RowRelation {
         Self::Owner,
     ];
 
-    /// The words before the related rows, such as `read by`.
+    /// Returns the words that introduce the related resources, such as `read by`.
     pub fn phrase(self) -> &'static str {
         match self {
             RowRelation::Claimant => "also managed by",
@@ -114,19 +128,21 @@ impl RowRelation {
     }
 }
 
-/// The rows that claim, read, use or own the objects of `own`. A row occurs once for each relation.
+/// Lists the resources that manage, read, use, own or overlap with the objects of `own`. A resource
+/// that is related in several ways has a separate entry for each.
 pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     related_rows_in(snapshot, &snapshot.claims, own)
 }
 
-/// Like [`related_rows`], and the rows whose objects `own` uses. That search is too slow for lenses.
+/// Like [`related_rows`], but also includes the resources whose objects `own` uses. Finding those
+/// is too slow for code lenses.
 pub(crate) fn related_and_used_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     let mut related = related_rows(snapshot, own);
     related.extend(used_by_rows(snapshot, own));
     related
 }
 
-/// The rows whose objects `own` uses.
+/// Lists the resources whose objects `own` uses.
 pub(crate) fn used_by_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     let stacks: Vec<_> = own
         .iter()
@@ -141,14 +157,15 @@ pub(crate) fn used_by_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRo
         .map(|row| (row.stack, snapshot.planned_address(*row).to_text()))
         .collect();
     links.retain(|link| match &link.user.block {
-        // The configuration of a data source is linked as a block, also if it has a row.
+        // Links from a data source's configuration start at its block even if it has a row, so
+        // match them by address.
         Some(block) => addresses.contains(&(link.user.stack(), block.address.to_string())),
         None => link.user.row().is_some_and(|row| rows.contains(&row)),
     });
     group_links(links, RowRelation::Used).collect()
 }
 
-/// Like [`related_rows`], for all [objects of a block](BlockObjects).
+/// Like [`related_rows`], but for all the [objects that a block represents](BlockObjects).
 pub(crate) fn related_to_block(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -157,7 +174,7 @@ pub(crate) fn related_to_block(
     BlockObjects::new(snapshot, file, block).related(snapshot)
 }
 
-/// The objects that the instances of a block use, if these have no row.
+/// Lists the resources whose objects a block uses, for the instances of the block that have no row.
 pub(crate) fn used_by_block(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -178,7 +195,8 @@ pub(crate) fn used_by_block(
     group_links(links, RowRelation::Used).collect()
 }
 
-/// The users and the used objects of one instance without a row.
+/// Lists the links in both directions for a resource instance that has no row: who uses its object,
+/// and whose objects it uses.
 pub(super) fn linked_to_address(
     snapshot: &Snapshot,
     stack: StackId,
@@ -206,7 +224,8 @@ pub(super) fn list_stacks(snapshot: &Snapshot, file: &ConfigFile) -> Vec<StackId
     stacks
 }
 
-/// The users or the owners of some links, sorted, each once for each grade.
+/// Converts links to a sorted list of their users if `relation` is `User`, or of their owners
+/// otherwise. Links with the same end and confidence level are merged.
 pub(super) fn group_links(
     links: impl IntoIterator<Item = Link>,
     relation: RowRelation,
@@ -235,7 +254,8 @@ pub(super) fn group_links(
     rows.into_values()
 }
 
-/// Like [`related_rows`], also for the index with other repositories.
+/// Like [`related_rows`], but searches `claims`, which may be the index that includes other
+/// repositories.
 pub(super) fn related_rows_in(
     snapshot: &Snapshot,
     claims: &ClaimIndex,
@@ -303,9 +323,11 @@ pub(super) fn related_rows_in(
     related
 }
 
-/// The claims that a row meets, if it claims the object at the time `own`.
+/// Lists the resource instances in a duplicate that manage the object at the same time as one with
+/// timing `own`. That instance itself isn't filtered out.
 fn other_claims(group: &Duplicate, own: Timing) -> impl Iterator<Item = (RowRef, Timing)> {
-    // If one row destroys what another imports, they claim it at different times.
+    // If one resource destroys an object that another imports, they are related even though they
+    // don't manage it at the same time.
     let is_handover = group.is_loss() && !group.recorded.are_several();
     let lists = [
         (&group.recorded, Timing::UntilApply, own.is_recorded()),
@@ -315,7 +337,8 @@ fn other_claims(group: &Duplicate, own: Timing) -> impl Iterator<Item = (RowRef,
     met.flat_map(|(claims, timing, _)| claims.rows.iter().map(move |row| (*row, timing)))
 }
 
-/// Groups related rows by their phrase, such as `after the next apply: read by`.
+/// Groups related resources by the phrase that introduces them, such as
+/// `after the next apply: read by`.
 pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<&RelatedRow>)> {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for resource in related {
@@ -334,12 +357,12 @@ pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<&Relat
         .collect()
 }
 
-/// The stacks whose states some data sources read, and when they do.
+/// The stacks whose state is read by some data sources, each with the timing of that dependency.
 pub(crate) struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
 
 impl ReadStates {
-    /// Finds the owners of the states that some rows read. Returns `None` if the rows read no state
-    /// of this workspace.
+    /// Finds the stacks whose state `readers` read. Returns `None` unless they are data sources
+    /// that read the state of a stack in this workspace.
     pub(crate) fn new(snapshot: &Snapshot, readers: &[RowRef]) -> Option<Self> {
         OutputSource::from_type(&snapshot.address(*readers.first()?).resource_type)?;
         let mut owners = BTreeMap::new();
@@ -350,7 +373,8 @@ impl ReadStates {
         (!owners.is_empty()).then_some(Self(owners))
     }
 
-    /// `reads the state of A, B; after the next apply: reads the state of C`. `name` writes a stack.
+    /// Describes the dependencies as in `reads the state of A, B; after the next apply: reads the
+    /// state of C`. `name` formats each stack.
     pub(crate) fn describe(&self, name: impl Fn(RowOrStack) -> String) -> String {
         let mut by_timing: BTreeMap<Timing, Vec<RowOrStack>> = BTreeMap::new();
         for (owner, timing) in &self.0 {
@@ -364,18 +388,17 @@ impl ReadStates {
     }
 }
 
-/// A row with the same id and type in another realm: not a duplicate, owner or reader.
+/// A resource instance with the same ID and type as the one being described, but a different realm.
+/// That makes it a different object, so it isn't a duplicate, owner or reader.
 pub(crate) struct OtherRealmRow<'a> {
-    /// The row.
     pub row: RowRef,
-    /// How it uses the id.
+    /// Whether the instance manages or reads its object, now or after the next apply.
     pub relation: Relation,
-    /// Its identity.
     pub identity: &'a Identity,
 }
 
 impl OtherRealmRow<'_> {
-    /// `manages it in realm R`.
+    /// Describes the instance in a phrase such as `manages it in realm R`.
     pub(crate) fn describe(&self) -> String {
         let realm = match &self.identity.realm {
             Some(realm) => format!("in realm {realm}"),
@@ -386,7 +409,8 @@ impl OtherRealmRow<'_> {
 }
 
 impl<'a> ResourceReport<'a> {
-    /// The rows with the same id in another realm. Two data sources are not related.
+    /// Lists the resource instances with the same ID and type in a different realm. For a data
+    /// source, other data sources are left out.
     pub(crate) fn other_realms(&self) -> Vec<OtherRealmRow<'a>> {
         let Some(own) = self.identity() else {
             return Vec::new();

@@ -1,4 +1,9 @@
-//! Everything known about one stack: its dependencies and uses in both directions, and its findings.
+//! Collects what `explain` shows for a whole stack: its findings, and its relations to other stacks
+//! in both directions.
+//!
+//! There are two kinds of relation. A dependency is an explicit read through a data source or a
+//! Terragrunt block. A use, or link, is an attribute that contains the ID or name of another
+//! stack's object.
 
 use std::collections::HashSet;
 
@@ -14,15 +19,16 @@ use super::uses::link_json;
 
 pub struct StackReport<'a> {
     pub(super) stack: &'a Stack,
-    /// The dependencies of the stack, sorted by owner.
+    /// The stack's dependencies on other stacks, sorted by owner.
     pub(super) reads: Vec<&'a StackDependency>,
-    /// The dependencies on the stack, sorted by reader.
+    /// Other stacks' dependencies on this one, sorted by reader.
     pub(super) read_by: Vec<&'a StackDependency>,
-    /// The objects of other stacks that it uses, sorted by owner.
+    /// The stack's uses of other stacks' objects, sorted by owner.
     pub(super) uses: Vec<Link>,
-    /// The uses of its objects, sorted by user.
+    /// Other stacks' uses of this stack's objects, sorted by user.
     pub(super) used_by: Vec<Link>,
-    /// The findings in the stack and those that harm it, one for each duplicate.
+    /// The stack's own findings, followed by others that involve or affect it. Each duplicated
+    /// object is listed only once.
     pub(super) findings: Vec<&'a Finding>,
 }
 
@@ -65,7 +71,7 @@ impl<'a> StackReport<'a> {
         }
     }
 
-    /// The number of rows in the state that claim an object.
+    /// Counts the managed resource instances in the state that have an identity.
     pub(super) fn claim_count(&self) -> usize {
         self.stack
             .rows

@@ -1,10 +1,12 @@
-//! Suggestions for a query without a match.
+//! Produces the "did you mean" suggestion when an `explain` query matches nothing, by finding the
+//! address or identity with the smallest edit distance.
 
 use gantrycd_base::text::quote;
 use gantrycd_identity::{Address, Identity, Mode};
 use gantrycd_plan::Stack;
 
-/// The message for a query without a match. It names the most similar address or identity.
+/// Builds the error message for a query without matches, suggesting the most similar address or
+/// identity if one is close enough.
 pub(super) fn not_found_message<'a>(
     text: &str,
     stacks: impl Iterator<Item = &'a Stack> + Clone,
@@ -56,7 +58,8 @@ pub(super) fn not_found_message<'a>(
     }
 }
 
-/// The addresses of the blocks of a stack's root module, without keys.
+/// Lists the addresses of the resources and data sources in a stack's root module, without instance
+/// keys.
 fn declared_addresses(stack: &Stack) -> impl Iterator<Item = String> {
     let resources = stack.module().into_iter().flat_map(|it| it.resources());
     resources.filter_map(|resource| {
@@ -69,8 +72,10 @@ fn declared_addresses(stack: &Stack) -> impl Iterator<Item = String> {
     })
 }
 
-/// The candidate that is most similar to a text, and the distance. `None` if more than half of the
-/// text differs. Candidates with the resource type count as nearer.
+/// Returns the candidate closest to `text` along with its edit distance, or `None` if every
+/// distance exceeds half the length of `text`.
+///
+/// To favor candidates that contain `resource_type`, their distance is halved.
 pub(super) fn find_nearest(
     text: &str,
     resource_type: Option<&str>,
@@ -82,9 +87,9 @@ pub(super) fn find_nearest(
         let weight = if has_type { 2 } else { 1 };
         let prefix = candidate.strip_suffix(text);
         let distance = if prefix.is_some_and(|it| it.ends_with('.')) {
-            0 // the same resource in a module
+            0 // The same resource, inside a module.
         } else if candidate.len().abs_diff(text.len()) / weight >= limit {
-            return None; // saves most of the slow comparisons
+            return None; // Skips most of the slow comparisons.
         } else {
             strsim::osa_distance(text, &candidate) / weight
         };

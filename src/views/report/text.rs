@@ -1,4 +1,9 @@
-//! An [`Explanation`] as text, at most 96 columns wide unless an id is longer.
+//! Renders an [`Explanation`] as the terminal output of the `explain` command.
+//!
+//! Each resource starts with a summary of its identity, type and declaration, followed by sections
+//! for its findings, related resources, planned identity and state. Text wraps at 96 columns, but
+//! long words such as IDs aren't split. Control characters in names and values are escaped, since
+//! they come from the user's files.
 
 mod planned;
 mod recorded;
@@ -24,8 +29,8 @@ use super::{
 /// The width of wrapped text, in characters.
 const WIDTH: usize = 96;
 
-/// Prints explanations: first a list if there are several, then each one. `coloured` adds escape
-/// codes for a terminal.
+/// Renders each explanation in turn, preceded by an overview if there are several matches or the
+/// query was an identity. `coloured` enables ANSI styling.
 pub fn render_text(
     snapshot: &Snapshot,
     subject: &str,
@@ -59,7 +64,7 @@ impl ReportPrinter<'_> {
         self.out.push('\n');
     }
 
-    /// Writes a bold line, with an empty line before it.
+    /// Writes a bold line, separated from any earlier output by a blank line.
     fn write_heading(&mut self, text: &str) {
         if !self.out.is_empty() {
             self.out.push('\n');
@@ -72,18 +77,17 @@ impl ReportPrinter<'_> {
         self.write_line(&"─".repeat(text.chars().count()));
     }
 
-    /// Writes `label  text`, wrapped.
+    /// Writes a label and its wrapped text in two columns.
     fn write_field(&mut self, label: &str, text: &str) {
         self.write_wrapped(&format!("  {label:<10} "), text);
     }
 
-    /// Writes `label  text` inside a section, wrapped.
+    /// Like [`Self::write_field`], but indented for use inside a section.
     fn write_inner_field(&mut self, label: &str, text: &str) {
         self.write_wrapped(&format!("    {label:<14} "), text);
     }
 
-    /// Writes a text behind `lead`, with escaped control characters. Its other lines start in the
-    /// same column.
+    /// Writes `text` after `lead`, escaping control characters and wrapping with a hanging indent.
     fn write_wrapped(&mut self, lead: &str, text: &str) {
         let indent = lead.chars().count();
         let text = escape_control_characters(text);
@@ -235,12 +239,14 @@ impl ReportPrinter<'_> {
         self.write_field("realm", realm);
     }
 
-    /// Whether the stack of the resource has a state. Only a state shows that a resource is new.
+    /// Whether state is available for the resource's stack. Without it, we can't tell whether the
+    /// resource is new.
     fn has_state(&self, explanation: &Explanation) -> bool {
         self.snapshot.stacks.lazy(explanation.stack).state.is_some()
     }
 
-    /// Why a resource that is not in the state will have no identity.
+    /// Returns the reason why a resource that isn't in the state will have no identity, if its
+    /// provider or an ignore comment already rules one out.
     fn planned_refusal(&self, explanation: &Explanation) -> Option<NoIdentity> {
         let source = explanation.provider_source.as_ref();
         if let Some(Err(reason)) = source.map(|it| self.snapshot.registry.provider(it)) {
@@ -339,7 +345,8 @@ impl ReportPrinter<'_> {
         }
     }
 
-    /// `path:line:column`, both from 1. Only the path if the file is not configuration.
+    /// Formats a location as `path:line:column`, counting from 1. Returns just the path if the
+    /// file's text isn't loaded, as with a state file.
     fn describe_location(&self, location: &Location) -> String {
         let location = &self.snapshot.written_location(location.clone());
         let path = escape_control_characters(&self.snapshot.relative(&location.path));
@@ -353,13 +360,13 @@ impl ReportPrinter<'_> {
     }
 }
 
-/// The identity of a resource that may exist or not.
+/// Shown instead of an identity when we can't tell whether the resource exists.
 const NO_STATE: &str = "unknown, because the stack has no state";
 
-/// Marks the section that decides, if there are several.
+/// Marks the tag that takes effect, since the same key can be set in several places.
 const EFFECTIVE_MARK: &str = "   <- takes effect";
 
-/// Splits a text into lines of at most `width` characters. A longer word has its own line.
+/// Wraps text into lines of at most `width` characters. A longer word is put on a line of its own.
 fn wrap_words(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {

@@ -1,6 +1,8 @@
-//! The links between stacks, as `explain`, `graph` and the editor print them.
+//! Formats links between stacks for `explain`, `graph` and the editor.
 //!
-//! A link is printed without its id or name, because the attribute of the user can be sensitive.
+//! A link means that an attribute of one resource (the user) contains the ID or name of an object
+//! that another stack's resource (the owner) manages, as in `aws_instance.web uses aws_subnet.a in
+//! subnet_id`. The ID or name itself isn't printed, because the attribute may be sensitive.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Link, LinkEnd};
@@ -9,10 +11,11 @@ use gantrycd_inputs::state::{identity_json, merge_objects};
 use gantrycd_language::eval::Location;
 use serde_json::{Value, json};
 
-/// The kind of a dependency that is a link.
+/// The `kind` that distinguishes a link from other dependencies in JSON output.
 const KIND: &str = "uses";
 
-/// Returns the address at one end of a link. Returns `None` in a hidden repository.
+/// Returns the address at one end of a link, or `None` if it is in a repository whose details are
+/// hidden.
 pub(crate) fn end_address(end: &LinkEnd, snapshot: &Snapshot) -> Option<String> {
     match &end.block {
         Some(block) => Some(block.address.to_string()),
@@ -24,7 +27,8 @@ pub(crate) fn end_name(end: &LinkEnd, snapshot: &Snapshot) -> String {
     end_address(end, snapshot).unwrap_or_else(|| "a resource".to_owned())
 }
 
-/// The header of its block, or else its state.
+/// Returns the location to show for one end of a link: its block's header, or its state file if it
+/// has no block.
 pub(crate) fn locate_end(end: &LinkEnd, snapshot: &Snapshot) -> Option<Location> {
     match end.block.as_ref().and_then(|block| block.location.clone()) {
         Some(location) => Some(snapshot.written_location(location)),
@@ -36,7 +40,7 @@ pub(super) fn end_json(end: &LinkEnd, snapshot: &Snapshot) -> Value {
     json!({ "stack": end.stack().name(), "address": end_address(end, snapshot) })
 }
 
-/// `USER uses OWNER in ATTRIBUTE`, without the stacks.
+/// Describes a link as `USER uses OWNER in ATTRIBUTE`, without naming the stacks.
 pub(crate) fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
     format!(
         "{} {}",
@@ -45,7 +49,7 @@ pub(crate) fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
     )
 }
 
-/// `uses OWNER in ATTRIBUTE`
+/// Describes a link as `uses OWNER in ATTRIBUTE`, for when the user is shown separately.
 pub(crate) fn describe_use(link: &Link, snapshot: &Snapshot) -> String {
     let verb = link.confidence.verb();
     let owner = end_name(&link.owner, snapshot);
@@ -65,8 +69,8 @@ pub(super) fn link_json(link: &Link, snapshot: &Snapshot) -> Value {
     })
 }
 
-/// The fields of [`dependency_object_json`](super::json::dependency_object_json), the attribute
-/// and the grade.
+/// Returns the same fields as [`dependency_object_json`](super::json::dependency_object_json), plus
+/// `attribute` and the link's confidence as `grade`. The identity fields are null.
 pub(crate) fn link_object_json(link: &Link, snapshot: &Snapshot) -> Value {
     let owner = match link.owner.row() {
         _ if link.owner.stack().is_elsewhere() => None,

@@ -1,4 +1,9 @@
-//! The value of one expression in each stack. The hover and `explain` print it.
+//! Shows the value of an expression in each stack, for hovers and `explain`.
+//!
+//! A shared module can see a different `var.region` in every stack that calls it. The expression is
+//! therefore evaluated for each module node (one call of the module in one stack) and each
+//! instance, and equal results are grouped into one line that also says where the value comes from.
+//! Secrets are redacted, and the amount of work is capped so that hovers stay fast.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,45 +24,48 @@ use serde_json::json;
 
 use super::phrases::Markup;
 
-/// A hover must be quick, so further module nodes are only counted.
+/// The maximum number of module nodes or Terragrunt units to evaluate, which keeps hovers fast.
 const MAX_NODES: usize = 500;
-/// The most instances of one module node that are evaluated.
+/// The maximum number of instances to report for each module node.
 const MAX_INSTANCES: usize = 20;
-/// In characters. A hover cuts a longer value.
+/// The length in characters beyond which a hover truncates a value.
 const MAX_VALUE_LENGTH: usize = 200;
-/// The characters that a cut value keeps before its first difference.
+/// The number of characters to keep before the first difference when the start of a value is
+/// dropped.
 const CONTEXT_LENGTH: usize = 40;
-/// The most variables that a line names.
+/// The maximum number of variables to name in one list.
 const MAX_INPUTS: usize = 3;
 
-/// Makes a link from its label and its target.
+/// Formats a link, given its label and target.
 pub(crate) type Linker<'a> = &'a dyn Fn(String, &Location) -> String;
 
 pub struct ValueReport<'a> {
     snapshot: &'a Snapshot,
-    /// The reference, or the name of the argument.
+    /// The reference or argument name whose values are shown.
     subject: String,
-    /// In the order of their first stacks.
+    /// The distinct values, in the order in which they were first seen.
     lines: Vec<ValueLine>,
-    /// The stacks in which the module or the block has no instance.
+    /// The stacks in which the module or block has no instances.
     unused: Vec<StackId>,
-    /// Whether some stacks or instances were not evaluated.
+    /// Whether some stacks or instances were skipped because of a limit.
     is_partial: bool,
 }
 
-/// The instances with one value.
+/// One distinct value, and the stacks or instances that have it.
 struct ValueLine {
     value: String,
-    /// A stack with several values also has the address of the instance.
+    /// The names of the stacks with this value. If a stack has several values, its name is followed
+    /// by the module path and instance key.
     users: Vec<String>,
-    /// The value and its origin in the first stack or instance of `users`.
+    /// The value and its origin, taken from the first entry in `users`.
     first: InspectedValue,
-    /// The variables that may get another value in any of the users.
+    /// The variables behind the value that a pipeline may override in any of the `users`.
     overridable: BTreeSet<String>,
 }
 
 impl<'a> ValueReport<'a> {
-    /// The values of an expression in some module nodes, which are sorted. `marks` can hide all of them.
+    /// Evaluates an expression in each of `nodes`, which must be sorted by stack. `marks` is added
+    /// to every value, so the caller can redact them all.
     pub(crate) fn in_modules(
         snapshot: &'a Snapshot,
         subject: &str,
@@ -95,7 +103,7 @@ impl<'a> ValueReport<'a> {
         report
     }
 
-    /// The values of a reference such as `var.region`, which need not be written anywhere.
+    /// Evaluates a reference such as `var.region`, which doesn't have to appear in any file.
     pub(crate) fn for_reference(
         snapshot: &'a Snapshot,
         reference: &str,
@@ -111,7 +119,8 @@ impl<'a> ValueReport<'a> {
         Self::in_modules(snapshot, reference, nodes, &inspected, Marks::default())
     }
 
-    /// The values of an expression of a Terragrunt file, in the units that read the file.
+    /// Evaluates an expression from a Terragrunt file in each of `stacks`, the units that read the
+    /// file.
     pub(crate) fn in_units(
         snapshot: &'a Snapshot,
         subject: &str,
@@ -138,7 +147,11 @@ impl<'a> ValueReport<'a> {
         report
     }
 
-    /// Answers `[STACK/][module.CALL.]…local.NAME`, and the same with `var`. Without a stack, all count.
+    /// Answers a query of the form `[STACK/][module.CALL.]…local.NAME`, or the same with `var`.
+    /// Returns `None` if the query has another form or nothing declares the name.
+    ///
+    /// All stacks are searched unless the query or `stack` names one. For a named Terragrunt unit,
+    /// `local.NAME` falls back on the unit's own `locals`.
     pub fn find(snapshot: &'a Snapshot, query: &str, stack: Option<&str>) -> Option<Self> {
         let (stack, address) = query
             .rsplit_once('/')
@@ -247,7 +260,8 @@ impl<'a> ValueReport<'a> {
             .with_marks(marks)
     }
 
-    /// The values of the shown lines. If a hover must cut them, it keeps the parts that differ.
+    /// Formats the values of the lines that will be shown. If any is too long for a hover, they are
+    /// shortened in a way that keeps their differences visible.
     fn shown_values(&self, markup: Markup) -> Vec<String> {
         let lines = &self.lines[..self.lines.len().min(MAX_NAMES)];
         let is_long = |text: &str| text.chars().nth(MAX_VALUE_LENGTH).is_some();
@@ -273,7 +287,8 @@ impl<'a> ValueReport<'a> {
         self.lines.is_empty() && self.unused.is_empty()
     }
 
-    /// The subject, then a line for each value.
+    /// Renders the subject, followed by a line for each value and notes on anything that was left
+    /// out.
     pub(crate) fn describe(&self, markup: Markup, link: Linker) -> Vec<String> {
         let mut lines = vec![markup.code(&self.subject)];
         lines.extend(
@@ -332,7 +347,8 @@ impl<'a> ValueReport<'a> {
         text
     }
 
-    /// The texts that set the variables behind a value. Without a variable, the text of the value.
+    /// Links to the places that set the variables behind a value. If no variable is involved, links
+    /// to the place where the value is written.
     fn describe_sources(
         &self,
         value: &InspectedValue,
@@ -344,7 +360,7 @@ impl<'a> ValueReport<'a> {
                 &self.snapshot.written_location(location.clone()).path,
             ))
         };
-        // The variables that an evaluation has read do not explain why its result is unknown.
+        // Listing the variables that were read wouldn't explain why the result is unknown.
         if matches!(value.value.data, ValueData::Unknown(_)) && !value.value.is_sensitive() {
             return None;
         }
@@ -363,7 +379,7 @@ impl<'a> ValueReport<'a> {
         Some(join_first(MAX_INPUTS, inputs.len(), inputs))
     }
 
-    /// Renders the values for a terminal, in which a link is a path and a line.
+    /// Renders the values for a terminal, where links are shown as a path and line number.
     pub fn to_text(&self) -> String {
         let link = |label, location: &Location| {
             format!("{label} ({})", self.snapshot.describe_line(location))
@@ -397,7 +413,8 @@ impl<'a> ValueReport<'a> {
     }
 }
 
-/// Shortens a text. It also loses its start if it would then look like another one.
+/// Truncates a value. If the part that would remain is identical to another value in `all`, the
+/// start is dropped so that the difference is visible.
 fn cut_at_difference(text: &str, all: &[String]) -> String {
     let others = all.iter().filter(|other| *other != text);
     let common = others.map(|other| {
@@ -415,7 +432,7 @@ fn cut_at_difference(text: &str, all: &[String]) -> String {
     }
 }
 
-/// `live/web module.a ["x"]`
+/// Names an instance by its stack, module path and key, as in `live/web module.a ["x"]`.
 fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
     let key = value.key.as_ref().map(ToString::to_string);
     let parts = [
@@ -430,7 +447,8 @@ fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
         .join(" ")
 }
 
-/// Hides the entries that have the name of a sensitive variable, also short and partly known ones.
+/// Redacts the entries that are named after one of the unit's sensitive variables, even if they are
+/// short or only partly known. If `subject` names such a variable, the whole value is redacted.
 fn hide_sensitive_inputs(stack: &LazyStack, subject: &str, value: &Value) -> Value {
     let is_marked = |name: &str| stack.unit.iter().any(|it| it.has_sensitive_variable(name));
     if subject.split('.').any(is_marked) {

@@ -1,5 +1,8 @@
-//! Reads the projects of `atlantis.yaml`:
-//! <https://www.runatlantis.io/docs/repo-level-atlantis-yaml.html>.
+//! Reads the projects in `atlantis.yaml`, so that `init` can propose the backend options, workspace
+//! and variable files that Atlantis uses for each directory.
+//!
+//! The options are extracted from the `plan` steps of each project's workflow. See
+//! <https://www.runatlantis.io/docs/repo-level-atlantis-yaml.html> for the format.
 
 use std::io;
 use std::path::Path;
@@ -16,7 +19,8 @@ use super::pipelines::{PipelineRun, select_arguments};
 
 const FILE_NAME: &str = "atlantis.yaml";
 
-/// One run for each project. A file that cannot be read becomes a question.
+/// Returns one pipeline run for each Atlantis project. If the file exists but can't be read, a
+/// question is added to `proposal` instead.
 pub(super) fn read_runs(snapshot: &Snapshot, proposal: &mut Proposal) -> Vec<PipelineRun> {
     let path = snapshot.root.join(FILE_NAME);
     if !path.exists() {
@@ -85,7 +89,7 @@ fn read_project(
     let options = BackendOptions::read(&words);
 
     let mut var_files: Vec<_> = option_values(&words, "var-file").map(absolute).collect();
-    // The built-in step passes this file last.
+    // Atlantis's built-in `plan` step passes `env/WORKSPACE.tfvars` last, if that file exists.
     let is_plan = |step: &Expression| {
         step.get("plan").is_some() || step.literal().is_some_and(|it| it.0 == "plan")
     };
@@ -111,7 +115,8 @@ fn read_project(
     })
 }
 
-/// The command of a `run` step, or the extra arguments of `init` and `plan`, which a shell reads too.
+/// Returns the shell code for a workflow step: the command of a `run` step, or the `extra_args` of
+/// an `init` or `plan` step, which Atlantis also passes through a shell.
 fn to_script(step: &Expression) -> Option<String> {
     if let Some(command) = text(step, "run").or_else(|| text(step.get("run")?, "command")) {
         return Some(command.to_owned());

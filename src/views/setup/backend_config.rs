@@ -1,4 +1,10 @@
-//! Chooses `backend_config` and `backend_environments` from the arguments that pipelines pass.
+//! Proposes the `backend_config` and `backend_environments` settings from the
+//! `-backend-config=NAME=VALUE` options that CI pipelines pass to `terraform init`.
+//!
+//! Each distinct set of arguments is an environment, meaning a separate stack in the same
+//! directory. For example, `key=dev/net` and `key=prod/net` yield the environments `dev` and `prod`
+//! with the shared setting `key = "{environment}/net"`. If the environments can't be told apart,
+//! the result is a question for the user.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,21 +18,22 @@ use super::file_pattern::{SEPARATORS, with_wildcard};
 use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory};
 
-/// The value of `backend_config`.
+/// The entries of a `backend_config` setting, by argument name.
 pub(super) type ArgumentTexts = BTreeMap<String, String>;
 
-/// The new settings for the arguments of one directory.
+/// The proposed backend arguments and environments for one directory.
 #[derive(Default)]
 pub(super) struct ArgumentChoice {
-    /// By the end of the label: empty or `@NAME`.
+    /// The arguments for each `stack` block, keyed by the suffix of its label: empty for the
+    /// directory, or `@NAME` for an environment.
     pub(super) by_suffix: BTreeMap<String, ArgumentTexts>,
     pub(super) environments: Vec<String>,
-    /// Asks for the values that the settings still lack.
+    /// A request for the values that the user still has to fill in.
     pub(super) question: Option<FileQuestion>,
 }
 
-/// Chooses the `backend_config` of a directory from the arguments that pipelines pass. It also adds
-/// the environments that the arguments define to `backend`.
+/// Chooses a directory's `backend_config` from the arguments that pipelines pass, and records the
+/// resulting environments in `backend`. Proposes nothing if the setting already exists.
 pub(super) fn choose(
     repository: &Repository,
     directory: &StackDirectory,
@@ -67,7 +74,8 @@ pub(super) fn choose(
     })
 }
 
-/// Finds the arguments of the runs among the stacks that the settings define.
+/// Matches each environment that the settings already define with a pipeline run whose known
+/// arguments agree, and records that run's arguments in `backend`.
 fn assign_to_stacks(
     directory: &StackDirectory,
     runs: &[&PipelineRun],
@@ -90,7 +98,8 @@ fn assign_to_stacks(
     }
 }
 
-/// Whether the block alone names a state, and a pipeline applies that state too.
+/// Whether the `backend` block is complete on its own and some pipeline uses it without overriding
+/// any arguments.
 fn is_also_applied_without_options(repository: &Repository, directory: &StackDirectory) -> bool {
     let github = repository.snapshot.github().applying(directory.path);
     let steps = github.and_then(|it| it.applies.get(directory.path));
@@ -101,8 +110,12 @@ fn is_also_applied_without_options(repository: &Repository, directory: &StackDir
             || steps.any(|(_, step)| step.is_directory_known && step.backend_options.is_empty()))
 }
 
-/// Builds the question about the arguments whose values a pipeline computes. The known arguments
-/// are written only if the address stays incomplete without the others.
+/// Builds a question about the arguments whose values are secret or computed in the pipeline, if
+/// there are any.
+///
+/// The known arguments are only safe to write if the `backend` block omits all the unknown ones, so
+/// that the state address stays visibly incomplete. Otherwise, the question is returned as an
+/// error.
 fn ask_for_unknown_values(
     directory: &StackDirectory,
     runs: &[&PipelineRun],
@@ -125,7 +138,7 @@ fn ask_for_unknown_values(
     }
 }
 
-/// The arguments that go with the backend files of each environment.
+/// Assigns each run's arguments to the environment whose backend files that run passes.
 fn name_by_files(
     runs: &[&PipelineRun],
     backend: &BackendChoice,
@@ -150,7 +163,8 @@ fn name_by_files(
     Ok(by_name)
 }
 
-/// Names each environment after the words in which an argument differs.
+/// Derives environment names from the part of an argument that differs between runs, preferring the
+/// shortest names. If all runs agree, there is a single environment with an empty name.
 fn name_by_values(
     runs: &[&PipelineRun],
 ) -> Result<BTreeMap<String, PassedArguments>, FileQuestion> {
@@ -186,7 +200,8 @@ fn distinct_arguments<'a>(runs: &[&'a PipelineRun]) -> Vec<&'a PassedArguments> 
         .collect()
 }
 
-/// The texts without the words with which all of them start and end.
+/// Strips the leading and trailing words that all `texts` share. For example, `app/dev.tfstate` and
+/// `app/prod.tfstate` become `dev` and `prod`.
 fn differing_words<'a>(texts: &[&'a str]) -> Vec<&'a str> {
     let separators = |text: &'a str| text.match_indices(SEPARATORS).map(|(at, _)| at);
     let first = texts[0];
@@ -205,8 +220,9 @@ fn differing_words<'a>(texts: &[&'a str]) -> Vec<&'a str> {
     names.collect()
 }
 
-/// Divides the arguments between the block of the directory and those of its environments. An
-/// argument is set once for the directory if one text fits all environments.
+/// Distributes the arguments between the directory's `stack` block and those of its environments.
+/// An argument is set once for the directory if one string fits every environment, possibly by
+/// using `{environment}`.
 fn split_by_environment(
     by_name: &BTreeMap<String, PassedArguments>,
 ) -> BTreeMap<String, ArgumentTexts> {

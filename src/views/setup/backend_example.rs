@@ -1,4 +1,8 @@
-//! Writes the `backend_config` that completes the backend of a stack, and says where it belongs.
+//! Builds an example `backend_config` setting for a stack whose `backend` block is incomplete.
+//!
+//! If the block leaves `key` to the command line, we can't locate the stack's state. The advice
+//! then shows what to put in `gantrycd.hcl`, such as `backend_config = { key = "KEY" }`, and
+//! whether it belongs in a new or an existing `stack` block.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -10,7 +14,7 @@ use gantrycd_language::syntax::string_literal;
 
 #[derive(Clone, Debug)]
 pub struct BackendExample {
-    /// Such as `key = "KEY"`.
+    /// The arguments to set, each formatted like `key = "KEY"`.
     entries: Vec<String>,
     label: String,
     place: BlockPlace,
@@ -20,12 +24,12 @@ pub struct BackendExample {
 enum BlockPlace {
     Existing,
     New,
-    /// A new block, which hides the block with this label.
+    /// The setting needs a new block, which overrides the existing block with this label.
     Hiding(String),
 }
 
-/// The labels of the blocks that count for a stack with a complete backend. New arguments in such a
-/// block would give that stack another state.
+/// Returns the labels of the `stack` blocks that apply to a stack whose backend is already
+/// complete. Adding arguments to one of these blocks could point that stack at a different state.
 pub(super) fn find_labels_in_use(snapshot: &Snapshot) -> HashSet<&str> {
     let complete = snapshot
         .stacks
@@ -36,8 +40,11 @@ pub(super) fn find_labels_in_use(snapshot: &Snapshot) -> HashSet<&str> {
 }
 
 impl BackendExample {
-    /// Builds an example with the arguments that the backend of a stack lacks. Returns `None`
-    /// unless `backend_config` can complete the backend.
+    /// Builds an example with the backend arguments that `stack` is missing. Returns `None` unless
+    /// `backend_config` can complete the backend.
+    ///
+    /// `is_in_use` says whether the block with a given label must be left alone because other
+    /// stacks rely on it.
     pub(super) fn new(
         snapshot: &Snapshot,
         stack: &StackInput,
@@ -58,7 +65,8 @@ impl BackendExample {
             Some(label) => (label, BlockPlace::Existing),
         };
 
-        // The stacks of one block need different states.
+        // Stacks that share a block still need separate state, so the example uses placeholders in
+        // that case.
         let names = [missing, unknown].concat();
         let locating = locating_arguments(&backend.kind);
         let most_specific = locating.iter().rfind(|name| names.contains(name));

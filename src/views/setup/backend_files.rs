@@ -1,7 +1,13 @@
-//! Chooses the backend files of each directory.
+//! Proposes the `backend_files` setting: the files that each directory passes to `terraform init`
+//! with `-backend-config`.
 //!
-//! The files that a pipeline names come first. Otherwise, the nearest files that have the missing
-//! arguments count. A file with the most specific argument, such as `key`, belongs to one directory.
+//! Files named in a CI pipeline take precedence. Otherwise, we look for the nearest files that
+//! supply the arguments missing from the `backend` block. Alternatives such as `dev.hcl` and
+//! `prod.hcl` become the pattern `*.hcl`, and each is an environment with its own stack. A file
+//! that sets the most specific argument, such as `key`, selects a single state and so can only
+//! belong to one directory.
+//!
+//! The search goes by a file's *home*: the nearest directory above it that is or contains a stack.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -18,41 +24,46 @@ use super::home_files::FileUse;
 use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
-/// A variable file can have only arguments of a backend. These words in its path tell them apart.
+/// Words in a path that suggest a backend file. They are needed because a `.tfvars` file whose
+/// variables are named like backend arguments could be either kind of file.
 const BACKEND_WORDS: &[&str] = &["backend", "backends", "remote", "state", "tfstate"];
 
-/// The backend files of one directory.
+/// The backend files chosen for one directory, and the environments or workspaces that it is
+/// applied with.
 #[derive(Default)]
 pub(super) struct BackendChoice {
-    /// The value for `backend_files`. Empty if the settings need no change.
+    /// The proposed value of `backend_files`, which is empty if the setting needs no change.
     pub(super) new_patterns: Vec<String>,
-    /// The files of each environment. The only stack of a directory has an empty name.
+    /// The backend files of each environment. The name is empty if the directory has just one
+    /// stack.
     pub(super) environments: BTreeMap<String, Vec<PathBuf>>,
     /// The arguments that pipelines pass to each environment.
     pub(super) arguments: BTreeMap<String, PassedArguments>,
-    /// The Terraform workspaces of a directory without named environments.
+    /// The directory's Terraform workspaces, if it has no named environments.
     pub(super) workspaces: BTreeSet<String>,
 }
 
-/// Files of which each stack of a directory gets one.
+/// The alternatives for one `-backend-config` option, of which each stack in a directory uses one.
 struct FileSet {
-    /// The path of one file, from the directory.
+    /// The path of the first file, relative to the stack's directory.
     first: String,
-    /// The patterns that match the files.
+    /// The wildcard patterns that cover all the files, each with the files it matches.
     patterns: BTreeMap<String, FilesByName>,
 }
 
-/// By the text that `*` matches.
+/// The files that a pattern matches, keyed by the text in the position of `*`.
 type FilesByName = BTreeMap<String, PathBuf>;
 
-/// The choice for each of the directories, or the question that remains.
+/// Chooses the backend files for each of the repository's directories, in order. Where the files
+/// are missing or ambiguous, the result is a question for the user.
 pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, FileQuestion>> {
     let directories = &repository.directories;
     let found: Vec<_> = directories
         .iter()
         .map(|it| find_file_sets(repository, it))
         .collect();
-    // Directories that share a pattern can share a block.
+    // Count how often each pattern fits, because directories with the same pattern can share a
+    // `stack` block.
     let mut popularity: HashMap<&str, PatternUse> = HashMap::new();
     let sets = found.iter().flatten().flatten();
     for (pattern, files) in sets.flat_map(|set| &set.patterns) {
@@ -74,7 +85,8 @@ pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, FileQ
 #[derive(Default)]
 struct PatternUse<'a> {
     directories: usize,
-    /// The texts that `*` matches in all directories. One name alone shows no pattern.
+    /// The strings that `*` matches across all directories. A single name isn't evidence of a
+    /// pattern.
     names: HashSet<&'a str>,
 }
 
@@ -83,8 +95,8 @@ impl FileSet {
         self.patterns.values().any(|files| files.len() > 1)
     }
 
-    /// The pattern that most directories can use, with its files. Of equal ones, the longest gives
-    /// the shortest names.
+    /// Picks the pattern that matches the most files, then the one that fits the most directories,
+    /// and finally the longest, which yields the shortest environment names.
     fn best_pattern(
         &self,
         popularity: &HashMap<&str, PatternUse>,
@@ -99,7 +111,7 @@ impl FileSet {
 }
 
 impl BackendChoice {
-    /// The names of its environments or Terraform workspaces. None if the directory has no options.
+    /// Lists the names of the directory's environments and Terraform workspaces, if it has any.
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.environments
             .keys()
@@ -111,7 +123,8 @@ impl BackendChoice {
         self.environments.keys().any(|name| !name.is_empty())
     }
 
-    /// The pattern that gives the directory several shared files, although no pipeline passes one.
+    /// Returns the pattern, if any, that turns several shared backend files outside the directory
+    /// into environments without evidence from a pipeline. The user should confirm that guess.
     pub(super) fn find_guessed_pattern(
         &self,
         repository: &Repository,
@@ -132,7 +145,9 @@ impl BackendChoice {
         Some(pattern.trim_start_matches("../").to_owned())
     }
 
-    /// The `NAME` of the stack that a run applies. Empty for the directory's own stack.
+    /// Returns the environment or workspace that a pipeline run applies, which is the `NAME` in
+    /// `DIRECTORY@NAME`. The name is empty for the directory's default stack, and `None` if no
+    /// environment matches.
     pub(super) fn stack_name<'a>(&'a self, run: &'a PipelineRun) -> Option<&'a str> {
         let is_default = run.workspace == DEFAULT_WORKSPACE;
         if !self.has_named_environments() {
@@ -178,7 +193,8 @@ impl BackendChoice {
         let mut common = Vec::new();
         let has_environments = sets.iter().any(FileSet::has_several_files);
         for (at, set) in sets.iter().enumerate() {
-            // Of several single files, only the most specific one can name an environment.
+            // If no set has alternatives, only the last and most specific file may name an
+            // environment.
             let may_vary = set.has_several_files() || !has_environments && at + 1 == sets.len();
             let best = if may_vary {
                 set.best_pattern(popularity)
@@ -210,7 +226,8 @@ impl BackendChoice {
     }
 }
 
-/// The sets in the order in which `init` gets them. None if the directory needs no setting.
+/// Finds a directory's sets of backend files, in the order in which to pass them to
+/// `terraform init`. The result is empty if `backend_files` doesn't need to be set.
 fn find_file_sets(
     repository: &Repository,
     directory: &StackDirectory,
@@ -290,7 +307,8 @@ impl<'a> BackendSearch<'a> {
         if lists.iter().any(|files| files.len() != count) {
             return Err(self.ask_about(lists.into_iter().flatten().map(|it| &**it).collect()));
         }
-        // Users may apply further environments themselves.
+        // Include similar files that no pipeline mentions, since those environments may be applied
+        // by hand.
         let own: BTreeSet<_> = self
             .files_at(self.directory.path)
             .map(|it| &*it.path)
@@ -306,7 +324,8 @@ impl<'a> BackendSearch<'a> {
         sets.collect::<Result<_, _>>().map(Some)
     }
 
-    /// Finds the backend files of the directory that can replace the arguments of a complete block.
+    /// Finds the directory's own backend files, which may override a `backend` block that is
+    /// already complete.
     fn find_overrides(&self) -> Result<Vec<FileSet>, FileQuestion> {
         let files = self
             .files_at(self.directory.path)
@@ -318,6 +337,8 @@ impl<'a> BackendSearch<'a> {
         Ok(vec![self.file_set(&files, &BTreeSet::new())?])
     }
 
+    /// Finds files that supply the `missing` backend arguments, searching for the most specific
+    /// argument first. The sets are returned with the most specific last.
     fn find_arguments(&self, mut missing: Vec<&str>) -> Result<Vec<FileSet>, FileQuestion> {
         let mut sets = Vec::new();
         while let Some(argument) = missing.pop() {
@@ -332,7 +353,8 @@ impl<'a> BackendSearch<'a> {
         Ok(sets)
     }
 
-    /// The nearest files that may give this directory an argument.
+    /// Finds the nearest backend files that set `argument`, starting in the directory itself and
+    /// moving up toward the workspace root.
     fn find_nearest(&self, argument: &str) -> Result<Vec<&'a ValueFile>, FileQuestion> {
         let with_argument = |home: &Path| {
             let files = self
@@ -349,7 +371,8 @@ impl<'a> BackendSearch<'a> {
         for (distance, home) in self.directory.ancestors().enumerate().skip(1) {
             let mut files = with_argument(home);
             if files.is_empty() && distance == 1 {
-                // One stack can keep the environments of its neighbours. A single file is its own.
+                // A sibling stack may hold the environment files for its neighbors too. If it has
+                // only one such file, we assume that the file is its own.
                 let neighbours = self
                     .repository
                     .with_environments
@@ -366,7 +389,11 @@ impl<'a> BackendSearch<'a> {
         Ok(Vec::new())
     }
 
-    /// Whether a file can belong to this directory, although it is at another home.
+    /// Whether this directory may use a file whose home is `home`.
+    ///
+    /// A file from another home that selects a single state only qualifies if that home isn't a
+    /// stack, and either the path mentions this directory or the home contains no other stack
+    /// directory.
     fn may_share(&self, file: &ValueFile, home: &Path) -> bool {
         if home == self.directory.path || !file.names_one_state(self.kind) {
             return true;
@@ -377,8 +404,8 @@ impl<'a> BackendSearch<'a> {
             && (is_named || self.repository.directories_in(home).len() == 1)
     }
 
-    /// Keeps one shared file if the names of the files are those of directories: `live/prod/net`
-    /// gets `prod.hcl`, but not `dev.hcl`.
+    /// Narrows shared files down to one if they are named after directories. For example,
+    /// `live/prod/net` uses `prod.hcl` but not `dev.hcl`.
     fn select_by_path(
         &self,
         mut files: Vec<&'a ValueFile>,
@@ -405,7 +432,7 @@ impl<'a> BackendSearch<'a> {
         Ok(files)
     }
 
-    /// The backend files at a home that fit the type of the backend.
+    /// Lists the files in `home` that look like backend files for this backend type.
     fn files_at(&self, home: &Path) -> impl Iterator<Item = &'a ValueFile> {
         let name = std::iter::once(self.directory.own_name());
         self.repository
@@ -424,7 +451,8 @@ impl<'a> BackendSearch<'a> {
         words(&path).any(|word| BACKEND_WORDS.contains(&word))
     }
 
-    /// Finds the patterns that match all `files`, and otherwise only `optional` ones.
+    /// Builds a set from the patterns that match all of `files` and nothing else except `optional`
+    /// ones. Returns a question if the files can't be expressed in the settings.
     fn file_set(
         &self,
         files: &BTreeSet<&Path>,

@@ -1,4 +1,10 @@
-//! The coverage in words, with the remedy for each gap. All outputs print this.
+//! Describes coverage, meaning how many resources could be compared across stacks, and what
+//! prevented the rest.
+//!
+//! A gap is a group of resources that weren't compared for the same reason, such as missing state
+//! or a module that isn't installed. Each is reported with its size, cause and remedy, so that a
+//! lack of findings isn't mistaken for a clean result. The command line, the editor and the graph
+//! share these messages.
 
 use std::mem::{Discriminant, discriminant};
 use std::time::SystemTime;
@@ -18,18 +24,19 @@ use super::remedy::GapRemedy;
 use super::{Advisor, Recommendation, RefreshScope};
 use crate::report::Markup;
 
-/// A summary prints at most this many gaps.
+/// The maximum number of gaps in a summary.
 const MAX_GAPS: usize = 3;
 
-/// A message names at most this many variables, files, providers or types.
+/// The maximum number of causes, such as variables, files or providers, to name in one message.
 const MAX_CAUSES: usize = 5;
 
-/// Its JSON form is stable.
+/// How many resources were compared, and why the others weren't. The JSON form of this type must
+/// stay stable.
 #[derive(Serialize)]
 pub struct CoverageReport {
     pub compared: usize,
     pub total: usize,
-    /// The gap with the most resources comes first.
+    /// The gaps, starting with the one that affects the most resources.
     pub gaps: Vec<GapReport>,
     #[serde(skip)]
     coverage: Coverage,
@@ -42,12 +49,12 @@ pub struct GapReport {
     pub(crate) resources: usize,
     pub(crate) stacks: usize,
     pub(crate) stack_names: Vec<&'static str>,
-    /// `None` if no command closes the gap.
+    /// The command that closes the gap, if there is one.
     pub command: Option<String>,
-    /// `Some` if an editor can run the command.
+    /// What to refresh, if the command is a `refresh` that an editor can run.
     #[serde(skip)]
     pub(crate) refresh: Option<RefreshScope>,
-    /// The size, the cause and the remedy, as a sentence without its full stop.
+    /// The gap's size, cause and remedy, as a sentence without a final period.
     pub(crate) message: String,
     #[serde(skip)]
     without_remedy: String,
@@ -60,13 +67,14 @@ fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<
 }
 
 impl CoverageReport {
-    /// The report for the whole workspace.
+    /// Builds the report for the whole workspace.
     pub fn new(advisor: &Advisor) -> Self {
         Self::for_review(advisor, advisor.snapshot, None)
     }
 
-    /// Builds the report with the doubts of the snapshot from `--since`. With a `change`, it has
-    /// only the gaps that can hide one of its effects.
+    /// Builds a report that includes the uncertainties in `review`, the snapshot compared with the
+    /// `--since` revision. If `change` is given, only the gaps that could hide one of its effects
+    /// are included.
     pub fn for_review(advisor: &Advisor, review: &Snapshot, change: Option<&ChangeReach>) -> Self {
         let coverage = count_reviewed_coverage(
             advisor.snapshot,
@@ -76,7 +84,8 @@ impl CoverageReport {
             SystemTime::now(),
         );
         let mut report = Self::from_coverage(advisor, &coverage);
-        // Without their backend files, stacks are missing although all known ones have a state.
+        // Even if every known stack has state, others may be undiscovered because their backend
+        // options aren't in the settings.
         let proposal = advisor.proposal.as_ref();
         if let Some(proposal) = proposal
             && report.gap(GapReason::NoState).is_none()
@@ -115,7 +124,7 @@ impl CoverageReport {
         }
     }
 
-    /// Recommends the next step of the set-up. It may plan some stacks again.
+    /// Recommends the next setup step. This may plan some stacks again.
     pub fn recommend(&self, advisor: &Advisor) -> Option<Recommendation> {
         Recommendation::find(advisor, &self.coverage)
     }
@@ -124,12 +133,12 @@ impl CoverageReport {
         self.gaps.iter().find(|gap| gap.reason == reason)
     }
 
-    /// The stacks that need a state and have none.
+    /// Counts the stacks that need state but have none.
     pub fn stacks_without_state(&self) -> usize {
         self.gap(GapReason::NoState).map_or(0, |gap| gap.stacks)
     }
 
-    /// `32 of 149 resources`.
+    /// Describes how many resources were compared, as in `32 of 149 resources`.
     pub fn share(&self) -> String {
         format!(
             "{} of {}",
@@ -142,7 +151,8 @@ impl CoverageReport {
         self.gaps.iter().map(|gap| &*gap.message)
     }
 
-    /// Lists the messages of the gaps, without the remedies that a following `step` has.
+    /// Lists every gap's message, omitting a remedy if the `step` printed afterward already covers
+    /// it.
     pub fn messages_above(&self, step: Option<&Recommendation>) -> impl Iterator<Item = &str> {
         self.gaps.iter().map(move |gap| {
             if step
@@ -156,14 +166,14 @@ impl CoverageReport {
         })
     }
 
-    /// The messages of the largest gaps. Missing states and limits are always among them, because
-    /// they can hide any number of further resources.
+    /// Lists the messages of the largest gaps. Missing state and exceeded limits are always
+    /// included, because they can hide any number of additional resources.
     pub fn summary_lines(&self) -> Vec<String> {
         self.summarize(|gap| &gap.message)
     }
 
-    /// Lists the messages of the largest gaps above a [`Recommendation`], which takes the place of
-    /// the remedies for the set-up.
+    /// Like [`Self::summary_lines`], but omits the remedies for setup gaps, because a
+    /// [`Recommendation`] is printed afterward.
     pub fn lines_above_step(&self) -> Vec<String> {
         self.summarize(|gap| {
             if gap.reason.is_of_setup() {
@@ -191,8 +201,9 @@ impl CoverageReport {
         lines
     }
 
-    /// The lines for a pull request. Its author does not set up the workspace, so the usual gaps of the
-    /// set-up show only [at an edit](super::UncheckedLines).
+    /// Lists the gaps that are worth showing on a pull request. Its author isn't responsible for
+    /// setting up the workspace, so routine setup gaps are only mentioned [where they affect an
+    /// edit](super::UncheckedLines).
     pub fn lines_for_change(&self, change: &ChangeReach) -> Vec<String> {
         let is_listed = |reason| {
             change
@@ -203,7 +214,7 @@ impl CoverageReport {
         self.gaps
             .iter()
             .filter_map(|gap| match gap.reason {
-                // These can hide the edit itself, or a whole reader.
+                // These gaps can hide the edit itself or an entire downstream stack.
                 GapReason::UnreadUnits
                 | GapReason::UnreadableFile
                 | GapReason::UnreadableValues
@@ -248,7 +259,7 @@ impl GapReport {
     }
 }
 
-/// The size of a gap with its main causes, or else with its main stacks.
+/// Describes a gap's size, followed by its main causes or, if it has none, its main stacks.
 pub(super) fn describe_extent(gap: &Gap) -> String {
     let causes = &gap.main_causes;
     if gap.reason == GapReason::NoState
@@ -276,7 +287,8 @@ pub(super) fn describe_extent(gap: &Gap) -> String {
     text
 }
 
-/// Whether [`describe_size`] ends with a number of stacks, so that their names need no noun.
+/// Whether [`describe_size`] already mentions a number of stacks, so that their names can follow
+/// without repeating "stacks".
 fn counts_stacks(reason: GapReason) -> bool {
     matches!(
         reason,
@@ -288,7 +300,8 @@ fn counts_stacks(reason: GapReason) -> bool {
     )
 }
 
-/// `117 resources are in 14 modules that are not installed`.
+/// Describes a gap's size and reason, as in `117 resources are in 14 modules that are not
+/// installed`.
 fn describe_size(gap: &Gap) -> String {
     let stacks = count_noun(gap.stacks.len(), "stack");
     let named_stacks = || describe_stacks(&gap.stacks);
@@ -297,12 +310,12 @@ fn describe_size(gap: &Gap) -> String {
         0 | 1 => format!("1 module that is {state}"),
         count => format!("{count} modules that are {state}"),
     };
-    // The verb for one resource, for several, and after "may".
+    // Each verb in its singular, plural and infinitive form.
     const IN: [&str; 3] = ["is in", "are in", "be in"];
     const DEPEND: [&str; 3] = ["depends on", "depend on", "depend on"];
     const HAVE: [&str; 3] = ["has", "have", "have"];
     let ([one, several, infinitive], object) = match gap.reason {
-        // The state can have further resources.
+        // "At least", because the missing state may contain more resources.
         GapReason::NoState if gap.extent.resources > 0 => {
             let count = gap.extent.resources;
             let resources = count_noun(count, "resource");

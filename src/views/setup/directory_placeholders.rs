@@ -1,4 +1,9 @@
-//! Replaces the steps of a directory in its `backend_config`, so that directories can share a block.
+//! Generalizes the `backend_config` values that `init` proposes by replacing parts of the
+//! directory's path with placeholders.
+//!
+//! If `live/web` uses `key = "web.tfstate"` and `live/db` uses `key = "db.tfstate"`, both can be
+//! written as `key = "{directory:-1}.tfstate"`. The directories can then share one `stack` block in
+//! `gantrycd.hcl`.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -7,7 +12,7 @@ use gantrycd_inputs::settings::fill_placeholders;
 use super::file_pattern::with_wildcard;
 use super::{NewSettings, StackSelector};
 
-/// Gives each argument the text that most directories can use.
+/// Rewrites each backend argument into the equivalent form that the most directories can share.
 pub(super) fn add_directory_placeholders(settings: &mut BTreeMap<StackSelector, NewSettings>) {
     let mut popularity: HashMap<(String, String), usize> = HashMap::new();
     let key = |selector: &StackSelector, name: &str, text: &str| {
@@ -22,7 +27,8 @@ pub(super) fn add_directory_placeholders(settings: &mut BTreeMap<StackSelector, 
     }
     for (selector, new) in settings {
         for (name, value) in &mut new.backend_config {
-            // Of equal ones, the last counts. So the simplest text comes last.
+            // `max_by_key` returns the last of equal elements, so reverse the list to prefer the
+            // simplest form.
             let texts = equal_texts(value, &selector.directory).into_iter().rev();
             if let Some(text) = texts.max_by_key(|text| popularity[&key(selector, name, text)]) {
                 *value = text;
@@ -31,7 +37,8 @@ pub(super) fn add_directory_placeholders(settings: &mut BTreeMap<StackSelector, 
     }
 }
 
-/// The texts that give a directory this value, the simplest first.
+/// Lists ways to write `value`, with or without placeholders, that expand to the same string for
+/// `directory`. The simplest comes first.
 fn equal_texts(value: &str, directory: &str) -> Vec<String> {
     let steps: Vec<_> = directory.split('/').collect();
     let count = steps.len();

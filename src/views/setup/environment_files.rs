@@ -1,7 +1,8 @@
-//! Finds the environments of a directory whose pipeline passes no backend files.
+//! Guesses a directory's environments from the names of its variable files.
 //!
-//! Such a pipeline computes the address of each state. Only variable files such as `config/dev.tfvars`
-//! and `config/prod.tfvars` then show that the directory is applied several times.
+//! Some pipelines compute the state address at run time instead of passing a backend file. Files
+//! such as `config/dev.tfvars` and `config/prod.tfvars` are then the only evidence that the
+//! directory is applied several times, and that `init` should propose one stack for each.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -16,7 +17,7 @@ use super::repository::{Repository, StackDirectory};
 use super::scopes::environment_words;
 use super::var_files::{self, COMMON_NAMES};
 
-/// In the name of a variable file, these words are no part of the environment.
+/// Words in a variable file's name that aren't part of the environment name.
 const FILLER_WORDS: &[&str] = &[
     "config",
     "env",
@@ -32,8 +33,9 @@ const FILLER_WORDS: &[&str] = &[
     "vars",
 ];
 
-/// Chooses the environments of a directory by its variable files. Returns `None` unless the names
-/// of the files show environments, and each other file has a clear role too.
+/// Guesses a directory's environments from its variable files. Returns `None` unless at least two
+/// files are named like environments and the files can be assigned to stacks without asking the
+/// user.
 pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Option<BackendChoice> {
     let block = directory.block(repository.snapshot);
     let is_open = matches!(
@@ -42,7 +44,7 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Opt
     ) && directory.stacks.len() == 1
         && directory.stack.state.is_none()
         && block.is_none_or(|it| it.var_files.is_none() && !it.completes_backend());
-    // A path such as `prod/api` has already chosen among the files.
+    // A directory such as `prod/api` already belongs to one environment.
     if !is_open || !environment_words(&directory.name).is_empty() {
         return None;
     }
@@ -55,7 +57,8 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Opt
     (known_count > 1 && var_files::choose(repository, directory, &choice).is_ok()).then_some(choice)
 }
 
-/// The names in which the paths of a directory's variable files differ. `hints` are likely names.
+/// Finds the names that distinguish a directory's variable files, such as `dev` and `prod`. `hints`
+/// contains names that other evidence makes likely.
 pub(super) fn find_names(
     repository: &Repository,
     directory: &StackDirectory,
@@ -72,7 +75,8 @@ pub(super) fn find_names(
     }
     let is_likely = |name: &str| hints.contains(name) || names_environment(name);
     for files in by_pattern.values_mut() {
-        // Environments set the same variables. `network.tfvars` and `dns.tfvars` would be passed together.
+        // Files for different environments set some of the same variables, whereas files such as
+        // `network.tfvars` and `dns.tfvars` are meant to be passed together.
         let all = files.clone();
         files.retain(|name, file| {
             is_likely(name)
@@ -92,7 +96,7 @@ pub(super) fn find_names(
         .collect()
 }
 
-/// Whether a name has a word such as `dev` or `Production`.
+/// Whether a name contains a typical environment word, such as `dev` or `Production`.
 pub(super) fn names_environment(name: &str) -> bool {
     !environment_words(&name.to_lowercase()).is_empty()
 }
@@ -102,7 +106,8 @@ fn are_alternatives(repository: &Repository, one: &Path, other: &Path) -> bool {
     one != other && files.is_some_and(|(one, other)| !one.names.is_disjoint(&other.names))
 }
 
-/// Lists the possible names of an environment in the name of a file and of its folder.
+/// Lists the parts of a file's name, and the name of its parent directory, that could be
+/// environment names.
 fn list_possible_names(file: &Path) -> impl Iterator<Item = &str> {
     let names = trim_fillers(file_name(file))
         .split('.')
@@ -112,7 +117,7 @@ fn list_possible_names(file: &Path) -> impl Iterator<Item = &str> {
     })
 }
 
-/// `terraform-dev.tfvars` gives `dev`.
+/// Strips filler words from both ends of a name, so that `terraform-dev.tfvars` becomes `dev`.
 fn trim_fillers(name: &str) -> &str {
     match (name.split_once(SEPARATORS), name.rsplit_once(SEPARATORS)) {
         (Some((word, rest)), _) | (_, Some((rest, word))) if FILLER_WORDS.contains(&word) => {

@@ -1,4 +1,8 @@
-//! Paths for `backend_files` and `var_files`, in which `*` stands for the name of an environment.
+//! Helpers for building the path patterns that `init` proposes for `backend_files` and `var_files`.
+//!
+//! In these settings, `*` stands for the environment name, so `env/*.tfvars` covers
+//! `env/dev.tfvars` and `env/prod.tfvars`. A wildcard only replaces whole words, which are
+//! delimited by [`SEPARATORS`].
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -9,7 +13,7 @@ use gantrycd_inputs::project::relative;
 
 pub(super) const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
 
-/// The path from a directory to a file, with `/`.
+/// Returns the relative path from `directory` to `file`, using `/` as the separator.
 pub(super) fn path_from(directory: &Path, file: &Path) -> String {
     let mut ancestors = directory.ancestors().enumerate();
     match ancestors.find(|(_, it)| file.starts_with(it)) {
@@ -18,12 +22,12 @@ pub(super) fn path_from(directory: &Path, file: &Path) -> String {
     }
 }
 
-/// Whether the settings would read a path literally.
+/// Whether a path is free of characters that the settings would interpret as a pattern.
 pub(super) fn is_literal(path: &str) -> bool {
     !path.contains(['*', '?', '[', '{'])
 }
 
-/// The names of the directories in a path, and the parts of the file name between its dots.
+/// Splits a path at slashes and dots.
 pub(super) fn steps(path: &str) -> impl Iterator<Item = &str> {
     path.split(['/', '.'])
 }
@@ -32,8 +36,8 @@ pub(super) fn words(path: &str) -> impl Iterator<Item = &str> {
     path.split(SEPARATORS)
 }
 
-/// Each way to replace some words of one step by `*`. If the words occur again, they are replaced
-/// there too.
+/// Returns every pattern that can be made by replacing consecutive words of one path segment with
+/// `*`. Other occurrences of the same words are replaced too.
 pub(super) fn wildcard_patterns(path: &str) -> BTreeSet<String> {
     let mut patterns = BTreeSet::new();
     for step in path.split('/').filter(|step| *step != "..") {
@@ -46,7 +50,8 @@ pub(super) fn wildcard_patterns(path: &str) -> BTreeSet<String> {
     patterns
 }
 
-/// The path with `*` in place of a name. `None` unless the name consists of whole words of the path.
+/// Replaces each whole-word occurrence of `name` in `path` with `*`. Returns `None` if there is
+/// none.
 pub(super) fn with_wildcard(path: &str, name: &str) -> Option<String> {
     let is_whole = |range: &Range<usize>| {
         (range.start == 0 || path[..range.start].ends_with(SEPARATORS))

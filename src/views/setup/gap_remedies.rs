@@ -1,4 +1,9 @@
-//! Chooses the remedy for each gap in the coverage.
+//! Chooses what to tell the user to do about each gap, which is a group of resources that couldn't
+//! be compared for the same reason.
+//!
+//! Most reasons map to a fixed remedy, such as downloading a module that isn't installed. Others
+//! depend on the stacks involved: an unknown value may call for a variable file, a list of
+//! Terraform workspaces or a saved plan. The wording of each remedy is in the `remedy` module.
 
 use std::path::Path;
 
@@ -14,7 +19,7 @@ use super::remedy::{Advice, GapRemedy, ScopeExample};
 use super::{Advisor, NextStep, Proposal, environment_advice};
 
 impl Advisor<'_> {
-    /// Finds the advice that closes a gap. Returns `None` if no step of the user closes the gap.
+    /// Returns the advice for closing a gap, or `None` if we have none to offer.
     pub(super) fn advise(&self, gap: &Gap) -> Option<Advice> {
         let remedy = match gap.reason {
             GapReason::NoState | GapReason::OldState => return self.advise_on_states(&gap.stacks),
@@ -96,7 +101,7 @@ impl Advisor<'_> {
         if let Some(path) = find_missing_var_file(largest) {
             return GapRemedy::CreateVariableFile(self.snapshot.relative(path).to_string());
         }
-        // No variable gives `terraform.workspace` a value.
+        // Setting variables wouldn't supply a value for `terraform.workspace`.
         if self.next_step(largest) == Some(NextStep::RefreshWorkspaces) {
             return GapRemedy::RefreshWorkspaces;
         }
@@ -111,7 +116,7 @@ impl Advisor<'_> {
         }
     }
 
-    /// Whether the stack gets a variable file or a backend file that cannot be read.
+    /// Whether one of the stack's variable files or backend files couldn't be read.
     pub(super) fn has_unread_values(&self, stack: &LazyStack) -> bool {
         let mut files = self
             .snapshot
@@ -125,8 +130,8 @@ impl Advisor<'_> {
         })
     }
 
-    /// Whether `init` would propose variable files. `init` reads all small files of the repository,
-    /// so it is tried only before its first run.
+    /// Whether `init` would propose variable files. Finding out means reading all small files in
+    /// the repository, so this returns `false` in editors and once `gantrycd.hcl` exists.
     pub(super) fn finds_variable_files(&self) -> bool {
         let Some(found) = &self.has_variable_files else {
             return false;
@@ -166,7 +171,7 @@ impl Advisor<'_> {
         if let Some(example) = self.find_scope_example(gap, "URL_OR_ID") {
             return GapRemedy::SetEndpoint(example);
         }
-        // The provider block of a unit may be in a file that was not read.
+        // A Terragrunt unit's provider block may be in a file that wasn't loaded.
         let unit_gaps = self.stacks_in(gap).map(|stack| stack.unit.as_ref()?.gap);
         match unit_gaps.collect::<Option<Vec<_>>>().as_deref() {
             Some([first, ..]) => self.find_unit_remedy(gap, *first),
@@ -174,7 +179,8 @@ impl Advisor<'_> {
         }
     }
 
-    /// The first stack of the gap with a key that it lacks.
+    /// Builds an example `scopes` setting for the first stack in the gap whose missing key is
+    /// known.
     fn find_scope_example(&self, gap: &Gap, placeholder: &'static str) -> Option<ScopeExample> {
         self.stacks_in(gap).find_map(|stack| {
             let key = stack
@@ -195,7 +201,7 @@ impl Advisor<'_> {
     }
 }
 
-/// Whether the stack stands for Terraform workspaces that the settings can declare.
+/// Whether the stack seems to use Terraform workspaces that haven't been listed in the settings.
 fn lacks_workspaces(stack: &LazyStack) -> bool {
     stack.origin.suffix().is_none()
         && !stack.is_declared
@@ -214,8 +220,8 @@ fn has_variable(gap: &Gap) -> bool {
         .any(|cause| cause.starts_with("var."))
 }
 
-/// Finds the first of a stack's `var_files` that does not exist. One missing file makes all
-/// variables unknown, because it may set each.
+/// Finds the first of a stack's `var_files` that doesn't exist. One missing file makes all
+/// variables unknown, because it could set any of them.
 pub(super) fn find_missing_var_file(stack: &LazyStack) -> Option<&Path> {
     let mut paths = stack.var_files.iter().flatten().map(|path| &**path);
     paths.find(|path| path.symlink_metadata().is_err())

@@ -1,4 +1,9 @@
-//! Recognises the tools that generate backends and variables when they run.
+//! Detects tools such as Atmos and Terramate, which generate backend configuration and variables at
+//! run time.
+//!
+//! We don't evaluate their files, so we may be unable to locate a stack's state or to tell what an
+//! edit changes. Recognizing the tool lets us name it as the reason, and recommend `import-state`
+//! when state is missing.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -6,12 +11,12 @@ use std::path::Path;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
-/// A tool whose files gantrycd-ls does not read.
+/// A tool that generates stacks from files that gantrycd-ls doesn't read.
 pub(super) struct StackGenerator {
     pub(super) name: &'static str,
-    /// One of these files is at the root of its project.
+    /// Relative paths of files, any of which marks the root of one of the tool's projects.
     markers: &'static [&'static str],
-    /// The endings of the files that describe its stacks.
+    /// The name suffixes of the files that describe the tool's stacks.
     endings: &'static [&'static str],
 }
 
@@ -48,12 +53,14 @@ const GENERATORS: &[StackGenerator] = &[
     },
 ];
 
-/// Finds the generators of many directories, and lists each directory once.
+/// Looks up the generator for many directories, caching the results so that each directory is only
+/// listed once.
 #[derive(Default)]
 pub(super) struct GeneratorSearch(Mutex<FxHashMap<OsString, Option<usize>>>);
 
 impl GeneratorSearch {
-    /// The generator whose project contains a directory of the workspace.
+    /// Returns the generator whose project contains `directory`, searching upward as far as `root`.
+    /// If there are several, the first in [`GENERATORS`] wins.
     pub(super) fn find(&self, root: &Path, directory: &Path) -> Option<&'static StackGenerator> {
         let mut known = self.0.lock();
         let directories = directory.ancestors().take_while(|it| it.starts_with(root));
@@ -65,7 +72,7 @@ impl GeneratorSearch {
     }
 }
 
-/// The position of the first generator whose project has its root in a directory.
+/// Returns the index in [`GENERATORS`] of the first tool with a marker file in `directory`.
 fn find_marker(directory: &Path) -> Option<usize> {
     let entries = directory.read_dir().ok()?.flatten();
     let names: Vec<_> = entries.map(|entry| entry.file_name()).collect();
@@ -79,7 +86,8 @@ fn find_marker(directory: &Path) -> Option<usize> {
 }
 
 impl StackGenerator {
-    /// The generator that may read a file.
+    /// Returns the generator that may use `file` as input, judging by its name and the project it
+    /// is in.
     pub(super) fn find_reader(root: &Path, file: &Path) -> Option<&'static Self> {
         let name = file.file_name()?.to_str()?;
         let mut readers = GENERATORS

@@ -1,7 +1,9 @@
-//! The backend files and variable files of one home, indexed by the names in their paths.
+//! Indexes backend files and variable files, so that `init` can quickly find the candidates for
+//! each stack.
 //!
-//! A folder such as `config/` can have files for a thousand stacks. Each stack examines only its own
-//! files and those for all stacks.
+//! Files are grouped by their *home*, the nearest directory above them that is or contains a stack.
+//! A shared folder such as `config/` can hold files for a thousand stacks, so the index lets each
+//! stack examine just the files that mention its name and those that could apply to any stack.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -10,29 +12,29 @@ use super::file_pattern::{path_from, steps};
 use super::repository::ValueFile;
 use super::var_files::COMMON_NAMES;
 
-/// The purpose for which a stack needs files.
+/// What a stack needs a file for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum FileUse<'a> {
     Variables,
-    /// Has the type of the backend.
+    /// Configuring a backend of the given type, such as `s3`.
     Backend(&'a str),
 }
 
 #[derive(Default)]
 pub(super) struct HomeFiles {
-    /// Sorted by path.
+    /// All files with this home, sorted by path.
     pub(super) all: Vec<ValueFile>,
-    /// The positions of the files that any stack may get.
+    /// For each purpose, the indices in `all` of the files that any stack could use.
     general: HashMap<FileUse<'static>, Vec<usize>>,
-    /// The positions of all files, by each name of a stack in their paths.
+    /// For each stack directory name, the indices in `all` of the files whose path contains it.
     by_stack_name: HashMap<String, Vec<usize>>,
-    /// The folders with files, by their parent.
+    /// The directories that contain files, grouped by their parent.
     folders: HashMap<PathBuf, HashSet<PathBuf>>,
 }
 
 impl HomeFiles {
-    /// Indexes the files of a home by their use, and by the stacks that their paths name.
-    /// `stack_names` are the names of all directories with stacks.
+    /// Indexes the files of `home` by purpose and by the stacks that their paths mention.
+    /// `stack_names` holds the last path segment of every stack directory.
     pub(super) fn new(home: &Path, mut all: Vec<ValueFile>, stack_names: &HashSet<String>) -> Self {
         all.sort_by(|a, b| a.path.cmp(&b.path));
         let mut files = Self::default();
@@ -73,7 +75,8 @@ impl HomeFiles {
         Self { all, ..files }
     }
 
-    /// The files for any stack, and those with one of the names in their path. Sorted.
+    /// Returns the files that any stack could use for this purpose, plus those with one of `names`
+    /// in their path, sorted by path.
     pub(super) fn general_or_named<'n>(
         &self,
         used: FileUse,
@@ -91,13 +94,13 @@ impl HomeFiles {
             .collect()
     }
 
-    /// The files at or below a path.
+    /// Returns the files at or below `path`.
     pub(super) fn below(&self, path: &Path) -> &[ValueFile] {
         let rest = &self.all[self.all.partition_point(|file| *file.path < *path)..];
         &rest[..rest.partition_point(|file| file.path.starts_with(path))]
     }
 
-    /// Whether a folder with files has another one beside it.
+    /// Whether the parent of `folder` has more than one subdirectory that contains files.
     pub(super) fn has_neighbour(&self, folder: &Path) -> bool {
         let folders = folder.parent().and_then(|parent| self.folders.get(parent));
         folders.is_some_and(|folders| folders.len() > 1)

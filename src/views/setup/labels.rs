@@ -1,17 +1,22 @@
-//! Finds few labels for `stack` blocks that select some directories and no others.
+//! Finds a small set of `stack` block labels that select the wanted directories and no others.
+//!
+//! A label in `gantrycd.hcl` can be a glob, so directories with the same settings can share a block
+//! such as `stack "live/*"`. Globs are chosen greedily by how many directories they add, and any
+//! remaining directories are listed by name.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-/// In a deeper directory, only this many of the last steps can become `*`.
+/// How many trailing segments of a path may be replaced with `*`. The number of candidate globs is
+/// exponential in this.
 const MAX_WILDCARDS: usize = 6;
 
-/// The directories that each possible glob matches.
+/// Maps each candidate glob to the directories that it matches.
 pub(super) struct LabelIndex<'a>(HashMap<String, Vec<&'a str>>);
 
 impl<'a> LabelIndex<'a> {
-    /// Indexes directories by the globs that match them. `directories` are all those for which a
-    /// block has an effect.
+    /// Indexes directories by the globs that match them. `directories` must include every directory
+    /// that a block could affect, so that unwanted matches are detected.
     pub(super) fn new(directories: impl IntoIterator<Item = &'a str>) -> Self {
         let mut index: HashMap<_, Vec<_>> = HashMap::new();
         for directory in directories {
@@ -22,8 +27,11 @@ impl<'a> LabelIndex<'a> {
         Self(index)
     }
 
-    /// Labels for all `wanted` directories, each with the number that it adds. A glob may also match
-    /// the directories that pass `is_harmless`.
+    /// Returns labels that together select all `wanted` directories, each with the number of
+    /// directories it adds.
+    ///
+    /// A glob may also match other directories if they satisfy `is_harmless`. Globs that satisfy
+    /// `is_taken` are avoided.
     pub(super) fn cover(
         &self,
         wanted: &BTreeSet<&'a str>,
@@ -47,7 +55,8 @@ impl<'a> LabelIndex<'a> {
         loop {
             let gain = |matches: &[&str]| matches.iter().filter(|it| left.contains(*it)).count();
             globs.retain(|(_, matches)| gain(matches) > 1);
-            // Of equal globs, the narrowest one is the least likely to match a future directory.
+            // Break ties in favor of the narrowest glob, which is the least likely to match a
+            // future directory.
             let best = globs.iter().max_by_key(|(glob, matches)| {
                 (
                     gain(matches),
@@ -68,7 +77,8 @@ impl<'a> LabelIndex<'a> {
     }
 }
 
-/// Labels that name each directory. Those with one parent share a label such as `live/{api,web}`.
+/// Returns labels that list the directories by name. Where possible, siblings share a label such as
+/// `live/{api,web}`.
 fn list_directories(
     directories: BTreeSet<&str>,
     is_taken: impl Fn(&str) -> bool,
@@ -92,7 +102,8 @@ fn list_directories(
     labels.collect()
 }
 
-/// The globs with `*` for whole steps, or with a final `**`, that match a directory.
+/// Lists the candidate globs that match `directory`, made by replacing whole path segments with `*`
+/// or the end of the path with `**`.
 fn matching_globs(directory: &str) -> Vec<String> {
     let steps: Vec<_> = directory.split('/').map(globset::escape).collect();
     let with_stars = (1..1_usize << steps.len().min(MAX_WILDCARDS)).map(|stars| {

@@ -1,4 +1,9 @@
-//! Says what is missing for the state of a stack, and which command supplies it.
+//! Works out why a stack has no current state, and which command would supply it.
+//!
+//! Many checks need state, and the way to obtain it varies: `refresh` fetches it from a known
+//! backend, `init` first discovers missing backend options, and `import-state` is the fallback when
+//! we can't locate the state ourselves. The [`Advisor`] picks one [`NextStep`] per stack, and
+//! combines them into advice for a summary.
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;
@@ -26,38 +31,40 @@ use super::remedy::{Advice, GapRemedy, ScopeExample};
 use super::scopes::ScopeEvidence;
 use crate::report::describe_gap;
 
-/// The cause that `NextStep::describe_cause` gives if a stack's state can only be imported.
+/// The cause that `NextStep::describe_cause` reports when importing is the only way to obtain a
+/// stack's state.
 pub const NO_STATE_SOURCE: &str = "it has no remote backend and no readable state file";
 
-/// One remedy asks for at most this many. The next run asks for further ones.
+/// The maximum number of environment variables to ask for at once. A later run asks for the rest.
 const MAX_ENVIRONMENT_VARIABLES: usize = 5;
 
-/// The step that gives a stack a current state.
+/// What the user should do next about a stack's missing, outdated or leftover state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum NextStep {
-    /// `init` finds the backend files or arguments.
+    /// Run `gantrycd-ls init`, which can find the missing backend files or arguments.
     Init,
     Refresh,
-    /// The stack may have states only in other Terraform workspaces.
+    /// Refresh all Terraform workspaces, because the stack's state may not be in `default`.
     RefreshWorkspaces,
-    /// gantrycd-ls cannot find the state.
+    /// Import the state by hand, because gantrycd-ls can't locate it.
     Import,
-    /// The same, because this tool generates the backend.
+    /// Import the state by hand, because the named tool generates the backend configuration.
     ImportGenerated(&'static str),
-    /// The directory of the stack is gone, but its stored state is still there.
+    /// Delete the cached state of a stack whose directory or configuration is gone.
     DeleteCopy,
 }
 
-/// Finds the next steps of the stacks in one snapshot.
+/// Gives advice on obtaining state and improving coverage for the stacks in one snapshot.
 pub struct Advisor<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) settings: StateSettings,
     pub(super) medium: Medium,
-    /// `None` if `init` would complete no backend.
+    /// The settings that `init` would add. `None` in editors, or if they wouldn't complete any
+    /// backend.
     pub proposal: Option<Proposal>,
-    /// Read when it is first needed. `None` for editors.
+    /// The evidence for proposing scopes, which is read on first use. `None` in editors.
     pub(super) scope_evidence: Option<OnceCell<ScopeEvidence<'a>>>,
-    /// The same for the question whether `init` would add `var_files`.
+    /// Whether `init` would add `var_files`, which is computed on first use. `None` in editors.
     pub(super) has_variable_files: Option<OnceCell<bool>>,
     labels_in_use: OnceCell<HashSet<&'a str>>,
     generators: GeneratorSearch,
@@ -77,7 +84,8 @@ impl<'a> Advisor<'a> {
         }
     }
 
-    /// An advisor for editors. It never recommends `init`, because that needs all small files.
+    /// Creates an advisor for editors. It never recommends `init`, because that would require
+    /// reading all small files in the workspace.
     pub fn quick(snapshot: &'a Snapshot, settings: StateSettings) -> Self {
         Self {
             snapshot,
@@ -91,8 +99,8 @@ impl<'a> Advisor<'a> {
         }
     }
 
-    /// Finds the user's next step for the state of a stack. Returns `None` if the stack has a
-    /// current state.
+    /// Returns what the user should do about a stack's state. Returns `None` if the stack has
+    /// current state, needs none or is external to this workspace.
     pub fn next_step(&self, stack: &LazyStack) -> Option<NextStep> {
         if stack.orphaned_copy().is_some() {
             return Some(NextStep::DeleteCopy);
@@ -110,7 +118,7 @@ impl<'a> Advisor<'a> {
             Some(_) if stack.find_state_address().is_some() || is_initialised(stack) => {
                 NextStep::Refresh
             }
-            // Terragrunt knows the parts of a unit that are unknown here.
+            // Terragrunt itself can resolve the parts of a unit that we couldn't.
             _ if stack
                 .unit
                 .as_ref()
@@ -125,7 +133,8 @@ impl<'a> Advisor<'a> {
         })
     }
 
-    /// A sentence with the next command. `None` if all stacks have a state.
+    /// Says how many stacks have no state and how to obtain it. Returns `None` if there is nothing
+    /// to do.
     pub fn describe_missing_states(&self) -> Option<String> {
         let stacks = self.snapshot.stacks.iter_lazy();
         let missing = stacks.filter(|it| it.state.is_none() && self.next_step(it).is_some());
@@ -138,9 +147,10 @@ impl<'a> Advisor<'a> {
         Some(format!("there is no state for {stacks}: {advice}."))
     }
 
-    /// The steps for stacks without a current state. `None` if no command of this workspace helps.
+    /// Combines the remedies for stacks without current state. Returns `None` if nothing that can
+    /// be done in this workspace would help.
     pub(super) fn advise_on_states(&self, stacks: &[StackId]) -> Option<Advice> {
-        // `init` changes which stacks exist, so it comes before all other steps.
+        // `init` changes which stacks exist, so it has to come before any other step.
         if let Some(proposal) = &self.proposal {
             return Some(proposal.remedy().into());
         }
@@ -148,7 +158,7 @@ impl<'a> Advisor<'a> {
         for stack in stacks.iter().map(|it| self.snapshot.stacks.lazy(*it)) {
             if let Some((order, remedy)) = self.find_state_remedy(stack) {
                 let (first, count) = groups.entry(order).or_insert((remedy.clone(), 0));
-                // A wider `refresh` also serves the other stacks of its group.
+                // A broader `refresh` also covers the other stacks in the group.
                 if remedy.refresh_scope() > first.refresh_scope() {
                     *first = remedy;
                 }
@@ -158,7 +168,8 @@ impl<'a> Advisor<'a> {
         Advice::for_groups(groups.into_values().collect())
     }
 
-    /// The remedy for one stack, after the position of its group in a message.
+    /// Returns the remedy for one stack, preceded by a rank. Stacks of equal rank are grouped, and
+    /// lower ranks come first in the message.
     fn find_state_remedy(&self, stack: &LazyStack) -> Option<(u8, GapRemedy)> {
         Some(match self.next_step(stack) {
             None if has_older_copy(stack) => (0, GapRemedy::RefreshChanged),
@@ -180,8 +191,8 @@ impl<'a> Advisor<'a> {
         }
     }
 
-    /// Builds an example with the arguments that the backend of a stack lacks. Returns `None`
-    /// unless `backend_config` can complete the backend.
+    /// Builds an example `backend_config` for the arguments that `stack` is missing. Returns `None`
+    /// if that setting can't complete the backend.
     fn find_backend_example(&self, stack: &StackInput) -> Option<BackendExample> {
         BackendExample::new(self.snapshot, stack, |label| {
             let in_use = self
@@ -191,7 +202,8 @@ impl<'a> Advisor<'a> {
         })
     }
 
-    /// A step of one stack, as a clause in the imperative. The summary has the same step for all.
+    /// Describes the step for a single stack as an imperative clause, such as "run
+    /// `gantrycd-ls refresh live/web`".
     pub fn describe_step(&self, step: NextStep, stack: &StackInput) -> String {
         match self.find_backend_example(stack) {
             Some(example) if step == NextStep::Import => format!("in {WORKSPACE_FILE}, {example}"),
@@ -200,7 +212,9 @@ impl<'a> Advisor<'a> {
     }
 }
 
-/// The block that makes the new names of a stack count, if it has neither a state nor a backend.
+/// Suggests a `scopes` setting for a stack that shows no sign of being deployed, so that its
+/// predicted identities are fully checked. Returns `None` if the stack is deployed, or if none of
+/// its resources has a predictable ID.
 pub fn find_first_scope(stack: &StackInput) -> Option<ScopeExample> {
     if stack.completeness.is_deployed() {
         return None;
@@ -221,7 +235,9 @@ fn has_older_copy(stack: &LazyStack) -> bool {
     !stack.origin.is_external() && stack.state.iter().any(|it| it.file.is_from_older_release())
 }
 
-/// Names the environment variables of the units whose module or state address is not known.
+/// Advises setting the environment variables that Terragrunt units read, considering only units
+/// whose configuration or state address is partly unknown. The most widely used variables come
+/// first.
 pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Option<GapRemedy> {
     let incomplete = stacks.filter_map(|stack| {
         let unit = stack.unit.as_ref()?;
@@ -235,7 +251,7 @@ pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Op
     for name in incomplete.flat_map(|unit| &unit.unknown_variables) {
         *readers.entry(name).or_default() += 1;
     }
-    // No secret belongs into the settings.
+    // Never suggest putting a secret in the settings.
     let mut names: Vec<_> = readers
         .into_iter()
         .filter(|(it, _)| !is_secret_name(it))
@@ -264,8 +280,8 @@ fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
     }
 }
 
-/// Whether the code of a stack has `terraform.workspace` or `tofu.workspace`. An unused local
-/// proves nothing, but it is a reason to look for other workspaces.
+/// Whether a stack's code mentions `terraform.workspace` or `tofu.workspace`. A mention may be in
+/// an unused local value and prove nothing, but it is enough reason to look for other workspaces.
 pub(super) fn names_workspace(stack: &StackInput) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut files = nodes.flat_map(|node| &node.module.files);
@@ -276,7 +292,7 @@ pub(super) fn names_workspace(stack: &StackInput) -> bool {
     })
 }
 
-/// Whether `init` of Terraform has recorded the whole backend in the directory.
+/// Whether `terraform init` has saved the full backend configuration in the stack's directory.
 fn is_initialised(stack: &StackInput) -> bool {
     stack
         .directory
@@ -285,7 +301,7 @@ fn is_initialised(stack: &StackInput) -> bool {
 }
 
 impl NextStep {
-    /// Why gantrycd-ls has no current state of the stack.
+    /// Explains why gantrycd-ls has no current state for the stack.
     pub fn describe_cause(self, stack: &StackInput) -> String {
         let gap = stack
             .address_gap()
@@ -321,7 +337,8 @@ impl NextStep {
         }
     }
 
-    /// The command for a shell. The user replaces `FILE` and `NAME`.
+    /// Returns the shell command for this step. `FILE` and `NAME` are placeholders for the user to
+    /// fill in.
     pub fn command(self, stack: &StackInput) -> String {
         let name = shell_word(&stack.name);
         let arguments = match self {

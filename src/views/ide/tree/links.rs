@@ -1,4 +1,8 @@
-//! The lines of the tree for the links between stacks.
+//! Builds the entries of the editor's tree view that show links between stacks.
+//!
+//! A link means that a resource in one stack (the user) contains the ID or name of an object that
+//! another stack (the owner) manages, such as a hard-coded VPC ID. The tree shows one line per
+//! linked stack, which expands to the individual links.
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::count_noun;
@@ -9,13 +13,13 @@ use super::{TreeLine, TreeLineKind, TreeNode};
 use crate::report::timing_prefix;
 use crate::report::uses::{describe_link, describe_use, end_name, locate_end};
 
-/// One line for each stack whose objects `user` uses.
+/// Returns one line for each stack whose objects `user` uses.
 pub(super) fn lines_of_owners(snapshot: &Snapshot, user: StackId) -> Vec<TreeLine> {
     let links = links_from(&snapshot.claims, &[user], configured_uses(snapshot));
     group_by_stack(links, TreeLineKind::ReadsFrom, |link| link.owner.stack())
 }
 
-/// One line for each stack that uses objects of `owner`.
+/// Returns one line for each stack that uses `owner`'s objects.
 pub(super) fn lines_of_users(snapshot: &Snapshot, owner: StackId) -> Vec<TreeLine> {
     let links = links_to_stack(&snapshot.claims, owner, configured_uses(snapshot));
     group_by_stack(links, TreeLineKind::ReadBy, |link| link.user.stack())
@@ -44,6 +48,7 @@ fn group_by_stack(
     lines.collect()
 }
 
+/// Returns one line for each link from `user` to an object in `owner`.
 pub(super) fn lines_between(snapshot: &Snapshot, user: StackId, owner: StackId) -> Vec<TreeLine> {
     let mut links = links_from(&snapshot.claims, &[user], configured_uses(snapshot));
     links.retain(|link| link.owner.stack() == owner);

@@ -1,4 +1,8 @@
-//! The list of stacks. A long list is grouped by directories.
+//! Builds the list of stacks in the editor's tree view.
+//!
+//! A short list is flat. In a long one, stacks such as `prod/web` and `prod/db` are folded into a
+//! `prod/` entry that can be expanded. The snapshot's stacks are sorted by name, so those in one
+//! directory form a contiguous range.
 
 use std::ops::Range;
 
@@ -7,10 +11,11 @@ use gantrycd_analysis::Snapshot;
 use super::TreeLine;
 use super::item::{line_of_directory, line_of_stack};
 
-/// A longer list is grouped by directories.
+/// The most stacks to list without grouping them by directory.
 const MAX_STACKS: usize = 50;
 
-/// The stacks whose names start with `prefix`, or their directories.
+/// Lists the stacks whose names start with `prefix`, labeled relative to their common directory. If
+/// there are more than [`MAX_STACKS`], each subdirectory with several stacks becomes a single line.
 pub(super) fn lines_with_prefix(snapshot: &Snapshot, prefix: &str) -> Vec<TreeLine> {
     let (stacks, prefix) =
         common_directory(snapshot, stacks_with_prefix(snapshot, prefix), prefix.len());
@@ -39,7 +44,7 @@ pub(super) fn lines_with_prefix(snapshot: &Snapshot, prefix: &str) -> Vec<TreeLi
     lines
 }
 
-/// The stacks whose names start with `prefix`.
+/// Returns the index range of the stacks whose names start with `prefix`.
 fn stacks_with_prefix(snapshot: &Snapshot, prefix: &str) -> Range<usize> {
     let stacks = snapshot.stacks.iter_lazy().as_slice();
     let start = stacks.partition_point(|stack| *stack.name < *prefix);
@@ -47,7 +52,9 @@ fn stacks_with_prefix(snapshot: &Snapshot, prefix: &str) -> Range<usize> {
     start..start + rest
 }
 
-/// The longest directory that some stacks share. They share at least `length` bytes.
+/// Returns `stacks` together with the longest directory prefix that their names share. The caller
+/// knows that they share the first `length` bytes, so the prefix is at least that long unless the
+/// range is empty.
 fn common_directory(
     snapshot: &Snapshot,
     stacks: Range<usize>,
@@ -56,7 +63,7 @@ fn common_directory(
     if stacks.is_empty() {
         return (stacks, "");
     }
-    // names are sorted: all share what the first and the last share
+    // The names are sorted, so any prefix of both the first and the last is common to all.
     let all = snapshot.stacks.iter_lazy().as_slice();
     let first = &*all[stacks.start].name;
     let last = &*all[stacks.end - 1].name;

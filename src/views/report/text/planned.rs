@@ -1,4 +1,9 @@
-//! The configured tags of a resource, and its identity after the next apply.
+//! Writes the "Planned" section of `explain`'s text output.
+//!
+//! The section shows the identity and realm tags in a resource's configuration and where their
+//! values come from. It then states the identity that the resource will have after the next apply,
+//! or why that is unknown. This comes either from our own prediction or from a saved Terraform
+//! plan.
 
 use gantrycd_base::text::quote;
 use gantrycd_identity::{DefaultTagsSyntax, TagScheme};
@@ -126,7 +131,8 @@ impl ReportPrinter<'_> {
         }
     }
 
-    /// Writes the tags of one section, and the provider block that they belong to.
+    /// Writes either the resource's own tags or the default tags. For the latter, `provider`
+    /// describes the provider block that sets them.
     fn write_section(
         &mut self,
         scheme: &TagScheme,
@@ -143,7 +149,7 @@ impl ReportPrinter<'_> {
                 return self
                     .write_inner_field(label, &format!("no gantrycd {}{provider}", scheme.noun));
             }
-            // one reference usually makes both unknown
+            // A single unknown reference usually makes both tags unknown, so report it once.
             [a, b]
                 if a.tag.unknown_references().is_some()
                     && a.tag.unknown_references() == b.tag.unknown_references() =>
@@ -210,7 +216,7 @@ impl ReportPrinter<'_> {
     }
 }
 
-/// The identity and the action that a real plan gives.
+/// Describes the identity and action according to a saved Terraform plan.
 fn describe_real_change(change: &Change, planned: Option<IdentityStatus>) -> String {
     let status = match (planned, change.action, &change.identity_after) {
         (_, Action::Unknown, _) => return "unknown: the plan doesn't show the result".to_owned(),
@@ -229,6 +235,7 @@ fn describe_real_change(change: &Change, planned: Option<IdentityStatus>) -> Str
     )
 }
 
+/// Describes the identity that we predict after the next apply, and the reason for it.
 fn describe_outcome(explanation: &Explanation, reason: PlanReason) -> String {
     let planned = explanation.report.as_ref().and_then(|it| it.planned);
     let report = explanation.report.as_ref();

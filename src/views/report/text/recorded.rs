@@ -1,4 +1,8 @@
-//! The state of a resource, and the identity rules that were applied to it.
+//! Writes the parts of `explain`'s text output that come from the state.
+//!
+//! These show which state file was read and how the resource's identity was derived from it. The
+//! identity rules run in order until one decides, so each is printed as a numbered question with
+//! its answer and the values it consulted.
 
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_identity::{
@@ -129,7 +133,8 @@ impl ReportPrinter<'_> {
     }
 }
 
-/// The answer to the question of a rule. The rule has a result only if it decided.
+/// Returns the answer to print after a rule's question. `result` is `None` if the rule passed on to
+/// the next one, in which case the answer is `if_passed`.
 fn describe_answer(if_passed: &'static str, result: Option<&IdentityResult>) -> &'static str {
     match (if_passed, result) {
         (passed, None) => passed,

@@ -1,4 +1,7 @@
-//! A [`StackReport`] as text.
+//! Renders a [`StackReport`] as the terminal output of `explain` for a whole stack.
+//!
+//! The output starts with the stack's backend, options and state, followed by its findings and then
+//! its relations to other stacks, grouped by stack.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,8 +16,8 @@ use super::ReportPrinter;
 use crate::report::uses::describe_link;
 use crate::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
 
-/// Prints the reports. `describe_status` gives the text about the state of a stack, and
-/// `describe_coverage` the lines about its coverage.
+/// Renders each stack's report. `describe_status` supplies the text of the `state` field, and
+/// `describe_coverage` supplies the lines that say which resources were compared.
 pub fn render_stacks(
     snapshot: &Snapshot,
     reports: &[StackReport],
@@ -90,7 +93,8 @@ impl ReportPrinter<'_> {
         }
     }
 
-    /// Lists the uses below the name of the other stack.
+    /// Lists uses under `heading`, grouped by the `other` stack. `uses` must be sorted by that
+    /// stack.
     fn write_uses(&mut self, heading: &str, uses: &[Link], other: fn(&Link) -> StackId) {
         if !uses.is_empty() {
             self.write_heading(&format!("  {heading}"));
@@ -103,7 +107,8 @@ impl ReportPrinter<'_> {
         }
     }
 
-    /// Lists the dependencies below the name of the other stack.
+    /// Lists dependencies under `heading`, grouped by the `other` stack. `reads` must be sorted by
+    /// that stack.
     fn write_dependencies(
         &mut self,
         heading: &str,
