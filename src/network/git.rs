@@ -1,6 +1,9 @@
-//! Runs `git` to read a repository. No call writes, uses the network, or leaves a process behind.
+//! Runs `git` to read a repository, mainly so that the working tree can be compared with a base
+//! revision.
 //!
-//! Commands that must start no program use [`gantrycd_base::files::GitDirectory`].
+//! The repository may be untrusted, so no command writes anything, uses the network or leaves a
+//! process running. Code that must not start any program uses
+//! [`gantrycd_base::files::GitDirectory`] instead.
 
 mod base;
 mod blobs;
@@ -17,10 +20,10 @@ use crate::fetch::{REPOSITORY_VARIABLES, helper_command};
 pub use base::Base;
 pub use change::{GitChange, GitError};
 
-/// The repository around a directory.
+/// Runs read-only Git commands in the repository that contains a directory.
 pub struct Git {
     directory: PathBuf,
-    /// Each call gets these, as `NAME=VALUE`.
+    /// Configuration overrides in the form `NAME=VALUE`, passed to every command with `-c`.
     settings: Vec<String>,
 }
 
@@ -28,7 +31,8 @@ pub struct Git {
 pub enum GitFailure {
     NotInstalled,
     Io(io::Error),
-    /// `command` is the first argument, and `message` is standard error in one line.
+    /// Git exited with an error. `command` is the subcommand, and `message` is its standard error
+    /// on one line.
     Failed {
         command: String,
         message: String,
@@ -39,16 +43,18 @@ impl Git {
     pub fn new(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
-            // The monitor is a program that the repository can name, and it keeps running.
+            // The repository can configure any program as its file system monitor, which would also
+            // keep running after we exit.
             settings: vec!["core.fsmonitor=false".to_owned()],
         }
     }
 
-    /// Turns off all filters, for a call that compares files with the index. Git would pass a file
-    /// through its filter, which is a program that the repository can name.
+    /// Returns a `Git` with all filters disabled, for commands that compare files with the index.
+    /// Git would otherwise run each file's filter, which is an arbitrary program that the
+    /// repository can configure.
     fn without_filters(&self) -> Result<Self, GitFailure> {
         let query = ["config", "-z", "--name-only", "--get-regexp", r"^filter\."];
-        // The call fails if no name matches.
+        // This fails if no filters are configured.
         let names = self.read_text(&query).unwrap_or_default();
         let mut git = Self::new(&self.directory);
         for name in names.split_terminator('\0') {
@@ -70,7 +76,7 @@ impl Git {
         &self.directory
     }
 
-    /// A call that has not started yet, for a caller that needs its pipes.
+    /// Builds a Git command without starting it, for callers that need access to its pipes.
     pub fn command(&self, arguments: &[&str]) -> Result<Command, GitFailure> {
         let mut command = helper_command(&self.directory, "git").ok_or(GitFailure::NotInstalled)?;
         for setting in &self.settings {
@@ -80,9 +86,10 @@ impl Git {
         for name in REPOSITORY_VARIABLES {
             command.env_remove(name);
         }
-        // A hook can inherit this, and no pattern could then select the files with a filter.
+        // We may inherit this when run from a hook. It would disable the pathspecs that select
+        // filtered files.
         command.env_remove("GIT_LITERAL_PATHSPECS");
-        // A partial clone would download the objects that it lacks.
+        // Allow no protocols, or a partial clone would download missing objects.
         command.env("GIT_ALLOW_PROTOCOL", "");
         command.env("GIT_OPTIONAL_LOCKS", "0");
         Ok(command)
@@ -104,7 +111,8 @@ impl Git {
         Ok(self.read_text(arguments)?.trim_end().to_owned())
     }
 
-    /// The commits that the files on disk come from. An unfinished merge has brought its files already.
+    /// Returns the commits that the working tree is based on. During an unfinished merge this
+    /// includes `MERGE_HEAD`, whose changes are already on disk.
     fn parents(&self) -> &'static [&'static str] {
         if self
             .read_text(&["rev-parse", "--verify", "--quiet", "MERGE_HEAD"])
@@ -123,7 +131,8 @@ impl Git {
             .map_err(|error| GitFailure::Io(io::Error::other(error)))
     }
 
-    /// The paths of git's own files. A linked worktree shares some of them.
+    /// Resolves the paths of Git's internal files, such as `HEAD`. A linked worktree shares some of
+    /// them with the main one.
     fn locate_files(
         &self,
         names: impl IntoIterator<Item = String>,
@@ -135,8 +144,8 @@ impl Git {
         Ok(paths.lines().map(|it| self.directory.join(it)).collect())
     }
 
-    /// The name and the URL of each remote, as written. So all machines get the same URLs, whatever
-    /// their rules for `insteadOf` are.
+    /// Returns each remote's name and URL as configured. `insteadOf` rules aren't applied, so that
+    /// the URLs are the same on every machine.
     pub(crate) fn written_remotes(&self) -> Vec<(String, String)> {
         let lines = self.read_text(&["config", "--get-regexp", r"^remote\..*\.url$"]);
         let read_remote = |line: &str| {
@@ -147,7 +156,7 @@ impl Git {
         lines.lines().filter_map(read_remote).collect()
     }
 
-    /// The URL that this machine contacts for `origin`, after `insteadOf`.
+    /// Returns the URL that this machine uses for `origin`, after applying `insteadOf` rules.
     pub(crate) fn resolved_origin(&self) -> Option<String> {
         self.read_line(&["remote", "get-url", "origin"]).ok()
     }

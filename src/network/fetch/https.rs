@@ -1,4 +1,5 @@
-//! The settings that all HTTP clients share.
+//! The TLS, timeout and redirect settings shared by our HTTP clients, and the rule for which URLs
+//! are safe to send credentials to.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -9,14 +10,15 @@ use ureq::tls::{RootCerts, TlsConfig};
 use ureq::typestate::AgentScope;
 use ureq::{Agent, Proxy};
 
-/// Configures a client that follows no redirect. A client for loopback must get no proxy, because
-/// the proxy could read a request without encryption.
+/// Returns the configuration for a client that doesn't follow redirects or treat HTTP statuses as
+/// errors. Don't pass a proxy for loopback requests, which may be unencrypted and so readable by
+/// the proxy.
 pub(crate) fn client_config(
     timeout: Duration,
     proxy: Option<Proxy>,
     roots: RootCerts,
 ) -> ConfigBuilder<AgentScope> {
-    // ring lacks post-quantum algorithms, but its alternative aws-lc takes minutes to compile
+    // ring lacks post-quantum algorithms, but the alternative, aws-lc, takes minutes to compile.
     #[allow(deprecated)]
     let crypto = rustls::crypto::ring::default_provider();
     let tls = TlsConfig::builder()
@@ -36,7 +38,8 @@ pub(crate) fn is_loopback(address: &Uri) -> bool {
     host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
-/// Whether only the server can read a request to this address.
+/// Whether requests to this URL are safe from eavesdropping, because it uses HTTPS or stays on
+/// loopback.
 pub(crate) fn is_confidential(address: &Uri) -> bool {
     match address.scheme_str() {
         Some("https") => true,

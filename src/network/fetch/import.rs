@@ -1,4 +1,8 @@
-//! Imports a state file that the user received, as if it had been fetched.
+//! Implements `import-state`, which caches a state file supplied by the user as if it had been
+//! fetched from the stack's backend.
+//!
+//! It's easy to pass the wrong file, so unless `--force` is given, we reject state that appears to
+//! come from another environment.
 
 use std::io;
 use std::path::Path;
@@ -11,11 +15,12 @@ use super::inventories::write_inventory;
 use super::pull::{FailureKind, FetchFailure, FetchOutcome};
 use super::targets::{FetchTarget, find_target};
 
-/// Caches a state from a file, or from standard input without one. Returns the name of the stack: the
-/// first of `names` that exists.
+/// Caches the state in `file`, or from standard input if there is no file. It is stored for the
+/// first of `names` that identifies a stack, and that name is returned with the outcome.
 ///
 /// # Errors
-/// If the stack does not exist, the state cannot be read, or the cache cannot be written.
+/// Fails if the stack doesn't exist, the state can't be read or the cache can't be written. Without
+/// `force`, also fails if the state is older than the cached state or looks unrelated to it.
 pub fn import_state(
     snapshot: &Snapshot,
     names: &[Box<str>],
@@ -58,8 +63,9 @@ pub fn import_state(
     Ok((target.name, outcome))
 }
 
-/// Describes the loss if an import would drop most of the stored state. If both states have a
-/// lineage, the lineages decide instead.
+/// Describes what would be lost if importing `state` would drop more than half of the cached
+/// resources, or leave the cached state empty. Returns `None` if both have a lineage, because
+/// comparing lineages is enough in that case.
 fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
     let cached = target.stack.local_state()?;
     let has_lineage = state.lineage.as_ref().is_some_and(|it| !it.is_empty());
@@ -72,7 +78,7 @@ fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
     let objects = ObjectSet::new(state);
     let known = cached.file.managed_rows();
     let (total, lost) = match known.clone().count() {
-        // The stack only reads objects of other stacks.
+        // The stack manages nothing, so compare the objects that its data sources read.
         0 => {
             let read = cached.file.read_ids();
             (read.len(), read.difference(&state.read_ids()).count())

@@ -1,4 +1,10 @@
-//! Decides where the tool runs for a stack, and initialises a temporary directory if it can.
+//! Prepares a directory in which Terraform or OpenTofu can run `state pull` for a stack.
+//!
+//! That command needs an initialized backend, but we don't want to run `init` in the user's
+//! checkout. If the repository fully specifies the state's location, we copy the backend
+//! configuration to a temporary directory and initialize that, provided that `init` won't create
+//! anything in the backend or the user passed `--init`. Otherwise we rely on the user having
+//! initialized the stack's own directory.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,14 +26,15 @@ use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt;
 use super::unit_backend::copy_unit_backend;
 
-/// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
-/// a workspace, `pg` its tables.
+/// Backends for which `init` has no side effects. Others create whatever is missing: `gcs` an empty
+/// state, `cloud` a workspace, and `pg` its tables.
 const READ_ONLY_BACKENDS: &[&str] = &["s3", "http"];
 
-/// The file with the selected Terraform workspace of a directory.
+/// The file that records a directory's selected Terraform workspace.
 const SELECTION_FILE: &str = ".terraform/environment";
 
-/// Makes a target ready for `state pull` and `workspace list`. Never changes the stack's directory.
+/// Returns a target that is ready for `state pull` and `workspace list`, initializing a temporary
+/// directory if possible. Never modifies the stack's own directory.
 pub(super) async fn initialise(
     context: &FetchContext,
     target: &FetchTarget,
@@ -58,7 +65,7 @@ pub(super) async fn initialise(
         );
         return Err(FetchFailure::new(FailureKind::Unreadable, message).into());
     }
-    // `init` finds the state, so it does not create one.
+    // The state is known to exist, so `init` won't create it.
     let has_state = target.has_state && target.scheme == WorkspaceScheme::CreatesDefault;
     let may_init = context.always_init || has_state || READ_ONLY_BACKENDS.contains(&&*backend.kind);
     let Some(files) = copy_if_complete(context, target).filter(|_| may_init) else {
@@ -71,13 +78,14 @@ pub(super) async fn initialise(
     initialise_copy(context, target, files, deadline).await
 }
 
-/// Initialises a copy of a unit's backend, so that the tool can run without Terragrunt.
+/// Initializes a temporary copy of a Terragrunt unit's backend, so that Terraform or OpenTofu can
+/// run without Terragrunt. Returns `None` if the backend can't be copied or `init` fails.
 pub(super) async fn initialise_unit_copy(
     context: &FetchContext,
     target: &FetchTarget,
     deadline: Instant,
 ) -> Option<FetchTarget> {
-    // The copy lacks the key of an encrypted state.
+    // `has_state` means that the state is encrypted, and the copy wouldn't include the key.
     if !target.runs_terragrunt()
         || target.has_state
         || lacks_location(target.stack.backend.as_ref()?)
@@ -115,14 +123,16 @@ async fn initialise_copy(
     .await
     {
         Ok(_) => Ok(ready),
-        // `init` fails to install the providers of the state, which `state pull` does not need.
+        // If the backend was recorded, `init` only failed to install the state's providers, which
+        // `state pull` doesn't need.
         Err(FetchOutcome::Failed(_)) if record.exists() => Ok(ready),
         Err(outcome) => Err(outcome),
     }
 }
 
-/// Whether the tool may run in a stack's directory, which can be initialised with the backend file
-/// of another stack, or with other arguments than those of the settings.
+/// Whether Terraform or OpenTofu can safely run in the stack's own directory. It can't if the
+/// directory was initialized with another stack's backend file, or with arguments that differ from
+/// the `backend_config` setting.
 pub(super) fn owns_directory(stack: &StackInput) -> bool {
     let is_own = |backend| is_initialised_with(&stack.directory, backend) == Some(true);
     if stack.origin.is_backend_file() {
@@ -134,7 +144,8 @@ pub(super) fn owns_directory(stack: &StackInput) -> bool {
     })
 }
 
-/// A copy of the backend, if the files of the repository say where the state is.
+/// Copies the backend configuration, if the repository's files fully specify where the remote state
+/// is.
 fn copy_if_complete(context: &FetchContext, target: &FetchTarget) -> Option<Vec<CopiedFile>> {
     let stack = &target.stack;
     let backend = stack
@@ -143,29 +154,32 @@ fn copy_if_complete(context: &FetchContext, target: &FetchTarget) -> Option<Vec<
         .filter(|backend| !backend.is_local() && !lacks_location(backend))?;
     let workspaces = backend.arguments.get("workspaces").and_then(Option::as_ref);
     let needs_selection = backend.is_cloud() && workspaces.is_none_or(|it| it["name"].is_null());
-    // The user passed more arguments to `init`.
+    // The last `init` used arguments that aren't in the files.
     let is_partial = !stack.has_backend_options()
         && is_initialised_with(&stack.directory, backend) == Some(false);
     (!needs_selection && !is_partial).then(|| copy_backend(&context.snapshot, stack))?
 }
 
-/// Whether the pipeline must pass the location of the state to `init`.
+/// Whether the backend configuration omits the state's location, so that it must be passed to
+/// `init`.
 fn lacks_location(backend: &BackendConfig) -> bool {
     let lacks =
         |name: &str| !backend.arguments.contains_key(name) || backend.text(name) == Some("");
     match &*backend.kind {
         "local" => false,
         "s3" | "oci" => lacks("bucket") || lacks("key"),
-        // Without these, the backend takes a default location that is the same for all stacks.
+        // Without a prefix or key, these backends use a default location that all stacks would
+        // share.
         "gcs" => lacks("bucket") || lacks("prefix"),
         "cos" | "oss" => lacks("bucket") || lacks("prefix") && lacks("key"),
-        // With `TF_HTTP_ADDRESS`, all such stacks would get the same state.
+        // Falling back to `TF_HTTP_ADDRESS` would give all of these stacks the same state.
         "http" => lacks("address"),
         _ => backend.arguments.is_empty(),
     }
 }
 
-/// Whether `init` recorded exactly this backend in a directory. `None` if it recorded none.
+/// Whether the backend that `init` recorded in `directory` matches `backend`. Returns `None` if no
+/// backend was recorded.
 fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
     let record = recorded_backend(directory)?;
     let has_same_arguments =
@@ -178,7 +192,8 @@ fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool
     Some(record["type"] == *backend.kind && has_same_arguments)
 }
 
-/// Compares an argument with its record, which has the schema's types and nulls for unset keys.
+/// Compares a backend argument with the value that `init` recorded for it. The comparison is loose,
+/// because `init` converts values to the schema's types and fills in unset keys with null.
 pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
     let text = |value: &Json| {
         value
@@ -189,14 +204,14 @@ pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
         Json::Object(entries) => entries
             .iter()
             .all(|(key, value)| is_same_value(value, &written[key])),
-        // Lists never locate a state, and the record reorders sets.
+        // Lists never determine the state's location, and `init` reorders sets.
         Json::Array(_) => true,
         _ => text(recorded) == text(written),
     }
 }
 
-/// Creates a temporary directory. Only the user can enter it, because a backend or a module source
-/// can contain credentials.
+/// Creates a temporary directory that only the user can access, because a backend configuration or
+/// module source may contain credentials.
 pub(super) fn private_temporary_directory() -> io::Result<TempDir> {
     let mut builder = tempfile::Builder::new();
     #[cfg(unix)]
@@ -209,7 +224,8 @@ fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir
     for file in files {
         fs::write(directory.path().join(&file.name), &file.text)?;
     }
-    // `init` then leaves `default` alone. With `TF_WORKSPACE`, it could create a misspelt workspace.
+    // Select the workspace so that `init` doesn't create state for `default`. Using `TF_WORKSPACE`
+    // instead could create a misspelled workspace.
     if target.scheme == WorkspaceScheme::CreatesDefault {
         fs::create_dir(directory.path().join(".terraform"))?;
         fs::write(directory.path().join(SELECTION_FILE), &*target.workspace)?;
@@ -217,7 +233,7 @@ fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir
     Ok(directory)
 }
 
-/// The message for a stack that `refresh` did not initialise, with the possible remedies.
+/// Builds the error message for a stack that isn't initialized, including the ways to fix that.
 pub(super) fn not_initialised_message(
     context: &FetchContext,
     target: &FetchTarget,
@@ -252,7 +268,7 @@ pub(super) fn not_initialised_message(
         .join(".terraform/terraform.tfstate")
         .exists()
     {
-        // The tool proposes a migration, which can overwrite the state at the new address.
+        // `init` would suggest migrating, which could overwrite the state at the new address.
         message += ". If the backend has changed, pass `-reconfigure` to `init`, and don't migrate \
             the state";
     }

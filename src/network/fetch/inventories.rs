@@ -1,4 +1,9 @@
-//! Replaces and deletes the inventories of stacks. Without `--force`, no known state is lost.
+//! Updates a stack's *inventory*, the subset of its state that we cache in `.gantrycd/state`, based
+//! on the result of a fetch.
+//!
+//! Losing cached state would hide conflicts with other stacks. So unless the user passes `--force`,
+//! we refuse to replace it with older or unrelated state, and if the backend no longer has the
+//! state, we keep the inventory and mark it as outdated.
 
 use std::time::SystemTime;
 
@@ -12,7 +17,8 @@ use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackRe
 use super::store::{self, ReplacementRefusal};
 use super::targets::{FetchTarget, relative_directory};
 
-/// Writes the inventory of a stack's state to `.gantrycd`.
+/// Writes a stack's state to its inventory file. Without `force`, fails if the cached state is
+/// newer or has a different lineage.
 pub(super) fn write_inventory(
     snapshot: &Snapshot,
     target: &FetchTarget,
@@ -57,8 +63,8 @@ pub(super) fn write_inventory(
     Ok(outcome)
 }
 
-/// When this serial of a state was fetched for the first time. `None` without a lineage and a
-/// serial, because only they show that two states are the same.
+/// Returns when this serial of the state was first cached. Returns `None` if the state lacks a
+/// lineage or serial, since both are needed to recognize the same state again.
 fn find_first_date(cached: Option<&State>, state: &State, now: SystemTime) -> Option<SystemTime> {
     let lineage = state.lineage.as_deref().filter(|it| !it.is_empty())?;
     let version = (Some(lineage), Some(state.serial?));
@@ -100,7 +106,7 @@ pub(super) fn not_written(
     FetchFailure::new(FailureKind::NotWritten, message)
 }
 
-/// The identity of each row, which the inventory stores in place of the row's attributes.
+/// Computes the identity to record in the inventory for each resource instance in `state`.
 fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
     let registry = &snapshot.registry;
     let mut modules = target
@@ -124,7 +130,8 @@ fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec
     .collect()
 }
 
-/// Records that the backend has no state for a stack, unless a stored state stays.
+/// Records that the backend has no state for a stack. If state is already cached and the fetch
+/// isn't forced, keeps it and marks it as outdated instead.
 pub(super) fn record_absent_state(
     context: &FetchContext,
     target: &FetchTarget,
@@ -141,8 +148,8 @@ pub(super) fn record_absent_state(
     }
 }
 
-/// Deletes the inventory of a Terraform workspace that does not exist. Without `force`, a cached
-/// state stays, and `result` gets a note.
+/// Deletes the inventory of a Terraform workspace that doesn't exist. Without `force`, an inventory
+/// that may hold real state is kept, and a note is added to `result`.
 pub(super) fn discard_inventory(
     context: &FetchContext,
     name: &str,
@@ -162,16 +169,17 @@ pub(super) fn discard_inventory(
     }
 }
 
-/// Marks the inventory of a stack that has failed, if the backend has contradicted it.
+/// Marks a stack's inventory as outdated if its fetch failed in a way that shows the backend's
+/// state has changed.
 pub(super) fn mark_if_contradicted(context: &FetchContext, result: &mut StackResult) {
     if result.outcome.contradicts_copy() {
         mark_outdated(context, &result.name.clone(), result);
     }
 }
 
-/// Keeps the inventory of a stack, if there is one, but it no longer counts as current.
+/// Marks a stack's inventory, if it has one, as outdated without deleting it.
 pub(super) fn mark_outdated(context: &FetchContext, name: &str, result: &mut StackResult) {
-    // The backend has said nothing about a state at another address.
+    // The cached state came from a different address, which this fetch tells us nothing about.
     if find_former_address(context, name).is_some() {
         return;
     }

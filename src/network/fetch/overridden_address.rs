@@ -1,8 +1,9 @@
-//! Refuses a stack if the environment of this process gives it another state than its files do.
+//! Refuses to fetch a stack if environment variables point its backend at a different state than
+//! its files do.
 //!
-//! With `key = "${var.env}/b"`, the default `dev` and `TF_VAR_env=prod`, the tool uses `prod/b`. The
-//! analysis does not see the environment, so it would take the state in `dev/b`, or its absence, for
-//! that of the stack.
+//! Suppose the backend has `key = "${var.env}/b"`, where `env` defaults to `dev`. With
+//! `TF_VAR_env=prod`, `init` would use `prod/b`. The analysis doesn't see the environment, so it
+//! would mistake the state at `dev/b`, or its absence, for the stack's real state.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_names;
@@ -14,6 +15,8 @@ use gantrycd_inputs::project::{
 use super::init::is_same_value;
 use super::pull::{FailureKind, FetchFailure};
 
+/// Returns a failure if the environment changes the stack's state address, unless the directory was
+/// already initialized with those values.
 pub(super) fn refuse_overridden_address(
     snapshot: &Snapshot,
     stack: &StackInput,
@@ -21,9 +24,10 @@ pub(super) fn refuse_overridden_address(
     let written = stack.backend.as_deref()?;
     let (overridden, variables) =
         stack.backend_in_environment(|path| snapshot.file(path).map(|file| &**file))?;
-    // Some arguments only locate the states of other workspaces.
+    // Try a named workspace too, because some arguments only affect non-default workspaces.
     let (own, other) = [DEFAULT_WORKSPACE, "NAME"].into_iter().find_map(|name| {
-        // If the files leave the address open, only the tool or its last `init` completes it.
+        // If the files don't fully specify the address, there is nothing to contradict. It will
+        // come from Terraform or OpenTofu, or from the last `init`.
         let own = StateAddress::new(written, name, &stack.directory)?;
         let other = StateAddress::new(&overridden, name, &stack.directory);
         (other.as_ref() != Some(&own)).then_some((own, other))
@@ -42,7 +46,8 @@ pub(super) fn refuse_overridden_address(
     Some(FetchFailure::new(FailureKind::Failed, message))
 }
 
-/// Whether the last `init` had the values of the environment. `refresh` then follows its record.
+/// Whether the last `init` used the overridden values, in which case `refresh` follows the backend
+/// that it recorded.
 fn is_initialised_for(
     stack: &StackInput,
     written: &BackendConfig,

@@ -1,7 +1,10 @@
-//! Downloads the remote modules of stacks and units, and the modules that those call.
+//! Downloads the remote modules used by stacks and Terragrunt units, including the modules they
+//! call, so that their resources can be analyzed.
 //!
-//! The user's tool downloads each package, because it knows all logins and kinds of sources. We
-//! follow the calls, because the tool would download a nested module once for each caller.
+//! The unit of download is a *package*, such as a Git repository or registry module, which may
+//! contain several modules. Terraform or OpenTofu performs each download, since it supports every
+//! source type and knows the user's credentials. We follow nested calls ourselves, because it would
+//! download a nested module once per caller.
 
 mod content_hash;
 mod download;
@@ -28,32 +31,33 @@ use requests::NestedSources;
 pub use requests::{PackageRequest, find_package_requests, find_stacks, list_package_requests};
 pub use summary::{PackageOutcome, PackageResult, PackageSummary};
 
-/// The parameters of one run.
+/// A batch of module downloads to run.
 pub struct PackageRun {
-    /// The workspace that gets the packages.
+    /// The workspace to download the packages into.
     pub snapshot: Snapshot,
     pub requests: Vec<PackageRequest>,
-    /// The time limit for one package, and how many are downloaded at the same time.
+    /// Provides the timeout per package and the number of parallel downloads.
     pub settings: StateSettings,
-    /// Whether pinned packages are downloaded again.
+    /// Whether to download pinned packages again, even if they are already stored.
     pub force: bool,
     pub cancel: CancelToken,
 }
 
-/// Shared by all downloads of one run.
+/// The context shared by all downloads in a run.
 struct DownloadContext {
     root: Arc<Path>,
     tools: InstalledTools,
     timeout: Duration,
     force: bool,
     cancel: CancelToken,
-    /// Values that are masked in the tool's messages.
+    /// Values to mask in error messages from Terraform or OpenTofu.
     secrets: Vec<String>,
 }
 
 impl PackageRun {
-    /// Downloads the requested packages, and the packages that these call. It must be called within
-    /// tokio. `on_result` gets each result and the number of packages that are known so far.
+    /// Downloads the requested packages and, transitively, those they call. `on_result` receives
+    /// each result and the number of packages discovered so far. Must be called within a tokio
+    /// runtime.
     pub async fn run(self, on_result: impl Fn(&PackageResult, usize)) -> PackageSummary {
         let context = DownloadContext {
             root: self.snapshot.root.clone(),
@@ -69,11 +73,12 @@ impl PackageRun {
         let mut seen = BTreeSet::new();
         let mut nested = NestedSources::default();
         let mut results = Vec::new();
-        // Each round reveals the sources of the next one.
+        // Each pass reveals the nested module sources to download in the next.
         while !requests.is_empty() {
             let packages = group_new_packages(&requests, &mut seen);
             let total = results.len() + packages.len();
-            // Two packages can share their files, so no download starts before this is done.
+            // Verify all stored packages before starting any download, because two packages may
+            // share a directory.
             let mut pinned = BTreeSet::new();
             for spellings in &packages {
                 let package = &spellings[0].source.package;
@@ -108,7 +113,8 @@ impl PackageRun {
     }
 }
 
-/// The packages that no earlier round had, each with the requests for its distinct spellings.
+/// Groups requests by package, skipping packages in `seen` and adding the rest to it. Each group
+/// has one request per distinct spelling of the address, such as HTTPS and SSH.
 fn group_new_packages(
     requests: &[PackageRequest],
     seen: &mut BTreeSet<PackageKey>,
@@ -125,7 +131,8 @@ fn group_new_packages(
     by_key.into_values().collect()
 }
 
-/// Whether a package needs no download. Deletes its files if they are damaged.
+/// Whether a package is stored intact and pinned (its address always resolves to the same files),
+/// so it needs no download. Deletes the stored files if they are damaged.
 async fn has_pinned_copy(
     context: &DownloadContext,
     store: &PackageStore,
@@ -140,7 +147,8 @@ async fn has_pinned_copy(
     tokio::task::spawn_blocking(verify).await.unwrap_or(false)
 }
 
-/// Tries each spelling of a package, because the user may have a login for only one of them.
+/// Downloads a package unless it can be reused. Tries each spelling of its address in turn, because
+/// the user may only have credentials for one of them.
 async fn fetch(
     context: &DownloadContext,
     pinned: &BTreeSet<PackageKey>,

@@ -1,4 +1,10 @@
-//! Fetches the state of one stack and caches it. After a failure, the old stored state stays.
+//! Fetches one stack's state and caches it as an *inventory*, the subset of the state that the
+//! analysis needs.
+//!
+//! [`fetch_stack`] first tries to read the backend directly over HTTP. If that isn't possible, it
+//! falls back to running `state pull` with Terraform, OpenTofu or Terragrunt. When a fetch fails,
+//! the previously cached state is kept. This module also defines the result and failure types for
+//! fetches.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -31,10 +37,10 @@ use super::workspaces::{
 };
 use super::{CancelToken, tool_errors};
 
-/// The longest list of workspaces that is read, in bytes.
+/// The maximum size of the output of `workspace list`.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
 
-/// Shared by all stacks of one run.
+/// The context shared by all stacks in a run.
 pub(super) struct FetchContext {
     pub(super) snapshot: Snapshot,
     pub(super) tools: InstalledTools,
@@ -44,18 +50,18 @@ pub(super) struct FetchContext {
     pub(super) unit_turns: UnitRunLock,
     pub(super) shared_buckets: SharedBuckets,
     pub(super) unresponsive_servers: UnresponsiveServers,
-    /// Limits the stacks that run a program at the same time.
+    /// Limits how many stacks run an external program at once.
     pub(super) tool_turns: Semaphore,
-    /// The number of stacks that are fetched at the same time.
+    /// How many stacks are fetched concurrently.
     pub(super) parallelism: usize,
-    /// The time limit for one stack.
+    /// The timeout for each stack.
     pub(super) timeout: Duration,
     pub(super) force: bool,
     pub(super) always_init: bool,
-    /// Set after the tool has had its chance to renew a token of AWS SSO.
+    /// Set once Terraform or OpenTofu has been run to renew an expired AWS SSO token.
     pub(super) token_renewal: OnceCell<()>,
     pub(super) cancel: CancelToken,
-    /// Values that are masked in the tool's messages.
+    /// Values to mask in error messages from external programs.
     pub(super) secrets: Vec<String>,
 }
 
@@ -64,59 +70,60 @@ pub(super) struct FetchContext {
 pub struct StackResult {
     /// The stack's name.
     pub name: Box<str>,
-    /// The stack itself. For a Terraform workspace that is no stack yet: one with the same backend.
+    /// The stack's ID. For a Terraform workspace that isn't a known stack yet, this is another
+    /// stack with the same backend.
     pub stack: StackId,
-    /// What happened to its state.
     pub outcome: FetchOutcome,
-    /// Set if a round cannot read the state.
+    /// Why the state can't be read directly, which prevents background polling.
     pub obstacle: Option<Obstacle>,
-    /// The absolute paths of further files that were written or deleted, such as provider schemas.
+    /// The absolute paths of any other files that were written or deleted, such as provider
+    /// schemas.
     pub changed_files: Vec<PathBuf>,
-    /// A problem with provider schemas, an old stored state or Terraform workspaces.
+    /// Extra information for the user, such as a problem with provider schemas, old cached state or
+    /// Terraform workspaces.
     pub note: Option<String>,
-    /// Whether the state may be in a workspace that the login cannot list.
+    /// Whether listing the workspaces failed, so the state may be in one that we don't know about.
     pub(super) is_unlisted: bool,
 }
 
-/// What happened to the state of a stack.
+/// The outcome of fetching a stack's state.
 #[derive(Debug)]
 pub enum FetchOutcome {
-    /// The state is cached.
+    /// The state was cached, or the existing cache was confirmed to be current.
     Fetched {
         /// The absolute path of the inventory.
         path: PathBuf,
-        /// The state's serial.
         serial: Option<u64>,
-        /// The state's lineage.
         lineage: Option<String>,
-        /// How many rows the state has.
+        /// The number of resource instances in the state.
         rows: usize,
-        /// Whether the stored state was still current, so that only its date is new.
+        /// Whether the cached state was still current, so only its timestamp was updated.
         is_unchanged: bool,
     },
     /// The stack has no state yet.
     NoState,
-    /// The backend no longer lists this undeclared workspace, so its stored state has stopped counting.
+    /// The backend no longer lists this workspace and `gantrycd.hcl` doesn't declare it, so its
+    /// cached state is no longer used.
     Deleted,
-    /// The state was not read, because reading could have created it, or Terragrunt excludes the unit.
-    /// The note says what to do. A round skips each state with an obstacle.
+    /// The state wasn't read, because reading it might have created it or because Terragrunt
+    /// excludes the unit. The result's note says what to do. Background polls also skip any state
+    /// that they can't read directly.
     Skipped,
-    /// The user cancelled the run.
+    /// The user canceled the run.
     Cancelled,
-    /// The old stored state stays.
+    /// The fetch failed. Any previously cached state is kept.
     Failed(FetchFailure),
 }
 
-/// Why a state could not be fetched.
+/// Why fetching state or downloading a module failed.
 #[derive(Clone, Debug)]
 pub struct FetchFailure {
-    /// The kind of failure.
     pub kind: FailureKind,
-    /// What is wrong and what to do, without a full stop.
+    /// What went wrong and how to fix it, without a trailing period.
     pub(crate) message: String,
-    /// The tool's own message, without secrets. Can be empty.
+    /// The external program's own error message with secrets masked, or an empty string.
     pub(crate) tool_message: String,
-    /// Whether the backend has another state than the cached one, or none.
+    /// Whether the failure shows that the backend's state is gone or differs from the cached state.
     pub(super) contradicts_copy: bool,
 }
 
@@ -130,9 +137,9 @@ impl std::fmt::Display for FetchFailure {
     }
 }
 
-/// The kinds of failures.
+/// The category of a [`FetchFailure`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[allow(missing_docs)] // the names say it
+#[allow(missing_docs)] // The names are self-explanatory.
 pub enum FailureKind {
     NotInitialised,
     NoCredentials,
@@ -147,12 +154,12 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// Whether the backend has sent a state that only a forced fetch stores.
+    /// Whether the state was received but will only be cached with `--force`.
     pub fn needs_force(self) -> bool {
         matches!(self, Self::OlderState | Self::OtherLineage)
     }
 
-    /// Describes the failure after a count in a summary, as in `2 not initialized`.
+    /// Returns the phrase that follows a count in a summary, as in `2 not initialized`.
     pub(super) fn describe(self) -> &'static str {
         match self {
             FailureKind::NotInitialised => "not initialized",
@@ -167,7 +174,8 @@ impl FailureKind {
         }
     }
 
-    /// The `kind` in the language server's JSON. Clients may match on it, so it must not change.
+    /// Returns the `kind` value in the language server's JSON. Clients may match on these strings,
+    /// so they must not change.
     pub fn as_str(self) -> &'static str {
         match self {
             FailureKind::NotInitialised => "not initialised",
@@ -204,7 +212,7 @@ impl StackResult {
         };
     }
 
-    /// Says why the state was not read directly.
+    /// Records why the state couldn't be read directly.
     pub(super) fn explain(&mut self, error: &DirectError) {
         self.obstacle = error.to_obstacle();
         let note = error.explain(&mut self.outcome);
@@ -231,7 +239,8 @@ impl FetchFailure {
 }
 
 impl FetchOutcome {
-    /// Whether the backend has sent or confirmed the state, or has said that there is none.
+    /// Whether the backend gave a definite answer: it sent the state, confirmed the cached state,
+    /// or reported that there is none.
     pub fn is_answer(&self) -> bool {
         matches!(self, Self::Fetched { .. } | Self::NoState)
     }
@@ -247,7 +256,7 @@ impl From<FetchFailure> for FetchOutcome {
     }
 }
 
-/// Fetches and caches the state of a stack, and the schemas of its providers.
+/// Fetches and caches a stack's state and, where possible, its provider schemas.
 pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget) -> StackResult {
     let mut result = fetch_state(&context, &target).await;
     accept_deletion(&context, &target, &mut result).await;
@@ -266,7 +275,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
             discard_inventory(&context, &target.name, context.force, &mut result);
         }
         FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
-            // the providers are installed in the stack's own directory
+            // The providers are installed in the stack's own directory, not the temporary one.
             let target = FetchTarget {
                 temporary: None,
                 ..target
@@ -283,16 +292,16 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     result
 }
 
-/// Whether it is safe to ask the tool for the provider schemas of a target. `providers schema`
-/// reads the state for which the directory is initialised. If that is the state of another stack,
-/// it may be missing, and some backends would create it.
+/// Whether it is safe to run `providers schema` for a target. That command reads the state that the
+/// directory was initialized for. If that belongs to another stack, it may not exist, and some
+/// backends would then create it.
 fn may_read_schemas(target: &FetchTarget) -> bool {
     let is_own = target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack);
-    // The providers of a unit are in Terragrunt's cache.
+    // A Terragrunt unit's providers are in Terragrunt's cache, not in its directory.
     is_own && target.stack.unit.is_none()
 }
 
-/// Reads a state directly if that is possible, and else with the tool.
+/// Reads the state directly if possible, and otherwise falls back to Terraform or OpenTofu.
 async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
     let obstacle =
         match with_renewed_token(context, target, || fetch_directly(context, target)).await {
@@ -300,7 +309,7 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
             Err(obstacle) => obstacle,
         };
     if let Some(outcome) = obstacle.final_outcome() {
-        // A note about its workspaces would repeat the failure.
+        // Drop any note about the stack's workspaces, which would just repeat the failure.
         let note = None;
         return StackResult {
             note,
@@ -309,7 +318,8 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
     }
     let target = &FetchTarget {
         has_state: matches!(obstacle, DirectError::Encrypted),
-        // A named workspace is first looked up in the list.
+        // A named workspace is looked up in the workspace list first, so a denial may have come
+        // from listing.
         is_list_denied: target.is_list_denied
             || !target.is_default_workspace() && obstacle.denial().is_some(),
         ..target.clone()
@@ -320,8 +330,8 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
     result
 }
 
-/// Repeats a direct read after the tool has renewed an expired token. The tool stores the new one, so one
-/// call serves all stacks.
+/// Runs a direct read. If the AWS SSO token has expired, runs Terraform or OpenTofu to renew it and
+/// then retries. The new token is saved to disk, so one renewal covers all stacks.
 pub(super) async fn with_renewed_token<T, F: Future<Output = DirectResult<T>>>(
     context: &FetchContext,
     target: &FetchTarget,
@@ -331,7 +341,7 @@ pub(super) async fn with_renewed_token<T, F: Future<Output = DirectResult<T>>>(
         Err(DirectError::ExpiredToken(_)) => {}
         result => return result,
     }
-    // If this fails, each stack runs the tool, and reports its own failure.
+    // If renewal fails, each stack falls back to Terraform or OpenTofu and reports its own error.
     let renew = || async { _ = Box::pin(initialise_and_list(context, target)).await };
     context.token_renewal.get_or_init(renew).await;
     read().await
@@ -345,7 +355,8 @@ async fn fetch_directly(
     search_other_workspaces_directly(context, target, outcome).await
 }
 
-/// Asks the backend for a newer version of a state, and stores it. A missing state changes nothing.
+/// Reads the backend directly and updates the cache, downloading the state only if it has changed.
+/// If the backend has no state, the cache is left untouched.
 pub(super) async fn store_if_changed(
     context: &Arc<FetchContext>,
     target: &FetchTarget,
@@ -357,8 +368,8 @@ pub(super) async fn store_if_changed(
     })
 }
 
-/// Initialises a target if needed, and fetches its state with the tool. For a unit, a copy of its
-/// backend gets the first try, and Terragrunt the second.
+/// Fetches a target's state with Terraform or OpenTofu, initializing it first if needed. For a
+/// Terragrunt unit, tries a copy of its backend before resorting to Terragrunt itself.
 async fn initialise_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
     let _turn = context.tool_turns.acquire().await;
     if context.cancel.is_cancelled() {
@@ -378,7 +389,7 @@ async fn initialise_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget)
     }
 }
 
-/// Pulls a state with the tool, and stores it. `target` must be initialised.
+/// Runs `state pull` and caches the result. `target` must already be initialized.
 async fn fetch_with_tool(
     context: &Arc<FetchContext>,
     target: &FetchTarget,
@@ -398,13 +409,13 @@ async fn fetch_with_tool(
     }
 }
 
-/// Runs `state pull`. `None` if the stack has no state yet.
+/// Runs `state pull`. Returns `None` if the stack has no state yet.
 async fn pull_state(
     context: &FetchContext,
     target: &FetchTarget,
     deadline: Instant,
 ) -> Result<Option<State>, FetchOutcome> {
-    // `state pull` would create a workspace that does not exist
+    // Check that the workspace exists, because `state pull` would otherwise create it.
     if !target.is_default_workspace() && !target.workspace_exists {
         let names = list_workspaces(context, target, deadline).await?;
         if names == [DEFAULT_WORKSPACE] && (target.is_list_denied || target.has_state) {
@@ -437,8 +448,9 @@ async fn pull_state(
     }
 }
 
-/// Whether a declared workspace was never created. If the backend lists a workspace that is no stack,
-/// the declared name may be a mistake for that one.
+/// Whether a workspace declared in `gantrycd.hcl` simply hasn't been created yet, given the `names`
+/// that the backend lists. If one of those isn't a known stack, the declared name may be a typo for
+/// it, so this returns `false`.
 pub(super) fn is_new_workspace(
     context: &FetchContext,
     target: &FetchTarget,
@@ -460,7 +472,7 @@ pub(super) fn is_new_workspace(
             .all(|name| name == DEFAULT_WORKSPACE || is_other_stack(name))
 }
 
-/// The failure for a stack whose workspace is not among the listed ones.
+/// Returns a failure if the target's workspace isn't among the `names` that the backend lists.
 pub(super) fn missing_workspace(
     context: &FetchContext,
     target: &FetchTarget,
@@ -496,12 +508,12 @@ async fn cache_state(
     }
 }
 
-/// Whether a state is the empty one that some backends return for a stack without a state.
+/// Whether this is the blank state that some backends return for a stack that has none.
 fn is_empty_state(state: &State) -> bool {
     state.lineage.as_deref().unwrap_or_default().is_empty() && state.rows.is_empty()
 }
 
-/// Lists the Terraform workspaces of a stack's directory.
+/// Lists the Terraform workspaces of a stack's directory by running `workspace list`.
 pub(super) async fn list_workspaces(
     context: &FetchContext,
     target: &FetchTarget,
@@ -522,7 +534,7 @@ pub(super) async fn list_workspaces(
     Ok(parse_workspaces(&list))
 }
 
-/// Skips the warnings about its own configuration that OpenTofu prints before a state or a list.
+/// Skips the CLI configuration warnings that OpenTofu may print before the state or workspace list.
 fn skip_warnings(stdout: impl Read) -> io::Result<impl Read> {
     const WARNING: &[u8] = b"\nWarning: ";
     let mut rest = BufReader::new(stdout);
@@ -557,7 +569,8 @@ pub(super) fn describe_workspaces(names: &[String]) -> String {
     format!("the backend has {names}")
 }
 
-/// The names in the output of `workspace list`. Messages can follow after an empty line.
+/// Parses the names from the output of `workspace list`, ignoring any messages that follow a blank
+/// line.
 fn parse_workspaces(list: &str) -> Vec<String> {
     list.lines()
         .map(str::trim)
@@ -569,14 +582,14 @@ fn parse_workspaces(list: &str) -> Vec<String> {
         .collect()
 }
 
-/// Whether the tools accept a name. Other text could be a secret, so it must not appear in
-/// messages.
+/// Whether a string is a valid workspace name in Terraform and OpenTofu. Anything else could be a
+/// secret, so it must not appear in messages.
 pub(super) fn is_workspace_name(text: &str) -> bool {
     let is_allowed = |c: char| c.is_alphanumeric() || "-_.~$&+=:@".contains(c);
     !text.is_empty() && text.chars().all(is_allowed)
 }
 
-/// The tool of a stack, and the path of its program.
+/// Chooses Terraform or OpenTofu for a stack, and returns the path of the executable too.
 pub(super) fn select_tool<'a>(
     context: &'a FetchContext,
     target: &FetchTarget,
@@ -587,7 +600,7 @@ pub(super) fn select_tool<'a>(
     selected.map_err(|missing| FetchFailure::new(FailureKind::ToolMissing, missing.to_string()))
 }
 
-/// Runs a command for a stack, with the stack's tool.
+/// Runs a Terraform or OpenTofu command for a stack, parsing its standard output with `read`.
 pub(super) async fn run_stack_tool<T: Send + 'static>(
     context: &FetchContext,
     target: &FetchTarget,
@@ -607,7 +620,8 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
     }
 }
 
-/// Runs a command in the directory of a stack. The program has a name and a path.
+/// Runs `program` for a stack and parses its standard output with `read`. Failures are classified
+/// and have their secrets masked. `name` is how messages refer to the program.
 pub(super) async fn run_program<T: Send + 'static>(
     context: &FetchContext,
     target: &FetchTarget,
@@ -634,7 +648,7 @@ pub(super) async fn run_program<T: Send + 'static>(
         (ToolExit::Cancelled, _) => return Err(FetchOutcome::Cancelled),
         (ToolExit::Exited(status), _) => {
             let kind = match tool_errors::failure_kind(&output.stderr) {
-                // many errors of `init` mention `init`
+                // `init` has already been run, and many of its own errors mention `init`.
                 FailureKind::NotInitialised if has_run_init => FailureKind::Failed,
                 kind => kind,
             };
@@ -695,7 +709,7 @@ mod tests {
         assert_eq!(parse_workspaces(overridden), ["default", "dev"]);
         assert_eq!(parse_workspaces(""), [""; 0]);
         assert_eq!(parse_workspaces("* é-1_x.y~z\n"), ["é-1_x.y~z"]);
-        // output of another command
+        // The output of a different command must not be mistaken for names.
         let state =
             "{\"version\":4,\"password\":\"not-for-you\"}\n  \"token\": \"x\",\n  }\n  a/b\n";
         assert_eq!(parse_workspaces(state), [""; 0]);

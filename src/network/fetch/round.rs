@@ -1,8 +1,9 @@
-//! Asks whether states have newer versions, while the user does something else.
+//! Polls backends for newer state in the background, so that the editor's cached state stays
+//! current. One such poll is called a *round*.
 //!
-//! A checked-out branch can come from a stranger. So a round starts no tool, and reads only from backends
-//! that the user has fetched from. It deletes nothing, and only an answer of the backend changes a stored
-//! state.
+//! The checked-out branch may be untrusted, so a round never runs Terraform, OpenTofu or
+//! Terragrunt, and only contacts backends that the user has already fetched from. It doesn't delete
+//! anything, and cached state only changes in response to an answer from the backend.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,12 +24,15 @@ use super::targets::FetchTarget;
 use super::workspaces::listed_targets;
 use super::{CancelToken, FetchSummary, store};
 
+/// A single background poll of the targets' backends.
 pub struct PollRound {
     pub snapshot: Snapshot,
     pub targets: Vec<FetchTarget>,
-    /// The result of [`FetchTarget::digest_backend`] for each target that the user has fetched.
+    /// The backends that may be contacted: the [`FetchTarget::digest_backend`] of each target that
+    /// the user has fetched.
     pub backends: BTreeSet<String>,
-    /// The Terraform workspaces whose last fetch has failed. A list does not make them due.
+    /// The Terraform workspaces whose last fetch failed. Appearing in a backend's workspace list
+    /// isn't enough to get them retried.
     pub failed: BTreeSet<StackId>,
     pub settings: StateSettings,
     pub logins: Logins,
@@ -36,8 +40,8 @@ pub struct PollRound {
 }
 
 impl PollRound {
-    /// Updates the stored states of the targets, without the tool and without input from the user.
-    /// It must be called within tokio.
+    /// Updates the targets' cached state using only direct reads, without prompting the user. Must
+    /// be called within a tokio runtime.
     pub async fn run(self) -> FetchSummary {
         let mut context = FetchContext::new(
             self.snapshot,
@@ -58,7 +62,8 @@ impl PollRound {
         }
         let mut new = find_new_workspaces(&context, &known).await;
         new.retain(|target| !self.failed.contains(&StackId::new(&target.name)));
-        // A missing state in `default` counts only after the other workspaces are stored.
+        // Fetch named workspaces first, because missing state in `default` is only accepted once
+        // the others are cached.
         let (defaults, named) = known
             .into_iter()
             .chain(new)
@@ -97,16 +102,16 @@ fn check_backend(
     }
 }
 
-/// The listed Terraform workspaces that are no stacks yet.
+/// Returns targets for the workspaces that the backends list but that aren't known stacks yet.
 async fn find_new_workspaces(context: &FetchContext, known: &[FetchTarget]) -> Vec<FetchTarget> {
     let mut directories = BTreeSet::new();
     let mut lists = Vec::new();
     for target in known {
-        // The stack of a backend file has only the default workspace.
+        // A stack defined by a backend file only has the default workspace.
         let has_list = target.scheme.has_list() && !target.stack.origin.is_backend_file();
         if has_list && directories.insert(&target.directory) {
             lists.push(async move {
-                // The read of the state reports a failure.
+                // Ignore errors here. They are reported when the state itself is read.
                 let names = direct::list_unless_denied(context, target).await;
                 listed_targets(target, &names.unwrap_or_default())
             });
@@ -131,14 +136,16 @@ async fn ask_backend(
     context: &Arc<FetchContext>,
     target: &FetchTarget,
 ) -> DirectResult<StackResult> {
-    // HCP Terraform has no `default`. Such a stack only stands for the workspaces in its list.
+    // HCP Terraform has no `default` workspace, so this stack is just a placeholder for the listed
+    // ones.
     if target.is_default_workspace() && target.stack.is_missing_default() {
         direct::list_workspaces(context, target).await?;
         return Ok(StackResult::new(target, FetchOutcome::NoState));
     }
     let mut result = StackResult::new(target, store_if_changed(context, target).await?);
     if matches!(result.outcome, FetchOutcome::NoState) {
-        // The user must see this, because the stored state stays.
+        // Report this as a failure, because the cached state is kept even though the backend's is
+        // gone.
         if store::may_have_state(&context.snapshot.root, &target.name) {
             let failure =
                 FetchFailure::new(FailureKind::Failed, "its backend no longer has the state");
@@ -150,8 +157,9 @@ async fn ask_backend(
     Ok(result)
 }
 
-/// Fails for a target in `default` if its backend has a workspace that is not fetched. A stack must
-/// not count as never applied while its resources may be in an unknown Terraform workspace.
+/// Fails if the target is the `default` workspace and its backend has another workspace that hasn't
+/// been fetched. We can't treat a stack as never applied while its resources may be in an unknown
+/// workspace.
 async fn check_other_workspaces(context: &FetchContext, target: &FetchTarget) -> DirectResult<()> {
     if !target.is_default_workspace() || !target.scheme.has_list() {
         return Ok(());

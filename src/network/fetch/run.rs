@@ -1,4 +1,8 @@
-//! Fetches the states of many stacks, several at the same time.
+//! Runs a user-requested fetch, such as `gantrycd-ls refresh`, for many stacks concurrently.
+//!
+//! A run first works out which Terraform workspaces to read, then fetches and caches each one's
+//! state, and finally deals with cached state for workspaces that no longer exist. The results are
+//! collected in a [`FetchSummary`].
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -26,43 +30,47 @@ use super::workspaces::{
 };
 use super::{CancelToken, tool_errors};
 
-/// A download needs far less memory than the tool, so this many run for each unit of `parallelism`.
+/// How many direct downloads may run per unit of the `parallelism` setting. A download needs far
+/// less memory than a Terraform or OpenTofu process.
 const DOWNLOADS_PER_TOOL: usize = 4;
 
-/// The parameters of one run.
+/// A request to fetch the state of a set of stacks.
 pub struct FetchRun {
-    /// The workspace.
+    /// The workspace that contains the stacks.
     pub snapshot: Snapshot,
-    /// The stacks whose states are fetched.
+    /// The stacks to fetch.
     pub targets: Vec<FetchTarget>,
-    /// The time limit, and how many stacks are fetched at the same time.
+    /// Provides the timeout and the number of stacks to fetch concurrently.
     pub settings: StateSettings,
-    /// Whether a state can replace a stored state that is newer or has another lineage.
+    /// Whether to overwrite cached state that is newer or has a different lineage, and delete
+    /// cached state that the backend no longer has.
     pub force: bool,
-    /// Whether `init` also runs for backends that create a missing state, if they need the tool.
+    /// Whether to run `init` even for backends where it would create missing state. This only
+    /// matters for stacks that can't be read directly.
     pub always_init: bool,
-    /// Gets each login, for later rounds.
+    /// Collects the credentials obtained during the run, for reuse by background polls.
     pub logins: Logins,
     /// Cancels the run.
     pub cancel: CancelToken,
 }
 
-/// The progress of a run.
+/// A progress report from a running fetch.
 pub struct FetchProgress<'a> {
-    /// How many stacks are done.
+    /// The number of stacks finished so far.
     pub done: usize,
-    /// How many stacks there are.
+    /// The total number of stacks.
     pub total: usize,
-    /// The stack that is done since the last report.
+    /// The stack that has just finished, if any.
     pub last: Option<&'a StackResult>,
-    /// Whether the numbers count lists of Terraform workspaces, which come before all states.
+    /// Whether the run is still listing Terraform workspaces, which happens before any state is
+    /// fetched. If so, `done` and `total` count listings instead of stacks.
     pub is_listing: bool,
 }
 
-/// The result of a run.
+/// The results of a fetch or background poll.
 #[derive(Default, Debug)]
 pub struct FetchSummary {
-    /// Sorted by the names of the stacks.
+    /// One result per stack, sorted by name.
     pub results: Vec<StackResult>,
 }
 
@@ -97,7 +105,8 @@ impl FetchContext {
 }
 
 impl FetchRun {
-    /// Fetches all states. Must be called within tokio. If the future is dropped, all programs end.
+    /// Fetches the state of every target. Must be called within a tokio runtime. Dropping the
+    /// future kills any programs it started.
     pub async fn run(self, on_progress: impl Fn(FetchProgress)) -> FetchSummary {
         let context = Arc::new(FetchContext {
             force: self.force,
@@ -179,12 +188,12 @@ impl FetchSummary {
             .count()
     }
 
-    /// How many states were fetched.
+    /// Returns the number of stacks whose state was fetched or confirmed unchanged.
     pub fn fetched_count(&self) -> usize {
         self.count(|outcome| matches!(outcome, FetchOutcome::Fetched { .. }))
     }
 
-    /// The names of the stacks that failed, and why.
+    /// Returns the name and failure of each stack that failed.
     pub fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
         self.results
             .iter()
@@ -194,7 +203,7 @@ impl FetchSummary {
             })
     }
 
-    /// The absolute paths of the files that were written or deleted.
+    /// Returns the absolute paths of all files that were written or deleted.
     pub fn changed_files(&self) -> Vec<PathBuf> {
         let mut paths = Vec::new();
         for result in &self.results {
@@ -210,14 +219,15 @@ impl FetchSummary {
         self.count(|outcome| matches!(outcome, FetchOutcome::Cancelled))
     }
 
-    /// Whether the run was cancelled before all stacks were done.
+    /// Whether the run was canceled before all stacks had finished.
     pub fn is_cancelled(&self) -> bool {
         self.cancelled_count() > 0
     }
 }
 
 impl std::fmt::Display for FetchSummary {
-    /// How many stacks were refreshed, and what happened to the others, without a full stop.
+    /// Summarizes how many stacks were refreshed and what happened to the rest, without a trailing
+    /// period.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let total = self.results.len();
         if total == 0 {

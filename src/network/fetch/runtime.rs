@@ -1,7 +1,8 @@
-//! Starts tokio with all threads that it cannot work without.
+//! Starts a tokio runtime with its essential threads spawned up front, so that hitting the system's
+//! thread limit produces a clear error.
 //!
-//! If the system refuses a thread, tokio panics, or lets the task wait for a thread that it has. That
-//! one may never be free, for example because it reads standard input.
+//! If tokio fails to spawn a thread later, it either panics or queues the task for an existing
+//! thread. That thread may never become free, for example because it is reading standard input.
 
 use std::io;
 use std::sync::{Arc, mpsc};
@@ -12,14 +13,16 @@ use tokio::runtime::{Builder, Runtime};
 
 use gantrycd_base::pool::{RefusedThread, require_threads};
 
-/// For threads and programs that the caller starts next.
+/// Headroom for the threads and programs that the caller will start next.
 const SPARE_THREADS: usize = 3;
 
-/// Ends the wait if another process has taken the last threads meanwhile.
+/// How long to wait for a blocking thread to start, in case another process has used up the
+/// remaining threads since we checked.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Starts a tokio runtime, or fails if the system refuses its threads. `blocking` threads for
-/// blocking work start at once. Tokio adds further ones if the system allows.
+/// Starts a tokio runtime, or fails if the system can't provide its threads. The first `blocking`
+/// threads of the blocking pool start immediately, and tokio adds more on demand if the system
+/// allows.
 pub fn start_runtime(workers: usize, blocking: usize) -> io::Result<Runtime> {
     require_threads(workers + blocking + SPARE_THREADS).map_err(io::Error::other)?;
     let runtime = Builder::new_multi_thread()
@@ -27,7 +30,7 @@ pub fn start_runtime(workers: usize, blocking: usize) -> io::Result<Runtime> {
         .thread_keep_alive(Duration::MAX)
         .enable_all()
         .build()?;
-    // Each task keeps its thread busy, so that the next one needs a new thread.
+    // Each task blocks on the gate, which forces tokio to spawn a new thread for the next one.
     let gate = Arc::new(RwLock::new(()));
     let _closed = gate.write();
     for _ in 0..blocking {

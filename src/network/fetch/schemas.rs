@@ -1,7 +1,9 @@
-//! Caches which resource types have tags and an ARN, according to the schemas of the installed
-//! providers.
+//! Caches which resource types support tags and have an ARN, according to the providers installed
+//! in a stack's directory.
 //!
-//! Each version of a provider is read once. If that fails, the states are still fetched.
+//! After fetching a stack's state, we run `providers schema -json` and keep just those facts, so
+//! that the analysis can match the provider version in the lock file. Each provider version is only
+//! read once, and a failure here doesn't fail the fetch.
 
 use std::collections::{BTreeMap, HashSet};
 use std::io::{BufReader, Read};
@@ -21,16 +23,17 @@ use super::pull::{FetchContext, FetchFailure, FetchOutcome, run_stack_tool};
 use super::store;
 use super::targets::FetchTarget;
 
-/// Provider versions whose schemas are being read or are cached.
+/// The provider versions whose schemas this run has already read or is currently reading.
 #[derive(Default)]
 pub(super) struct RequestedSchemas(Mutex<HashSet<LockedProvider>>);
 
-/// Why the schemas of a stack were not cached.
+/// Why a stack's provider schemas couldn't be cached.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SchemaError {
     #[error("{0}")]
     Tool(FetchFailure),
-    /// The message does not quote the output, which could have a secret.
+    /// The output couldn't be parsed. The message doesn't quote it, since it could contain a
+    /// secret.
     #[error("the output isn't a valid schema (line {}, column {})", .0.line(), .0.column())]
     NoSchema(serde_json::Error),
     #[error("the output has no schema for {0}")]
@@ -69,7 +72,7 @@ struct PrintedBlock {
 
 #[derive(Deserialize)]
 struct PrintedAttribute {
-    /// `["map", "string"]` or another type.
+    /// The attribute's type, such as `["map", "string"]`.
     #[serde(default)]
     r#type: serde_json::Value,
 }
@@ -101,8 +104,8 @@ impl PrintedResource {
 }
 
 impl RequestedSchemas {
-    /// Caches the missing schemas of a stack's providers, if gantrycd has rules for the provider.
-    /// Returns the paths of the new files.
+    /// Caches any missing schemas for the stack's providers, skipping providers that we have no
+    /// rules for. Returns the paths of the new files.
     pub(super) async fn cache_schemas(
         &self,
         context: &FetchContext,
@@ -122,12 +125,13 @@ impl RequestedSchemas {
             Err(_) => return Ok(Vec::new()),
         };
         written.inspect_err(|_| {
-            // lets another stack try, because it may have these providers installed
+            // Let another stack try, since it may have these providers installed.
             self.0.lock().retain(|version| !missing.contains(version));
         })
     }
 
-    /// The provider versions of a stack whose schemas are neither cached nor requested.
+    /// Returns the stack's provider versions whose schemas are neither cached nor already
+    /// requested, and marks them as requested.
     fn missing_versions(
         &self,
         context: &FetchContext,

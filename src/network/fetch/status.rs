@@ -1,4 +1,5 @@
-//! The state of each stack and its age, for programs.
+//! Reports each stack's backend, whether state is available for it, and how old that state is, as
+//! JSON for the `status` and `explain` commands and the language server.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -10,7 +11,8 @@ use gantrycd_plan::Stack;
 use gantrycd_views::report::json::state_json;
 use serde_json::{Value, json};
 
-/// The state of each stack at a time, sorted by stack.
+/// Returns a JSON description of each stack's state, sorted by stack. `now` determines whether
+/// cached state is reported as old.
 pub fn stack_states_json(
     snapshot: &Snapshot,
     settings: &StateSettings,
@@ -57,7 +59,8 @@ pub fn stack_states_json(
     stacks.collect()
 }
 
-/// The seconds since 1970. `None` for a file that `refresh` or `import-state` did not write.
+/// Returns when the state was cached, as a Unix timestamp in seconds. Returns `None` for a file
+/// that wasn't written by `refresh` or `import-state`.
 fn cached_at(state: &StackState) -> Option<u64> {
     Some(
         state
@@ -69,7 +72,8 @@ fn cached_at(state: &StackState) -> Option<u64> {
     )
 }
 
-/// The type of the backend, and the address of the state or the arguments that it lacks.
+/// Describes the backend's type and state address, along with any missing or unknown arguments that
+/// leave the address undetermined.
 fn backend_json(stack: &Stack) -> Option<Value> {
     let kind = &stack.backend.as_ref()?.kind;
     let (missing, unknown) = match stack.address_gap() {

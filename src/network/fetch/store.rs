@@ -1,7 +1,9 @@
-//! Writes files to the cache below `.gantrycd`: one inventory for each stack in `state`.
+//! Low-level file handling for the cache in `.gantrycd`. Its `state` directory holds one
+//! *inventory* per stack, which is the subset of the stack's state that we keep.
 //!
-//! Files in the cache are only readable by the user, always complete, and never reached through
-//! links.
+//! Since the files are derived from state, only the user may read them. They are replaced
+//! atomically, and we refuse to write through symlinks, which could redirect a write to somewhere
+//! outside the cache.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -11,18 +13,19 @@ use gantrycd_base::files;
 use gantrycd_inputs::state;
 use serde_json::{Map, Value};
 
-/// The cache directory in the root of the workspace.
+/// The name of the cache directory in the workspace root.
 const CACHE_DIRECTORY: &str = ".gantrycd";
 
+/// Why newly fetched state must not overwrite the cached state.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum ReplacementRefusal {
     /// The cache has a newer version of the same state.
     CacheIsNewer { cached_serial: u64, new_serial: u64 },
-    /// The cache has another state under this name.
+    /// The cached state has a different lineage, so the two are unrelated.
     OtherLineage,
 }
 
-/// The path of a stack's inventory.
+/// Returns the path of a stack's inventory, such as `.gantrycd/state/live/account.json`.
 pub(super) fn inventory_path(root: &Path, stack: &str) -> PathBuf {
     let parts: Vec<_> = stack.split('/').map(file_name).collect();
     root.join(CACHE_DIRECTORY)
@@ -30,7 +33,8 @@ pub(super) fn inventory_path(root: &Path, stack: &str) -> PathBuf {
         .join(parts.join("/") + ".json")
 }
 
-/// A unique and valid file name for a part of a stack's name.
+/// Percent-encodes one segment of a stack name as a valid file name, keeping distinct segments
+/// distinct.
 fn file_name(part: &str) -> String {
     if part.is_empty() {
         return "%".to_owned();
@@ -40,7 +44,8 @@ fn file_name(part: &str) -> String {
         let rest = &part[at + c.len_utf8()..];
         let must_escape = match c {
             '%' | '<' | '>' | ':' | '"' | '\\' | '|' | '?' | '*' => true,
-            // hidden files, and directories that would have the name of an inventory
+            // Avoid hidden files, trailing dots, and directories whose names collide with an
+            // inventory's.
             '.' => at == 0 || rest.is_empty() || rest.eq_ignore_ascii_case("json"),
             ' ' => rest.is_empty(),
             other => other.is_control(),
@@ -54,13 +59,15 @@ fn file_name(part: &str) -> String {
     name
 }
 
-/// Whether a stack has an inventory that is more than the record of a missing state.
+/// Whether a stack has an inventory other than a record that no state exists. An unreadable
+/// inventory is assumed to hold state.
 pub(super) fn may_have_state(root: &Path, stack: &str) -> bool {
     let path = inventory_path(root, stack);
     path.exists() && read_inventory(&path).is_none_or(|cached| !cached.is_absent)
 }
 
-/// Reads an inventory, and only its header if possible. The result may lack its rows.
+/// Reads an inventory's metadata. Only the header is parsed if possible, so the result may not
+/// include the resource instances.
 pub(super) fn read_inventory(path: &Path) -> Option<state::State> {
     let bytes = files::read(path).ok()?;
     let header = state::InventoryHeader::read(&bytes);
@@ -69,8 +76,8 @@ pub(super) fn read_inventory(path: &Path) -> Option<state::State> {
         .or_else(|| state::read(&bytes).ok())
 }
 
-/// The reason why a state must not replace the cached one. The output of `show -json` has no
-/// lineage, so it is never refused.
+/// Checks whether `state` may replace `cached`, and returns the reason if not. The output of
+/// `show -json` has no lineage, so it is never refused.
 pub(super) fn refuse_replacement(
     cached: &state::State,
     state: &state::State,
@@ -78,7 +85,7 @@ pub(super) fn refuse_replacement(
 ) -> Option<ReplacementRefusal> {
     let mut addresses = cached.address.iter().zip(address);
     if addresses.any(|(old, new)| old.digest != new.digest) {
-        // The stack has another state now, and the cached one no longer counts.
+        // The stack's state address has changed, so the cached state no longer applies.
         return None;
     }
     let lineage = |state: &state::State| state.lineage.clone().filter(|it| !it.is_empty());
@@ -93,19 +100,20 @@ pub(super) fn refuse_replacement(
     })
 }
 
-/// Opens an inventory for a change of its header. `None` also for a link.
+/// Opens an inventory so that its header can be updated in place. Returns `None` if it can't be
+/// opened or is a symlink.
 pub(super) fn open_inventory(root: &Path, path: &Path) -> Option<File> {
     fs::symlink_metadata(path)
         .ok()
         .filter(fs::Metadata::is_file)?;
-    // This refuses links, and makes restored directories private again.
+    // This rejects symlinked directories, and makes restored directories private again.
     create_cache_directory(root, path.parent()?).ok()?;
     File::options().read(true).write(true).open(path).ok()
 }
 
-/// Records in an inventory that the backend contradicts it. Returns whether the file has changed.
+/// Flags an inventory as no longer matching the backend. Returns whether the file was changed.
 pub(super) fn mark_outdated(root: &Path, path: &Path) -> io::Result<bool> {
-    // No command takes an unreadable inventory for a current one.
+    // An unreadable inventory needs no flag, since no command treats it as current.
     if read_inventory(path).is_none_or(|cached| cached.is_outdated) {
         return Ok(false);
     }
@@ -114,7 +122,8 @@ pub(super) fn mark_outdated(root: &Path, path: &Path) -> io::Result<bool> {
     {
         return Ok(true);
     }
-    // An older release or another program wrote it, so it has no room for the flag.
+    // An older release or another program wrote this file, so its header has no room for the flag.
+    // Rewrite the whole file.
     let fields: Option<Map<String, Value>> = files::read_json(path);
     let mut fields = fields.ok_or(io::ErrorKind::InvalidData)?;
     fields.remove("checksum");
@@ -123,17 +132,17 @@ pub(super) fn mark_outdated(root: &Path, path: &Path) -> io::Result<bool> {
     Ok(true)
 }
 
-/// Keeps an inventory under a name that no command reads.
+/// Renames an inventory to `*.json.deleted`, which keeps the data but hides it from all commands.
 pub(super) fn retire_inventory(root: &Path, path: &Path) -> io::Result<()> {
-    // This refuses links.
+    // This rejects symlinked directories.
     create_cache_directory(root, path.parent().unwrap_or(path))?;
     fs::rename(path, path.with_extension("json.deleted"))
 }
 
-/// Writes a file in the cache and creates its directories. Replaces an old file in one step.
+/// Atomically writes a cache file that only the user can read, creating its directories as needed.
 ///
 /// # Errors
-/// If the file cannot be written, or if a directory on its path is a link.
+/// Fails if the file can't be written or a directory on its path is a symlink.
 pub fn write_private(
     root: &Path,
     path: &Path,
@@ -143,10 +152,12 @@ pub fn write_private(
     files::write_privately(path, write)
 }
 
-/// Creates a directory of the cache, and those above it.
+/// Creates a private cache directory and its parents below `root`, and makes sure that Git ignores
+/// the cache.
 ///
 /// # Errors
-/// Also if one of them is a link.
+/// Fails if `path` is outside `root`, or if one of the directories is a symlink or can't be
+/// created.
 pub(super) fn create_cache_directory(root: &Path, path: &Path) -> io::Result<()> {
     let relative = path.strip_prefix(root).map_err(io::Error::other)?;
     let mut directory = root.to_path_buf();
@@ -160,7 +171,8 @@ pub(super) fn create_cache_directory(root: &Path, path: &Path) -> io::Result<()>
     write_gitignore(root)
 }
 
-/// Creates a directory that only the user can enter, or removes the permissions of others.
+/// Creates a directory that only the user can access. If it already exists, removes other users'
+/// permissions.
 fn create_private_directory(directory: &Path) -> io::Result<()> {
     let builder = &mut fs::DirBuilder::new();
     #[cfg(unix)]
@@ -188,7 +200,7 @@ fn create_private_directory(directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Excludes the cache from git, unless the user has changed the file.
+/// Writes a `.gitignore` that excludes the cache from Git, unless the file already exists.
 fn write_gitignore(root: &Path) -> io::Result<()> {
     let path = root.join(CACHE_DIRECTORY).join(".gitignore");
     if path.symlink_metadata().is_ok() {

@@ -1,4 +1,8 @@
-//! Keeps the inventory of an unchanged state, and gives it a new date.
+//! Reuses a stack's cached state (its *inventory*) when the backend reports that the state hasn't
+//! changed, so that only the timestamp needs updating.
+//!
+//! An inventory also depends on our own version, the identity settings and which resources are
+//! opted out. It is only reusable if a digest of those inputs still matches.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -13,7 +17,7 @@ use super::pull::FetchOutcome;
 use super::store;
 use super::targets::FetchTarget;
 
-/// Stands for everything besides the state that decides the content of an inventory.
+/// Computes a digest of everything besides the state itself that affects an inventory's contents.
 pub(super) fn digest_inputs(snapshot: &Snapshot, target: &FetchTarget, location: Digest) -> String {
     let mut digest = DigestBuilder::default();
     digest.add((program_digest(), location, &target.name));
@@ -37,17 +41,19 @@ pub(super) fn digest_inputs(snapshot: &Snapshot, target: &FetchTarget, location:
     digest.build().to_hex()
 }
 
-/// An undamaged inventory that this run would write in the same way, if its state is unchanged.
+/// An intact inventory that this run would reproduce exactly, provided that the state hasn't
+/// changed.
 pub(super) struct ReusableCopy {
-    /// It stays open, so that a file from a concurrent run never gets the new date.
+    /// The inventory, held open so that we never update the timestamp of a file that a concurrent
+    /// run has put in its place.
     file: File,
     header: InventoryHeader,
     pub(super) version: String,
 }
 
 impl ReusableCopy {
-    /// Opens the stored state of a target, if it is complete and was fetched with the same inputs.
-    /// `inputs` is the result of [`digest_inputs`].
+    /// Opens a target's cached state, if it is complete and was written with the same `inputs`, as
+    /// computed by [`digest_inputs`].
     pub(super) fn open(snapshot: &Snapshot, target: &FetchTarget, inputs: &str) -> Option<Self> {
         let path = store::inventory_path(&snapshot.root, &target.name);
         let file = store::open_inventory(&snapshot.root, &path)?;
@@ -65,7 +71,7 @@ impl ReusableCopy {
         })
     }
 
-    /// Records that the copy is current now.
+    /// Updates the inventory's timestamp to record that it is still current.
     pub(super) fn renew(self, snapshot: &Snapshot, target: &FetchTarget) -> FetchOutcome {
         if let Err(error) = InventoryHeader::renew(&self.file, SystemTime::now()) {
             return not_written(snapshot, target, &error).into();

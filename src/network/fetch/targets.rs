@@ -1,4 +1,9 @@
-//! Selects the stacks whose states are fetched.
+//! Turns the user's selection, such as `refresh live/*` or `--workspace prod`, into the list of
+//! stacks to fetch state for.
+//!
+//! Each [`FetchTarget`] is one directory in one Terraform workspace, named like `live/network` or
+//! `live/network@blue`. A target doesn't have to be a known stack yet, since a workspace may only
+//! be discovered by fetching it.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -21,76 +26,79 @@ use tempfile::TempDir;
 use super::direct::digest_direct_backend;
 use super::tool_errors;
 
-/// The stacks that the user selects.
+/// Which stacks to fetch.
 #[derive(Clone, Debug)]
 pub enum StackFilter {
-    /// Stacks that match these names or globs, or are below these paths. Paths are absolute, or
+    /// Stacks that match these names or globs, or are under these paths. Paths can be absolute or
     /// relative to the workspace root.
     Named(Vec<String>),
-    /// All stacks with a `cloud` block or a backend other than `local`.
+    /// All stacks with remote state, as determined by [`is_remote`].
     All,
-    /// Like `All`, but only stacks whose configuration changed after their state was cached, and
-    /// stacks without a stored state.
+    /// Like `All`, but only stacks whose cached state is missing, outdated or older than their
+    /// configuration.
     Changed,
 }
 
-/// The Terraform workspaces that the user selects.
+/// Which Terraform workspaces to fetch.
 #[derive(Clone, Debug, Default)]
 pub enum WorkspaceFilter {
-    /// The default workspace and those that are declared or have a stored state.
+    /// The default workspace, plus those that are declared in `gantrycd.hcl` or have cached state.
     #[default]
     Known,
     /// Workspaces with these names.
     Named(Vec<String>),
-    /// All workspaces that the tool lists.
+    /// All workspaces that the backend lists.
     All,
 }
 
-/// The states that the user selects.
+/// The user's choice of stacks and Terraform workspaces to fetch.
 #[derive(Clone, Debug)]
 pub struct TargetSelection {
-    /// The selected stacks.
     pub stacks: StackFilter,
-    /// The selected Terraform workspaces of these stacks.
+    /// Which Terraform workspaces to fetch for each selected stack.
     pub workspaces: WorkspaceFilter,
 }
 
-/// A stack whose state is fetched.
+/// A stack to fetch state for, along with what the fetch has learned about it so far.
 #[derive(Clone)]
 pub struct FetchTarget {
     /// The stack's name.
     pub name: Box<str>,
-    /// Its absolute directory.
+    /// The absolute path of the stack's directory.
     pub directory: Arc<Path>,
-    /// Its Terraform workspace.
+    /// The stack's Terraform workspace.
     pub(crate) workspace: Box<str>,
     pub(super) scheme: WorkspaceScheme,
-    /// Whether the user named the workspace.
+    /// Whether the user explicitly asked for this workspace.
     pub(super) is_requested: bool,
-    /// Whether this stands for all workspaces of the directory, which must be listed first.
+    /// Whether this target represents all of the directory's workspaces, which have yet to be
+    /// listed.
     pub(super) has_all_workspaces: bool,
-    /// For `default`: the other workspaces of the directory that this run fetches.
+    /// For a `default` target, the directory's other workspaces that this run also fetches.
     pub(super) fetched_workspaces: Vec<String>,
-    /// Whether the backend has listed the workspace.
+    /// Whether the workspace appeared in the backend's list.
     pub(super) workspace_exists: bool,
-    /// Whether S3 has denied the list of the workspaces. The tools hide that, and list only `default`.
+    /// Whether S3 denied permission to list workspaces. Terraform and OpenTofu hide that error and
+    /// just list `default`.
     pub(super) is_list_denied: bool,
-    /// Whether the backend has sent the state, which only the tool can decrypt.
+    /// Whether a direct read found encrypted state, which proves that it exists. Only Terraform or
+    /// OpenTofu can decrypt it.
     pub(super) has_state: bool,
-    /// The stack, or that of another Terraform workspace with the same backend.
+    /// The stack itself, or a stack for another Terraform workspace with the same backend.
     pub(super) stack: Arc<LazyStack>,
-    /// An initialised copy of the backend. Without it, the tool works in the stack's directory.
+    /// A temporary directory with an initialized copy of the backend. If `None`, commands use the
+    /// stack's own directory.
     pub(super) temporary: Option<Arc<TempDir>>,
     pub(super) tool: Option<Tool>,
-    /// Secrets in the configuration of the backend.
+    /// Secrets from the backend configuration, to be masked in error messages.
     pub(super) secrets: Vec<String>,
-    /// A remark for the user, which the result repeats.
+    /// A note for the user, which is copied into the result.
     pub(super) note: Option<String>,
 }
 
 impl FetchTarget {
-    /// Computes a digest of the backend that is equal for equal addresses and logins. Returns
-    /// `None` if only the tool can read the state.
+    /// Computes a digest of the backend arguments, which determine the state's address and the
+    /// credentials used. Returns `None` if the backend can't be read directly.
     pub fn digest_backend(&self) -> Option<String> {
         digest_direct_backend(&self.stack).ok()
     }
@@ -106,12 +114,13 @@ impl FetchTarget {
             .is_some_and(|backend| *backend.kind == *kind)
     }
 
-    /// Whether it is a unit without a copy of its backend.
+    /// Whether commands have to go through Terragrunt, because this is a unit with no temporary
+    /// copy of its backend.
     pub(super) fn runs_terragrunt(&self) -> bool {
         self.stack.unit.is_some() && self.temporary.is_none()
     }
 
-    /// The stack of the same directory in another workspace.
+    /// Returns the target for the same directory in another Terraform workspace.
     pub(super) fn with_workspace(&self, workspace: &str) -> Self {
         let origin = StackOrigin::in_workspace(self.stack.base_name(), workspace);
         Self {
@@ -122,8 +131,9 @@ impl FetchTarget {
         }
     }
 
-    /// The address for its inventory. A backend file says nothing about other stacks of its
-    /// directory.
+    /// Returns the state address to record in the cache. Returns `None` if this target was derived
+    /// from another stack that has its own backend file, since that file doesn't apply to the
+    /// directory's other stacks.
     pub(super) fn stored_address(&self) -> Option<StoredAddress> {
         let is_own = self.name == self.stack.name || !self.stack.origin.is_backend_file();
         if !is_own {
@@ -140,7 +150,7 @@ impl FetchTarget {
     }
 }
 
-/// Why a name or a glob selects no stack.
+/// Why a name or glob doesn't select a stack that can be fetched.
 #[derive(Debug, thiserror::Error)]
 pub enum TargetError {
     #[error(transparent)]
@@ -158,7 +168,7 @@ pub enum TargetError {
     UnknownStack { name: String, hint: String },
 }
 
-/// The selected stacks, sorted by name.
+/// Resolves a selection to fetch targets, sorted by name.
 pub fn select_targets(
     snapshot: &Snapshot,
     settings: &StateSettings,
@@ -176,7 +186,7 @@ pub fn select_targets(
             matching.collect::<Result<Vec<_>, _>>()?.concat()
         }
     };
-    // `network@blue` already names a workspace
+    // A name such as `network@blue` already specifies its workspace.
     let names_workspace = match &selection.stacks {
         StackFilter::Named(names) => names
             .iter()
@@ -187,7 +197,7 @@ pub fn select_targets(
     for target in selected {
         match &selection.workspaces {
             _ if names_workspace && !target.is_default_workspace() => targets.push(target),
-            // the stack of a backend file has only the default workspace
+            // A stack defined by a backend file only has the default workspace.
             WorkspaceFilter::Named(names) if target.stack.origin.is_backend_file() => {
                 let is_selected = names.iter().any(|name| name == DEFAULT_WORKSPACE);
                 targets.extend(is_selected.then(|| target.into_requested()));
@@ -201,7 +211,7 @@ pub fn select_targets(
                 let named = names.iter().map(|name| target.with_workspace(name));
                 targets.extend(named.map(FetchTarget::into_requested));
             }
-            // the tool cannot list such workspaces
+            // The workspace comes from `TF_WORKSPACE`, so there is no list to expand.
             WorkspaceFilter::All if target.scheme == WorkspaceScheme::FromVariable => {
                 targets.push(target);
             }
@@ -223,8 +233,9 @@ pub fn select_targets(
     Ok(targets)
 }
 
-/// Finds the target for the workspace `default`, if that is no stack yet. Beside declared
-/// workspaces, `default` is no stack until a state shows that it is in use.
+/// Returns a target for the directory's `default` workspace, if that isn't a known stack. When a
+/// directory has declared workspaces, `default` only becomes a stack once its state shows that it
+/// is in use.
 fn find_hidden_default(snapshot: &Snapshot, declared: &FetchTarget) -> Option<FetchTarget> {
     is_default_hidden(snapshot, &declared.stack).then(|| declared.with_workspace(DEFAULT_WORKSPACE))
 }
@@ -233,7 +244,8 @@ fn is_default_hidden(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     stack.is_declared && snapshot.stack_id(stack.base_name()).is_none()
 }
 
-/// The target with exactly this name. It can be a Terraform workspace that is no stack yet.
+/// Finds the target with exactly this name, which may be a Terraform workspace that isn't a known
+/// stack yet.
 pub fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, TargetError> {
     let stack = snapshot
         .stacks
@@ -289,14 +301,14 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     Ok(targets)
 }
 
-/// The target for `directory@workspace` if only the directory is known.
+/// Builds the target for `directory@workspace` when the directory is known but the workspace isn't.
 fn target_in_new_workspace(snapshot: &Snapshot, name: &str) -> Option<FetchTarget> {
     let origin = parse_name(snapshot, name);
     let stack = find_in_directory(snapshot, origin.directory()?)?;
     Some(target(stack).with_workspace(origin.suffix()?))
 }
 
-/// The target of a declared workspace in a directory.
+/// Returns the target for the first workspace that `gantrycd.hcl` declares for a directory.
 fn find_declared(snapshot: &Snapshot, directory: &str) -> Option<FetchTarget> {
     snapshot
         .stacks
@@ -305,12 +317,13 @@ fn find_declared(snapshot: &Snapshot, directory: &str) -> Option<FetchTarget> {
         .map(target)
 }
 
-/// Reads a name from the user.
+/// Parses a stack name given by the user into its directory and suffix.
 fn parse_name(snapshot: &Snapshot, name: &str) -> StackOrigin {
     StackOrigin::parse(name, |it| find_in_directory(snapshot, it).is_some())
 }
 
-/// The first stack with configuration in a directory, which is relative to the workspace root.
+/// Finds the first stack that has configuration in `directory`, which is relative to the workspace
+/// root.
 fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a Arc<LazyStack>> {
     let mut stacks = snapshot
         .stacks
@@ -353,8 +366,8 @@ fn target(stack: &Arc<LazyStack>) -> FetchTarget {
     }
 }
 
-/// Whether the state is not among the files of the workspace. A unit can keep a local state in
-/// Terragrunt's cache.
+/// Whether a stack's state has to be fetched, because it isn't a file in the workspace. This
+/// includes a Terragrunt unit whose local state lives in Terragrunt's cache.
 pub fn is_remote(stack: &LazyStack) -> bool {
     let backend = stack.backend.as_deref();
     let has_file = stack
@@ -367,10 +380,11 @@ pub fn is_remote(stack: &LazyStack) -> bool {
     is_in_cache || backend.is_some_and(|it| !it.is_local())
 }
 
-/// Whether the configuration changed after the state was cached. Also true if no state is cached,
-/// if the copy is outdated, or if an older release cached it.
+/// Whether a stack's configuration was modified after its state was cached. Also returns `true` if
+/// the cached state is missing, outdated or from an older release.
 pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
-    // compares times of files, because the clock of a network drive can differ from ours
+    // Compare modification times with each other, because a network drive's clock may differ from
+    // ours.
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
     let cached = stack.state.as_ref();
     let cached = cached.filter(|state| {
@@ -385,7 +399,7 @@ pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     let files = modules.clone().flat_map(|node| &node.module.files);
     let mut editable = files
         .map(|file| &file.path)
-        // Deleting or moving a file only changes the time of its directory.
+        // Deleting or moving a file only changes its directory's modification time.
         .chain(modules.map(|node| &node.module.directory))
         .chain(&stack.backend_files)
         .chain(stack.unit.iter().flat_map(|unit| unit.read_files()))
@@ -394,7 +408,7 @@ pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     editable.any(|path| modified(path).is_some_and(|modified_at| modified_at > cached_at))
 }
 
-/// The values of arguments such as `password` in the configuration of a backend.
+/// Returns the values of secret backend arguments, such as `password`.
 fn backend_secrets(backend: &BackendConfig) -> Vec<String> {
     backend
         .arguments
@@ -405,7 +419,7 @@ fn backend_secrets(backend: &BackendConfig) -> Vec<String> {
         .collect()
 }
 
-/// The directory of a stack, relative to the workspace root.
+/// Returns a target's directory relative to the workspace root.
 pub(super) fn relative_directory(snapshot: &Snapshot, target: &FetchTarget) -> Box<str> {
     relative(&snapshot.root, &target.directory)
 }

@@ -1,4 +1,8 @@
-//! Fetches the state of a unit with `terragrunt`, which also runs the unit's hooks and `init`.
+//! Fetches a Terragrunt unit's state by running `terragrunt state pull`, for units whose backend
+//! can't be read any other way.
+//!
+//! Terragrunt also runs the unit's hooks and `init`. We therefore configure it not to create or
+//! modify state buckets, and have to pick the state out of whatever else gets printed.
 
 use std::io::Read;
 
@@ -14,11 +18,11 @@ use super::targets::FetchTarget;
 use super::tool::find_program;
 use super::workspaces::{list_if_supported, may_read_default};
 
-/// Older versions create missing state buckets without asking.
+/// The oldest supported Terragrunt version. Older ones create missing state buckets without asking.
 const OLDEST_VERSION: [u32; 2] = [0, 87];
 
-/// Set after the unit's own variables. Some builds print no version, so the last three also keep an
-/// old one from writing.
+/// Environment variables that override the unit's own. Some builds don't print a version, so the
+/// last three also stop an old Terragrunt from writing to the backend.
 const FIXED_VARIABLES: [(&str, &str); 9] = [
     ("TG_NON_INTERACTIVE", "true"),
     ("TG_NO_COLOR", "true"),
@@ -36,15 +40,16 @@ pub(super) const SKIPPED_NOTE: &str = "Terragrunt excludes this unit, so its sta
 
 const PULL: &[&str] = &["state", "pull"];
 
-/// A longer output is cut, so its state counts as damaged.
+/// Output beyond this limit is dropped, so larger state is reported as corrupt.
 const MAX_OUTPUT_BYTES: u64 = 2 << 30;
 
-/// Lets a unit that has failed run again alone. A reader runs Terraform in the directories of its dependencies too, which
-/// can disturb their own first `init`.
+/// Lets a failed unit be retried while no other unit is being pulled. Terragrunt also runs
+/// Terraform in the directories of a unit's dependencies, which can interfere with their own first
+/// `init`.
 #[derive(Default)]
 pub(super) struct UnitRunLock(tokio::sync::RwLock<()>);
 
-/// Refuses a unit for which Terragrunt cannot run, or may write to the backend.
+/// Fails if Terragrunt can't run for the unit, or if running it might write to the backend.
 pub(super) async fn check_unit(
     context: &FetchContext,
     target: &FetchTarget,
@@ -64,7 +69,8 @@ pub(super) async fn check_unit(
     Ok(check_version(&String::from_utf8_lossy(&version))?)
 }
 
-/// The state of a unit. `None` if it has no state yet.
+/// Pulls a unit's state, or returns `None` if it has none yet. A unit that fails is retried on its
+/// own if it could have collided with a dependency or dependent (see [`UnitRunLock`]).
 pub(super) async fn pull_state(
     context: &FetchContext,
     target: &FetchTarget,
@@ -86,7 +92,7 @@ pub(super) async fn pull_state(
     }
 }
 
-/// Whether a unit has a dependency, or is one.
+/// Whether a unit depends on another unit, or another unit depends on it.
 fn is_connected(context: &FetchContext, target: &FetchTarget) -> bool {
     let mut units = context
         .snapshot
@@ -117,8 +123,9 @@ async fn pull_once(
     Ok(state)
 }
 
-/// Whether Terragrunt may have skipped the unit. For an excluded unit, Terragrunt can succeed
-/// without running the tool. The tool would list at least `default`, or refuse to list.
+/// Whether Terragrunt may have skipped the unit. For an excluded unit, it can succeed without
+/// running Terraform or OpenTofu at all. We detect that by listing workspaces, since a real run
+/// would print at least `default` or report that workspaces aren't supported.
 async fn may_be_skipped(context: &FetchContext, target: &FetchTarget, deadline: Instant) -> bool {
     target
         .stack
@@ -131,8 +138,8 @@ async fn may_be_skipped(context: &FetchContext, target: &FetchTarget, deadline: 
             .is_empty()
 }
 
-/// Explains a failure that a dependency without outputs may have caused. Terragrunt's message omits
-/// this cause.
+/// Improves the message for a failure that may be caused by a dependency without outputs, which
+/// Terragrunt's own error doesn't mention.
 fn explain_mocks(mut outcome: FetchOutcome) -> FetchOutcome {
     if let FetchOutcome::Failed(failure) = &mut outcome
         && failure
@@ -147,7 +154,7 @@ fn explain_mocks(mut outcome: FetchOutcome) -> FetchOutcome {
     outcome
 }
 
-/// The Terraform workspaces of a unit. Hooks can print other lines.
+/// Lists a unit's Terraform workspaces, ignoring any other lines that hooks print.
 pub(super) async fn list_workspaces(
     context: &FetchContext,
     target: &FetchTarget,
@@ -169,7 +176,7 @@ pub(super) async fn list_workspaces(
     Ok(names.map(str::to_owned).collect())
 }
 
-/// Runs a command in the directory of a unit, and returns its standard output.
+/// Runs `terragrunt` in a unit's directory and returns its standard output.
 async fn run(
     context: &FetchContext,
     target: &FetchTarget,
@@ -211,7 +218,8 @@ async fn run(
     output.map_err(|error| FetchFailure::new(FailureKind::Unreadable, error.to_string()).into())
 }
 
-/// Accepts a build that prints no number.
+/// Rejects Terragrunt versions older than [`OLDEST_VERSION`]. A build that doesn't print a version
+/// number is accepted.
 fn check_version(output: &str) -> Result<(), FetchFailure> {
     let version = output
         .split("version ")
@@ -232,7 +240,8 @@ fn check_version(output: &str) -> Result<(), FetchFailure> {
     Err(FetchFailure::new(FailureKind::ToolMissing, message))
 }
 
-/// Finds the JSON object with a `lineage` among everything that hooks and `run_cmd` print.
+/// Extracts the state from Terragrunt's output, which may also contain anything that hooks and
+/// `run_cmd` print. The state is recognized as the JSON object with a `lineage` field.
 fn find_state(output: &[u8]) -> Result<Option<State>, FetchFailure> {
     #[derive(Deserialize)]
     struct Candidate {

@@ -1,7 +1,8 @@
-//! Finds the program that fetches the state of a stack: `tofu` or `terraform`.
+//! Chooses whether to run `tofu` or `terraform` for a stack, and locates these and other programs.
 //!
-//! The choice comes from the settings, then from the stack's files, then from `PATH`. Only programs
-//! in absolute directories of `PATH` are run, never files of a workspace.
+//! The `tool` setting takes precedence, followed by a version file such as `.terraform-version`,
+//! the lock file, and finally the order of `PATH`. Relative `PATH` entries are ignored, so that a
+//! repository can't get us to run its own files.
 
 use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsStr;
@@ -14,13 +15,13 @@ use gantrycd_inputs::settings::Tool;
 use crate::organization_index::SECRET_VARIABLES;
 
 pub(super) struct InstalledTools {
-    /// The installed tools, in the order of `PATH`.
+    /// The Terraform and OpenTofu executables found, in `PATH` order.
     programs: Vec<(Tool, PathBuf)>,
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum MissingTool {
-    /// With the reason why only this tool can be used.
+    /// A specific tool is required but not installed. The string says what requires it.
     #[error("{1} `{tool}`, which is not on the PATH", tool = .0.as_str())]
     Required(Tool, &'static str),
     #[error("neither `tofu` nor `terraform` is on the PATH")]
@@ -50,7 +51,8 @@ impl InstalledTools {
         Some((tool, program))
     }
 
-    /// The tool for the stack in a directory. `setting` is the tool that the user has set.
+    /// Chooses the tool for the stack in `directory`. `setting` is the user's `tool` setting, if
+    /// any.
     pub(super) fn select(
         &self,
         root: &Path,
@@ -61,26 +63,28 @@ impl InstalledTools {
         if let Some((tool, reason)) = required.or_else(|| version_file_tool(root, directory)) {
             return self.find(tool).ok_or(MissingTool::Required(tool, reason));
         }
-        // prefers the tool that wrote the lock file, but both tools can read the state
+        // Prefer the tool that wrote the lock file, but don't require it, since either can read the
+        // state.
         let locked = lock_file_tool(directory).and_then(|tool| self.find(tool));
         locked.or_else(|| self.first()).ok_or(MissingTool::Any)
     }
 
-    /// The first tool in `PATH`.
+    /// Returns the first tool found on the `PATH`.
     pub(super) fn first(&self) -> Option<(Tool, &Path)> {
         let (tool, program) = self.programs.first()?;
         Some((*tool, program))
     }
 }
 
-/// The absolute path of a program on the `PATH`.
+/// Returns the absolute path of a program on the `PATH`.
 pub(super) fn find_program(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     search_directories(&path).find_map(|directory| find_program_in(&directory, name))
 }
 
-/// A call of a program on the `PATH`, without input and without the login of the index. `None` if
-/// the program is not installed.
+/// Builds a command for a program on the `PATH`, with no standard input and without the
+/// organization index's credentials in its environment. Returns `None` if the program isn't
+/// installed.
 pub(crate) fn helper_command(directory: &Path, program: &str) -> Option<Command> {
     let mut command = Command::new(find_program(program)?);
     command.current_dir(directory).stdin(Stdio::null());
@@ -90,7 +94,8 @@ pub(crate) fn helper_command(directory: &Path, program: &str) -> Option<Command>
     Some(command)
 }
 
-/// Runs a helper such as `gh`, and returns its trimmed output. `None` if it fails or prints nothing.
+/// Runs a program such as `gh` and returns its trimmed output, or `None` if it fails or prints
+/// nothing.
 pub(crate) fn program_output(
     directory: &Path,
     program: &str,
@@ -102,18 +107,18 @@ pub(crate) fn program_output(
     (output.status.success() && !text.is_empty()).then(|| text.to_owned())
 }
 
-/// The directories of a `PATH`, without relative ones. Those would be in the workspace.
+/// Returns the absolute directories in a `PATH`. Relative ones would resolve into the workspace.
 fn search_directories(path: &OsStr) -> impl Iterator<Item = PathBuf> {
     std::env::split_paths(path).filter(|directory| directory.is_absolute())
 }
 
-/// Finds the program of a tool in a directory. The actions setup-terraform and setup-opentofu
-/// rename the tool to `NAME-bin`, and put a wrapper in its place. The wrapper copies states into
-/// the outputs of the step, so this function skips it.
+/// Finds a tool's executable in a directory. The `setup-terraform` and `setup-opentofu` GitHub
+/// actions rename it to `NAME-bin` and install a wrapper under the original name. We bypass the
+/// wrapper, because it would copy the state into the step's outputs.
 fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
     let name = tool.as_str();
     let wrapped = find_program_in(directory, &format!("{name}-bin"));
-    // the wrapper has no extension on Windows
+    // The wrapper has no extension, even on Windows.
     let wrapped = wrapped.filter(|_| directory.join(name).is_file());
     wrapped.or_else(|| find_program_in(directory, name))
 }

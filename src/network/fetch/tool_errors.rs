@@ -1,7 +1,8 @@
-//! Reads the error messages of `tofu` and `terraform`: finds out what is wrong, and removes
-//! secrets.
+//! Turns the standard error of a failed `tofu`, `terraform` or `terragrunt` command into a failure
+//! kind and a one-line message that is safe to show.
 //!
-//! Masks everything that could be a secret, even if that hides other words.
+//! These errors can quote backend arguments, URLs or even state. We therefore mask anything that
+//! could be a secret, even if that sometimes hides harmless words.
 
 use std::sync::LazyLock;
 
@@ -13,10 +14,10 @@ use super::pull::FailureKind;
 
 const MASK: &str = "***";
 
-/// Longer messages are cut.
+/// Messages are truncated to this length.
 const MAX_MESSAGE_CHARS: usize = 400;
 
-/// Phrases in lower case that identify a kind of failure. The first match counts.
+/// Lowercase phrases that identify each kind of failure. The first matching kind wins.
 const KIND_PHRASES: &[(FailureKind, &[&str])] = &[
     (
         FailureKind::NotInitialised,
@@ -67,11 +68,11 @@ pub(super) fn failure_kind(stderr: &str) -> FailureKind {
     kind.map_or(FailureKind::Failed, |(kind, _)| *kind)
 }
 
-/// The starts of the paragraphs that Terragrunt prints after the message of a failed program.
+/// Prefixes of the paragraphs that Terragrunt appends to a failed program's own message.
 const TERRAGRUNT_TRAILERS: [&str; 2] = ["* Failed to execute", "exit status "];
 
-/// The first error in a tool's output on one line, with its explanation and without secrets.
-/// `secrets` are masked wherever they appear.
+/// Condenses the first error in `stderr` and its explanation into one line, with secrets masked.
+/// The values in `secrets` are masked wherever they appear.
 pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
     let paragraphs = paragraphs(stderr);
     let is_error = |paragraph: &String| paragraph.starts_with("Error");
@@ -81,7 +82,7 @@ pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
             None => paragraphs[first].clone(),
         },
         None => {
-            // JSON can be a state
+            // Skip JSON, which could be state.
             let mut prose = paragraphs.iter().filter(|it| !it.starts_with(['{', '[']));
             let is_trailer = |text: &str| TERRAGRUNT_TRAILERS.iter().any(|it| text.starts_with(it));
             let last = prose.clone().next_back();
@@ -92,7 +93,7 @@ pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
     truncate(&mask_secrets(&shown, secrets))
 }
 
-/// The paragraphs of a text, each on one line, without frames, colours and warnings.
+/// Splits output into single-line paragraphs, removing box-drawing characters, colors and warnings.
 fn paragraphs(stderr: &str) -> Vec<String> {
     static COLOUR: LazyLock<Regex> = LazyLock::new(|| regex(r"\x1b\[[0-9;?]*[A-Za-z]"));
     let plain_text = COLOUR.replace_all(stderr, "");
@@ -130,19 +131,20 @@ fn regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the pattern is valid")
 }
 
-/// A value in quotes. It can contain escaped quotes, be part of a quoted text, and be cut.
+/// Matches a quoted value, which may contain escaped quotes, be nested in another quoted string, or
+/// lack its closing quote.
 const QUOTED: &str = r#"\\+".*?(?:\\+"|$)|"(?:[^"\\]|\\.)*(?:"|$)|'[^']*(?:'|$)"#;
 
 fn mask_secrets(text: &str, secrets: &[String]) -> String {
     static PATTERNS: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
         let all = [
-            // user and password before a host, up to the last `@`: errors about invalid addresses
-            // quote passwords that are not escaped
+            // A user name and password before a host. Match up to the last `@`, because errors
+            // about invalid URLs quote unescaped passwords.
             (r#"(://)[^\s"'<>]*@"#, "${1}***@"),
             (r#"[^\s"'/:@]+:[^\s"'/][^\s"']*@"#, "***@"),
-            // the query of an address, which can contain a signature
+            // A URL's query string, which may contain a signature.
             (r"(https?://[^\s?]+\?)[^\s]+", "${1}***"),
-            // the value of a name such as `password`
+            // The value assigned to a name such as `password`.
             (
                 &format!(
                     concat!(
@@ -156,7 +158,7 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
                 "${1}***",
             ),
             (r"(?i)\b(bearer|basic)\s+[a-z0-9._~+/=-]{8,}", "${1} ***"),
-            // tokens with a known form
+            // Tokens with a recognizable format.
             (r"\b(?:AKIA|ASIA|AIDA|AROA)[A-Z0-9]{12,}\b", "***"),
             (r"\beyJ[A-Za-z0-9_-]{8,}(?:\.[A-Za-z0-9_-]*)*", "***"),
             (
@@ -164,23 +166,24 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
                 "***",
             ),
             (r"-----BEGIN [A-Z ]*-----.*", "***"),
-            // the tool quotes the lines of a file, in which a misspelt name can have a secret
+            // Quoted source lines, where a misspelled argument name could have a secret value.
             (r"(\bon \S+ line \d+[^:]*: \d+: [\w-]+ *=? *).*", "${1}***"),
         ];
         all.map(|(pattern, with)| (regex(pattern), with)).into()
     });
-    // possible keys and hashes
+    // Long words that could be keys or hashes.
     static RANDOM: LazyLock<Regex> = LazyLock::new(|| regex(r"[A-Za-z0-9+/=_-]{20,}"));
     let mut text = text.to_owned();
     let mut secrets: Vec<_> = secrets.iter().collect();
-    // the longest first, because one secret can be part of another
+    // Replace the longest first, because one secret may contain another.
     secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     for secret in secrets {
         text = text.replace(secret, MASK);
     }
     for (pattern, with) in &*PATTERNS {
         let mask = |found: &Captures| {
-            // In `ExpiredToken: The provided token has expired`, a sentence follows the name.
+            // In `ExpiredToken: The provided token has expired`, the name is followed by a
+            // sentence, not a secret.
             let is_sentence = found.get(2).is_some_and(|value| value.as_str() == "The");
             let mut masked = String::new();
             found.expand(if is_sentence { "$0" } else { with }, &mut masked);
@@ -195,7 +198,8 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
     RANDOM.replace_all(&text, mask_random).into_owned()
 }
 
-/// Whether a part of a long word mixes letters and digits like a key. Paths and names do not.
+/// Whether a word contains a long segment that mixes letters and digits the way a key does, unlike
+/// typical paths and names.
 fn looks_random(word: &str) -> bool {
     let is_random = |part: &str| {
         let count = |is_counted: fn(&u8) -> bool| part.bytes().filter(is_counted).count();
@@ -208,10 +212,11 @@ fn looks_random(word: &str) -> bool {
     word.split(['/', '-', '_', '=']).any(is_random)
 }
 
-/// Shorter secrets are not masked everywhere, because they could be part of any word.
+/// Known secrets shorter than this aren't searched for, because they would match parts of ordinary
+/// words.
 pub(super) const MIN_SECRET_LENGTH: usize = 4;
 
-/// The secrets among the environment variables.
+/// Returns the values of environment variables whose names suggest a secret.
 pub(super) fn environment_secrets() -> Vec<String> {
     std::env::vars_os()
         .map(|(name, value)| [name, value].map(|text| text.to_string_lossy().into_owned()))
@@ -306,7 +311,7 @@ mod tests {
                 "GET https://h/x?*** failed",
             ),
             ("key AKIAIOSFODNN7EXAMPLE is", "key *** is"),
-            // errors about an invalid address quote it
+            // Errors about an invalid URL quote it.
             (
                 "parse \"postgres://me:a/b@c@host/db\": invalid port",
                 "parse \"postgres://***@host/db\": invalid port",

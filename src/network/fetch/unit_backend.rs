@@ -1,4 +1,9 @@
-//! Decides whether the backend of a unit works without Terragrunt, and copies it for the tool.
+//! Decides whether a Terragrunt unit's state can be read without running Terragrunt.
+//!
+//! Bypassing Terragrunt avoids its hooks, providers and dependency outputs, but is only correct if
+//! it wouldn't have changed the credentials or workspace, for example through `iam_role` or
+//! `env_vars`. For the `s3` backend, this module can also write a standalone backend configuration
+//! for Terraform or OpenTofu.
 
 use std::sync::LazyLock;
 
@@ -10,7 +15,7 @@ use serde_json::{Map, json};
 
 use super::backend_copy::{CopiedFile, takes_path};
 
-/// Terragrunt uses these arguments of `s3` to create the bucket, and does not pass them on.
+/// The `s3` arguments that Terragrunt uses to create the bucket and doesn't pass to the backend.
 pub(super) const BOOTSTRAP_ARGUMENTS: &[&str] = &[
     "accesslogging_bucket_name",
     "accesslogging_bucket_tags",
@@ -35,7 +40,7 @@ pub(super) const BOOTSTRAP_ARGUMENTS: &[&str] = &[
     "skip_bucket_versioning",
 ];
 
-/// With these environment variables, Terragrunt logs in before it runs the tool.
+/// Environment variables that make Terragrunt authenticate before it runs Terraform or OpenTofu.
 const LOGIN_OPTIONS: [&str; 4] = [
     "TERRAGRUNT_AUTH_PROVIDER_CMD",
     "TERRAGRUNT_IAM_ROLE",
@@ -43,7 +48,8 @@ const LOGIN_OPTIONS: [&str; 4] = [
     "TG_IAM_ASSUME_ROLE",
 ];
 
-/// The variables that can change the login or the server of a backend start like this.
+/// Returns the prefixes of the environment variables that can change a backend's credentials or
+/// endpoint.
 fn variable_prefixes(kind: &str) -> &'static [&'static str] {
     match kind {
         "s3" => &["AWS_"],
@@ -53,7 +59,7 @@ fn variable_prefixes(kind: &str) -> &'static [&'static str] {
     }
 }
 
-/// These have such a prefix, but no backend reads them.
+/// Variables that match [`variable_prefixes`] but aren't read by any backend.
 const HARMLESS_VARIABLES: [&str; 4] = [
     "AWS_ACCOUNT_ID",
     "GOOGLE_PROJECT",
@@ -61,11 +67,12 @@ const HARMLESS_VARIABLES: [&str; 4] = [
     "GOOGLE_ZONE",
 ];
 
-/// The name before each `=` or `:` of a file.
+/// Matches a name that is followed by `=` or `:`.
 static ASSIGNED_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"(?-u)(\w+)"?\s*[=:]"#).expect("the pattern is valid"));
 
-/// The name of a setting with which Terragrunt may use another login or workspace than this process.
+/// Returns the name of a setting or environment variable that may cause Terragrunt to use different
+/// credentials or a different workspace than this process would.
 pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Option<String> {
     let unit = stack.unit.as_ref()?;
     let backend = stack.backend.as_ref()?;
@@ -104,7 +111,8 @@ pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Optio
     {
         return Some(name.to_owned());
     }
-    // The analysis evaluates neither `iam_role` nor the `env_vars` of other commands than `apply`.
+    // Fall back to a text search, because the analysis doesn't evaluate `iam_role`, or `env_vars`
+    // for commands other than `apply`.
     let mut paths = unit
         .read_files()
         .filter(|path| file_name(path).contains(".hcl"));
@@ -121,8 +129,9 @@ pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Optio
     })
 }
 
-/// The `s3` backend of a unit as a file. With it, the tool needs no provider and no outputs of
-/// dependencies. `None` if it may work only in Terragrunt.
+/// Generates a standalone configuration file for a unit's `s3` backend, so that Terraform or
+/// OpenTofu can read the state without providers or dependency outputs. Returns `None` if the
+/// backend might only work through Terragrunt.
 pub(super) fn copy_unit_backend(
     snapshot: &Snapshot,
     stack: &StackInput,
@@ -134,7 +143,7 @@ pub(super) fn copy_unit_backend(
     let mut arguments = Map::new();
     for (name, value) in &backend.arguments {
         if !BOOTSTRAP_ARGUMENTS.contains(&&**name) {
-            // A relative path starts in Terragrunt's cache.
+            // A relative path would be resolved from Terragrunt's cache directory.
             if takes_path(name) {
                 return None;
             }
@@ -142,7 +151,7 @@ pub(super) fn copy_unit_backend(
         }
     }
     let text = json!({ "terraform": { "backend": { "s3": arguments } } }).to_string();
-    // Only OpenTofu would read these as templates.
+    // OpenTofu would interpret these sequences as templates, but Terraform wouldn't.
     let is_literal = !text.contains("${") && !text.contains("%{");
     let file = CopiedFile {
         name: "backend.tf.json".to_owned(),

@@ -1,5 +1,8 @@
-//! Remembers the servers of `s3` that answer neither `refresh` nor the tool. Otherwise each of their
-//! stacks would wait for the time limit twice.
+//! Remembers unreachable S3 endpoints during a fetch, so that the remaining stacks that use them
+//! fail immediately.
+//!
+//! When a direct read from S3 times out, we try again with Terraform or OpenTofu. Without this
+//! list, every stack on a dead endpoint would wait for both timeouts.
 
 use std::collections::HashSet;
 
@@ -10,15 +13,16 @@ use super::direct::DirectError;
 use super::pull::{FailureKind, FetchFailure, FetchOutcome};
 use super::targets::FetchTarget;
 
-/// These arguments of `s3` choose a state. The others choose the server and the login.
+/// The `s3` arguments that select a state file. All others are assumed to select the server and
+/// credentials.
 const STATE_ARGUMENTS: [&str; 3] = ["bucket", "key", "workspace_key_prefix"];
 
 #[derive(Default)]
 pub(super) struct UnresponsiveServers(Mutex<HashSet<Digest>>);
 
 impl UnresponsiveServers {
-    /// Records the target's server as silent if both the direct read and the tool timed out.
-    /// `outcome` is that of the tool, which ran because of `obstacle`.
+    /// Marks the target's server as unresponsive if both attempts timed out. `obstacle` is the
+    /// direct read's error, and `outcome` is the result of falling back to Terraform or OpenTofu.
     pub(super) fn record(
         &self,
         target: &FetchTarget,
@@ -33,7 +37,7 @@ impl UnresponsiveServers {
         }
     }
 
-    /// The failure for a stack whose server is silent.
+    /// Returns a failure if the target's server is already known to be unresponsive.
     pub(super) fn find_failure(&self, target: &FetchTarget) -> Option<FetchFailure> {
         let server = identify_server(target)?;
         let message = "its server already timed out for another stack with the same credentials: \
@@ -45,7 +49,8 @@ impl UnresponsiveServers {
 
 fn identify_server(target: &FetchTarget) -> Option<Digest> {
     let backend = target.stack.backend.as_deref()?;
-    // If `init` got the bucket, it may have got a server too.
+    // If the bucket was passed to `init`, the endpoint may have been too, so we can't identify the
+    // server.
     backend.text("bucket")?;
     let shared = backend
         .arguments

@@ -1,7 +1,10 @@
-//! Decides which Terraform workspaces of a stack are fetched, and how the tool selects them.
+//! Decides which of a directory's Terraform workspaces to fetch, and how to select each one when
+//! running Terraform or OpenTofu.
 //!
-//! `state pull` creates a workspace that does not exist. Most backends never create `default`, but
-//! some do, so their own list is read if possible. HCP Terraform has no `default` workspace.
+//! This takes care, because `state pull` creates a workspace that doesn't exist. Some backends even
+//! create state for `default`, so we list their workspaces directly where possible, and HCP
+//! Terraform has no `default` at all. An empty `default` also doesn't mean that a stack is
+//! undeployed, since its resources may be in other workspaces.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,13 +27,14 @@ use super::targets::FetchTarget;
 
 const NONE_LISTED: &str = "its backend lists no workspaces";
 
-/// The value of `TF_WORKSPACE` for a command. `None` leaves the selection to the directory.
+/// Returns the value of `TF_WORKSPACE` for a command, or `None` to use the directory's selected
+/// workspace.
 pub(super) fn workspace_variable<'a>(
     target: &'a FetchTarget,
     command: &ToolCommand,
 ) -> Option<&'a str> {
     use {ToolCommand::*, WorkspaceScheme::*};
-    // `init` and `workspace list` must not select a workspace that may be missing.
+    // `init` and `workspace list` must not select a workspace that might not exist.
     match (&target.scheme, command) {
         (_, Terragrunt { .. }) => None,
         (Plain, Init(_) | Workspaces) | (CreatesDefault, Workspaces) => Some(DEFAULT_WORKSPACE),
@@ -40,15 +44,17 @@ pub(super) fn workspace_variable<'a>(
     }
 }
 
-/// The states to fetch, and the stacks that are already done.
+/// The targets left to fetch after resolving workspaces, and the results of those that failed or
+/// were skipped along the way.
 #[derive(Default)]
 pub(super) struct ResolvedTargets {
     pub(super) targets: Vec<FetchTarget>,
     pub(super) results: Vec<StackResult>,
 }
 
-/// Replaces each target in the default workspace by the workspaces that it stands for. `on_listed`
-/// gets the number of directories that are done, and of all that need a list.
+/// Expands each target in the `default` workspace into the workspaces that should actually be
+/// fetched. `on_listed` receives the number of directories listed so far and the total that need
+/// listing.
 pub(super) async fn resolve_workspaces(
     context: &FetchContext,
     targets: Vec<FetchTarget>,
@@ -96,9 +102,12 @@ pub(super) async fn resolve_workspaces(
     all
 }
 
-/// Handles the stored state of a default workspace that does not exist. No run updates that state.
-/// Deletes it if it is a copy of a state that was just fetched, because their resources would count
-/// as duplicates.
+/// Handles state cached for `default` in a service that has no such workspace, which no fetch would
+/// ever update.
+///
+/// It is deleted if the fetch is forced, or if it has the same lineage as a workspace that was just
+/// fetched, since their resources would be reported as duplicates. Otherwise it is kept, with a
+/// note.
 pub(super) fn discard_missing_default(
     context: &FetchContext,
     default: &FetchTarget,
@@ -121,8 +130,9 @@ pub(super) fn discard_missing_default(
     discard_inventory(context, &default.name, is_copy || context.force, first);
 }
 
-/// Handles the stored states of the workspaces that the backend no longer lists, after a run has
-/// fetched all workspaces of a directory.
+/// After all of a directory's workspaces were fetched, handles the known ones that the backend
+/// didn't list. Each is recorded as not created yet, treated as deleted, or marked as outdated. A
+/// forced fetch deletes its cached state instead of keeping it.
 pub(super) async fn discard_unlisted_workspaces(
     context: &FetchContext,
     default: &FetchTarget,
@@ -134,7 +144,8 @@ pub(super) async fn discard_unlisted_workspaces(
     let is_done = |outcome: &FetchOutcome| {
         !matches!(outcome, FetchOutcome::Failed(_) | FetchOutcome::Cancelled)
     };
-    // The results follow the list only if there was one. A skipped directory has neither.
+    // The results only reflect the backend's list if we got one, which isn't the case for a skipped
+    // directory.
     let has_list = own.iter().any(|result| result.outcome.is_answer());
     if !has_list || !own.iter().all(|result| is_done(&result.outcome)) {
         return;
@@ -170,8 +181,8 @@ pub(super) async fn discard_unlisted_workspaces(
     }
 }
 
-/// The result for a target that the tool has read. A missing or empty state in `default` must not
-/// hide that the resources are in other workspaces.
+/// Builds the result for a target read with Terraform or OpenTofu. If `default` has missing or
+/// empty state, first checks whether the resources could be in other workspaces.
 pub(super) async fn search_other_workspaces(
     context: &FetchContext,
     target: &FetchTarget,
@@ -185,7 +196,7 @@ pub(super) async fn search_other_workspaces(
     describe_empty_default(target, outcome, listed)
 }
 
-/// Like [`search_other_workspaces`], for a backend that was read directly.
+/// Like [`search_other_workspaces`], but for a backend that was read directly.
 pub(super) async fn search_other_workspaces_directly(
     context: &FetchContext,
     target: &FetchTarget,
@@ -212,8 +223,8 @@ fn may_hide_workspaces(target: &FetchTarget, outcome: &FetchOutcome) -> bool {
     is_empty && target.is_default_workspace() && !is_listed && !target.has_backend("http")
 }
 
-/// Whether a stack succeeds although the list of its workspaces has failed. A login can have the
-/// permission to read a state, but not to list.
+/// Whether a failure to list workspaces should just be noted instead of failing the stack.
+/// Credentials may have permission to read state but not to list it.
 fn is_only_a_note(failure: &FetchFailure, outcome: &FetchOutcome) -> bool {
     failure.kind == FailureKind::NoCredentials || matches!(outcome, FetchOutcome::Fetched { .. })
 }
@@ -226,7 +237,8 @@ fn describe_empty_default(
     let has_state = matches!(outcome, FetchOutcome::Fetched { .. });
     let mut result = StackResult::new(target, outcome);
     match listed {
-        // The user asked for all workspaces. The target has a note about their list.
+        // The user asked for all workspaces, and the target already has a note that listing was
+        // denied.
         _ if target.is_list_denied && has_state => {}
         _ if target.is_list_denied => {
             let message = "the `default` workspace has no state, and your credentials don't have \
@@ -253,7 +265,7 @@ pub(super) async fn list_if_supported(
     deadline: Instant,
 ) -> Result<Vec<String>, FetchOutcome> {
     match list_workspaces(context, target, deadline).await {
-        // some backends only have the default workspace
+        // Some backends only support the default workspace.
         Err(FetchOutcome::Failed(failure))
             if failure.tool_message.contains("workspaces not supported") =>
         {
@@ -263,7 +275,8 @@ pub(super) async fn list_if_supported(
     }
 }
 
-/// Selects among the workspaces that have a state, and names the rest.
+/// Chooses the targets from `names`, the workspaces that have state. Any that won't be fetched are
+/// mentioned in a note or failure.
 fn resolve_listed(target: &FetchTarget, mut names: Vec<String>) -> ResolvedTargets {
     let mut default = target.clone();
     if target.has_all_workspaces {
@@ -280,10 +293,10 @@ fn resolve_listed(target: &FetchTarget, mut names: Vec<String>) -> ResolvedTarge
     vec![default].into()
 }
 
-/// A note with the listed workspaces that the run does not fetch.
+/// Returns a note naming the listed workspaces that this run doesn't fetch, if there are any.
 ///
 /// # Errors
-/// The user would get no state of the directory, although it has some.
+/// Fails if the run would fetch no state for the directory even though other workspaces have some.
 fn describe_others(
     target: &FetchTarget,
     mut names: Vec<String>,
@@ -306,7 +319,8 @@ fn describe_unlisted(failure: &FetchFailure) -> String {
     format!("its workspaces could not be listed: {failure}")
 }
 
-/// The user's `TF_WORKSPACE`, unless several directories would get the same state from it.
+/// Returns the user's `TF_WORKSPACE`, provided that exactly one directory relies on it. Several
+/// directories would otherwise all receive the same state.
 fn read_variable<'a>(targets: impl Iterator<Item = &'a FetchTarget>) -> Option<String> {
     let users = targets.filter(|target| target.scheme == WorkspaceScheme::FromVariable);
     let directories: BTreeSet<_> = users.map(|target| &target.directory).collect();
@@ -316,7 +330,7 @@ fn read_variable<'a>(targets: impl Iterator<Item = &'a FetchTarget>) -> Option<S
 
 struct WorkspaceResolver<'a> {
     context: &'a FetchContext,
-    /// The name for [`WorkspaceScheme::FromVariable`].
+    /// The workspace name to use for [`WorkspaceScheme::FromVariable`].
     variable: Option<String>,
 }
 
@@ -344,8 +358,8 @@ impl WorkspaceResolver<'_> {
         }
     }
 
-    /// Chooses the targets of a directory whose backend refuses to list its workspaces. Without a
-    /// list, `default` and the workspaces with a copy are all that a run can read.
+    /// Chooses the targets for a directory whose backend denies listing workspaces. Without a list,
+    /// we can only try `default` and the workspaces that are already known stacks.
     fn resolve_unlisted(&self, target: &FetchTarget, denial: &FetchFailure) -> ResolvedTargets {
         let mut default = FetchTarget {
             is_list_denied: true,
@@ -375,7 +389,7 @@ impl WorkspaceResolver<'_> {
             }),
             WorkspaceScheme::CreatesDefault if !target.is_requested => match list.await {
                 Ok(names) => Ok(resolve_listed(target, names)),
-                // A login can have the permission to read a state, but not to list.
+                // Credentials may have permission to read state but not to list it.
                 Err(DirectError::Failed(failure))
                     if failure.kind == FailureKind::NoCredentials && !target.has_all_workspaces =>
                 {
@@ -410,9 +424,9 @@ impl WorkspaceResolver<'_> {
         Ok(listed_targets(&ready, &names).into())
     }
 
-    /// Chooses the targets for a backend in which a read creates a missing state. If the backend
-    /// has no other workspace, the user's `init` has created `default`. Otherwise `default` may be
-    /// missing.
+    /// Chooses the targets for a backend where reading creates missing state. If there are no other
+    /// workspaces, the user's `init` must have created `default`. Otherwise `default` may not
+    /// exist, so it is skipped unless we know that reading it is safe.
     async fn resolve_creating(
         &self,
         target: &FetchTarget,
@@ -427,7 +441,7 @@ impl WorkspaceResolver<'_> {
             && !target.has_all_workspaces
             && target.fetched_workspaces.is_empty();
         let hint = describe_unfetched(target, &others);
-        // `--init` has just created it
+        // With a temporary directory, `--init` has just created `default`.
         if others.is_empty() || may_read_default(target) || ready.temporary.is_some() {
             ready.note = misses_others.then(|| format!("besides the `default` workspace, {hint}"));
             resolved.targets.push(ready);
@@ -458,7 +472,8 @@ impl WorkspaceResolver<'_> {
     }
 }
 
-/// The initialised target, and the names of its workspaces.
+/// Initializes a target and lists its workspaces. Returns the target to use for further commands,
+/// along with the names.
 pub(super) async fn initialise_and_list(
     context: &FetchContext,
     target: &FetchTarget,
@@ -468,7 +483,7 @@ pub(super) async fn initialise_and_list(
     if let Some(copy) = initialise_unit_copy(context, target, deadline).await
         && let Ok(names) = list_workspaces(context, &copy, deadline).await
     {
-        // Terragrunt may still be needed for a state.
+        // Return the original target, because pulling the state may still need Terragrunt.
         return Ok((target.clone(), names));
     }
     let deadline = Instant::now() + context.timeout;
@@ -481,7 +496,8 @@ pub(super) async fn initialise_and_list(
 }
 
 impl ResolvedTargets {
-    /// Whether the tool's list may have been denied too. For `s3`, it then prints only `default`.
+    /// Whether Terraform or OpenTofu may also have been denied permission to list workspaces. For
+    /// `s3`, it then prints just `default` instead of failing.
     fn may_be_denied(&self) -> bool {
         let is_denied = |result: &StackResult| match &result.outcome {
             FetchOutcome::Failed(failure) => failure.kind == FailureKind::NoCredentials,
@@ -507,9 +523,9 @@ impl From<StackResult> for ResolvedTargets {
     }
 }
 
-/// Names the workspaces that a run does not fetch, and the way to get them.
+/// Lists the workspaces that a run doesn't fetch, and explains how to get them.
 fn describe_unfetched(target: &FetchTarget, names: &[String]) -> String {
-    // the stack of a backend file has only the default workspace
+    // A stack defined by a backend file only has the default workspace.
     let advice = if target.stack.origin.is_backend_file() {
         "import them with `gantrycd-ls import-state`"
     } else {
@@ -518,15 +534,17 @@ fn describe_unfetched(target: &FetchTarget, names: &[String]) -> String {
     format!("{}: {advice}", describe_workspaces(names))
 }
 
-/// Whether the workspaces of [`WorkspaceScheme::CreatesDefault`] must be listed first. An empty state
-/// in `default` can hide that the resources are in other workspaces.
+/// Whether a [`WorkspaceScheme::CreatesDefault`] target needs its workspaces listed before it is
+/// read. Reading `default` could create it, and empty state there could hide resources in other
+/// workspaces.
 fn needs_list(target: &FetchTarget) -> bool {
     let is_empty = target.stack.record_count() == 0;
     target.has_all_workspaces || !target.is_requested && (is_empty || !may_read_default(target))
 }
 
-/// Whether the user asked for the default workspace, or a stored state shows that it exists. The
-/// output of `show -json` has no lineage, and can come from any workspace.
+/// Whether it is safe to read the `default` workspace, because the user asked for it or cached
+/// state shows that it exists. State imported from `show -json` doesn't qualify, since it has no
+/// lineage and could be from any workspace.
 pub(super) fn may_read_default(target: &FetchTarget) -> bool {
     let state = target.stack.local_state().map(|state| &state.file);
     let is_cached =

@@ -1,4 +1,9 @@
-//! Finds the commit with which an editor compares the files.
+//! Finds the base revision that the editor compares the working tree with, so that it can tell new
+//! findings from existing ones.
+//!
+//! Unless a revision is configured, we use the nearest shared branch, such as `origin/main`. A
+//! [`Base`] also remembers the metadata of Git's reference files, so the editor can notice a
+//! commit, fetch or checkout without running `git`.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -9,7 +14,8 @@ use gantrycd_inputs::github::paths::find_repository_root;
 use super::branches::{Candidates, shorten};
 use super::{Git, GitChange, GitError};
 
-/// Git writes one of these, or the file of a branch, if a commit, a fetch or a checkout moves a name.
+/// When a commit, fetch or checkout moves a reference, Git writes one of these files or the
+/// branch's own file.
 const MOVING_FILES: [&str; 6] = [
     "MERGE_HEAD",
     "HEAD",
@@ -19,13 +25,14 @@ const MOVING_FILES: [&str; 6] = [
     "reftable/tables.list",
 ];
 
-/// The merge base of `HEAD` and a revision.
+/// The merge base of `HEAD` and a revision, and how the working tree differs from it.
 #[derive(Clone)]
 pub struct Base {
-    /// The revision, such as `origin/main`.
+    /// The name of the revision, such as `origin/main`.
     pub name: String,
 
-    /// When its tip has reached this clone. It may have been applied since then.
+    /// When the revision's tip arrived in this clone. It may have been applied since, so state
+    /// cached before then may be out of date.
     pub arrived_at: Option<SystemTime>,
     pub change: GitChange,
     stamps: Stamps,
@@ -34,8 +41,8 @@ pub struct Base {
 type Stamps = Vec<(PathBuf, Option<FileStamp>)>;
 
 impl Base {
-    /// Finds the base with which the files of a repository are compared. Returns `None` if the
-    /// repository has no commit.
+    /// Finds the base for the repository containing `directory`. Returns `None` if there is no
+    /// repository or it has no commits.
     pub fn find(directory: &Path, revision: Option<&str>) -> Result<Option<Self>, GitError> {
         if !may_have_commits(directory) {
             return Ok(None);
@@ -46,14 +53,15 @@ impl Base {
         }
     }
 
-    /// The same commits, compared with today's files.
+    /// Returns a base with the same commits, compared again with the current working tree.
     pub fn with_current_files(&self) -> Result<Self, GitError> {
         let mut base = self.clone();
         base.change.reload_files()?;
         Ok(base)
     }
 
-    /// Reads the base at a revision, or without one at the nearest branch of the team.
+    /// Reads the base for `revision`, or by default for the nearest shared branch. If that branch
+    /// can't be determined or read, falls back to `HEAD` and records the reason.
     fn read(directory: &Path, revision: Option<&str>) -> Result<Self, GitError> {
         let git = Git::new(directory);
         if let Some(revision) = revision {
@@ -77,8 +85,8 @@ impl Base {
         Self::read_revision(git, reference.map_or("HEAD", shorten), reference, stamps)
     }
 
-    /// Reads the base at the revision `name`. The caller takes the stamps first, so that a move
-    /// during the other calls is noticed.
+    /// Reads the base for the revision `name`. The caller must take `stamps` beforehand, so that we
+    /// notice if a reference moves while the base is being read.
     fn read_revision(
         git: &Git,
         name: &str,
@@ -95,7 +103,7 @@ impl Base {
         })
     }
 
-    /// Whether both give the same review.
+    /// Whether two bases are equivalent for deciding which findings are new.
     pub fn has_same_files(&self, other: &Self) -> bool {
         self.name == other.name
             && self.arrived_at == other.arrived_at
@@ -105,7 +113,8 @@ impl Base {
             && self.change.filtered == other.change.filtered
     }
 
-    /// Whether git may have moved a branch since it was read. It starts no program.
+    /// Whether a reference may have moved since the base was read. This only checks file metadata
+    /// and doesn't run `git`.
     pub fn may_have_moved(&self) -> bool {
         self.stamps
             .iter()
@@ -114,19 +123,21 @@ impl Base {
 }
 
 impl GitChange {
-    /// When the tip of `revision`, for which this change was read, reached the clone.
+    /// Returns when the tip of `revision` arrived in this clone. `revision` must be the one that
+    /// this change was read for.
     pub fn find_arrival(&self, directory: &Path, revision: &str) -> Option<SystemTime> {
         let git = Git::new(directory);
         find_arrival(&git, &self.tip, find_reference(&git, revision).as_deref())
     }
 }
 
-/// Whether a directory is in a repository that may have commits. An empty `.git` can mark a root.
-/// That of a worktree is a file, and git must say what it lacks.
+/// Whether a directory is in a repository that may have commits. An empty `.git` directory can be
+/// used just to mark a project root. In a worktree, `.git` is a file, so we leave it to Git to
+/// report any problem.
 fn may_have_commits(directory: &Path) -> bool {
     find_repository_root(directory).is_some_and(|root| {
         let git = root.join(".git");
-        // Another user's directory can be closed.
+        // We may not be allowed to look inside another user's directory.
         git.is_file() || git.join("objects").try_exists().unwrap_or(true)
     })
 }
@@ -144,9 +155,9 @@ fn read_stamps(
     Ok(stamps.collect())
 }
 
-/// The whole name of a branch, such as `refs/heads/main`.
+/// Resolves a revision to its full reference name, such as `refs/heads/main`, if it has one.
 fn find_reference(git: &Git, revision: &str) -> Option<String> {
-    // Git would take it for an option.
+    // Git would interpret this as an option.
     if revision.starts_with('-') {
         return None;
     }
@@ -154,8 +165,8 @@ fn find_reference(git: &Git, revision: &str) -> Option<String> {
     name.ok().filter(|name| name.starts_with("refs/"))
 }
 
-/// Finds the time at which a commit arrived in this clone. A colleague can push a commit long after
-/// its date, so the logs of this clone come first.
+/// Finds when a commit arrived in this clone. A commit can be pushed long after it was made, so we
+/// prefer the reflogs and only fall back to the commit date.
 fn find_arrival(git: &Git, commit: &str, reference: Option<&str>) -> Option<SystemTime> {
     let names = reference.into_iter().chain(["HEAD"]);
     let logs = git
@@ -170,12 +181,12 @@ fn find_arrival(git: &Git, commit: &str, reference: Option<&str>) -> Option<Syst
         }
     };
     let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds))?;
-    // After a date in the future, no fetch would ever be new enough.
+    // Ignore a date in the future, or no fetched state would ever be recent enough.
     (time <= SystemTime::now()).then_some(time)
 }
 
-/// Finds the time at which a reference first pointed to a commit. A line of a log is
-/// `OLD NEW NAME <MAIL> SECONDS ZONE`, a tab, and a message.
+/// Finds when a reference first pointed to `commit`, as a Unix timestamp. Each reflog line is
+/// `OLD NEW NAME <MAIL> SECONDS ZONE`, followed by a tab and a message.
 fn find_in_log(log: &str, commit: &str) -> Option<u64> {
     let line = log
         .lines()

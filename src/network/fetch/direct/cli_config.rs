@@ -1,4 +1,7 @@
-//! The user's settings for `terraform` and `tofu`: the token and the services of a host.
+//! Reads the user's Terraform and OpenTofu CLI configuration (`.terraformrc`, `.tofurc` and so on).
+//!
+//! To download state from HCP Terraform without running either program, we need the API token that
+//! `terraform login` saved for the host, and any `host` block that overrides service discovery.
 
 use std::path::PathBuf;
 
@@ -7,9 +10,9 @@ use serde_json::Value as Json;
 use super::arguments::{BackendArguments, user_directory, variable};
 use super::{DirectError, DirectResult};
 
-/// It has no `Debug`, because it contains tokens.
+/// The parsed CLI configuration. Doesn't implement `Debug`, because it contains tokens.
 pub(super) struct CliConfig {
-    /// The content of each file. A later file overrides an earlier one.
+    /// The contents of each file. Later files override earlier ones.
     files: Vec<Json>,
 }
 
@@ -32,7 +35,8 @@ impl CliConfig {
         Ok(Self { files })
     }
 
-    /// The token that the user has for exactly this host.
+    /// Returns the user's token for exactly this host. A `TF_TOKEN_*` environment variable takes
+    /// precedence over a `credentials` block.
     pub(super) fn token(&self, host: &str) -> Option<String> {
         let from_variable = std::env::vars_os().find_map(|(name, value)| {
             let is_for_host = variable_host(name.to_str()?)?.eq_ignore_ascii_case(host);
@@ -52,7 +56,7 @@ impl CliConfig {
         })
     }
 
-    /// The `services` of a `host` block, which replace the discovery.
+    /// Returns the `services` map from the host's `host` block, which replaces service discovery.
     pub(super) fn services(&self, host: &str) -> Option<&Json> {
         self.block("host", host)?.get("services")
     }
@@ -65,13 +69,15 @@ impl CliConfig {
     }
 }
 
-/// The host in the name of a variable such as `TF_TOKEN_my__host_example_com`.
+/// Decodes the host name from a token variable: `TF_TOKEN_my__host_example_com` is for
+/// `my-host.example.com`.
 fn variable_host(name: &str) -> Option<String> {
     let host = name.strip_prefix("TF_TOKEN_")?;
     Some(host.replace("__", "-").replace('_', "."))
 }
 
-/// The files of both tools, because a stack may need neither of them.
+/// Lists the default configuration files of both Terraform and OpenTofu, because a direct read
+/// doesn't run either of them. The files may not exist.
 fn default_paths() -> Vec<PathBuf> {
     let [terraform, tofu, directory] = if cfg!(windows) {
         ["terraform.rc", "tofu.rc", "terraform.d"]

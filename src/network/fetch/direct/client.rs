@@ -1,7 +1,11 @@
-//! Sends the requests of one run, repeats them after temporary errors, and keeps the tokens.
+//! The HTTP client for reading state directly from a backend, without Terraform or OpenTofu.
 //!
-//! The client follows no redirect. Its errors never quote a response, a path or a query, because
-//! each of them can contain a secret.
+//! All stacks in a fetch share one client, which retries temporary errors and caches tokens and
+//! workspace lists so that each is only requested once. During a *round* (the editor's background
+//! poll for newer state), the client runs unattended and gives up early on unresponsive hosts.
+//!
+//! Redirects aren't followed. Errors never quote a response body, URL path or query string, because
+//! any of them could contain a secret.
 
 use std::any::Any;
 use std::collections::{HashMap, HashSet};
@@ -29,24 +33,25 @@ use super::proxy::{bypasses_proxy, find_proxy};
 use super::response::{ServiceResponse, no_response};
 use super::{DirectError, DirectResult, MAX_DOWNLOADS};
 
-/// The pauses before a request is repeated, if the server is busy.
+/// The delay before each retry after a temporary error.
 const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1000, 2000];
 
-/// How long one run reuses a token or a list. The Azure CLI returns tokens that are valid for five
-/// minutes or more.
+/// How long a run reuses a cached token or list. This is below the five minutes for which Azure CLI
+/// tokens are guaranteed to be valid.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(180);
 
-/// How long a round waits for the start of an answer. Meanwhile, the status shows no problem.
+/// How long a background poll waits for a response to begin. It is kept short because the editor's
+/// status shows no problem during the wait.
 const UNATTENDED_WAIT: Duration = Duration::from_secs(15);
 
-/// All characters that have a meaning in a URL.
+/// The characters to percent-encode: everything except the unreserved characters of a URL.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
 
-/// The time of an answer, and its `DirectResult`.
+/// When a result was cached, and the type-erased `DirectResult` itself.
 type CachedAnswer = Option<(Instant, Box<dyn Any + Send + Sync>)>;
 
 type AnswerSlots = HashMap<String, Arc<Mutex<CachedAnswer>>>;
@@ -59,7 +64,8 @@ struct ConnectionPools {
 
 impl ConnectionPools {
     fn new(timeout: Duration, roots: &RootCerts) -> Self {
-        // The caller's deadline comes first. This limit ends the thread of a dropped request.
+        // The caller's own deadline expires first. This longer timeout just frees the thread of an
+        // abandoned request.
         let agent = |proxy| {
             client_config(timeout.saturating_mul(2), proxy, roots.clone())
                 .max_idle_connections(MAX_DOWNLOADS)
@@ -74,21 +80,22 @@ impl ConnectionPools {
     }
 }
 
-/// Clones share their connections and answers.
+/// An HTTP client for state backends and their authentication services. Clones share connections
+/// and cached results.
 #[derive(Clone)]
 pub(in crate::fetch) struct ServiceClient {
     pools: ConnectionPools,
     timeout: Duration,
-    /// Whether no user is there to answer a login.
+    /// Whether this is a background poll, with no user present to respond to a login prompt.
     pub(super) is_unattended: bool,
     pub(super) logins: Logins,
     answers: Arc<parking_lot::Mutex<AnswerSlots>>,
-    /// The servers for which this round has waited in vain.
+    /// The hosts that have already timed out during this background poll.
     silent_hosts: Arc<parking_lot::Mutex<HashSet<String>>>,
 }
 
 impl ServiceClient {
-    /// Creates a client that trusts the certificates of the system.
+    /// Creates a client that trusts the system's root certificates.
     pub(in crate::fetch) fn new(timeout: Duration, logins: Logins) -> Self {
         Self {
             is_unattended: false,
@@ -100,15 +107,16 @@ impl ServiceClient {
         }
     }
 
-    /// Makes the client reuse the logins of earlier runs, and start none that can ask for input.
+    /// Configures the client for a background poll, so that it reuses credentials from earlier runs
+    /// and doesn't start a login that could prompt for input.
     pub(in crate::fetch) fn set_unattended(&mut self) {
         self.is_unattended = true;
     }
 
-    /// A clone that trusts only the certificates in a file.
+    /// Returns a clone that trusts only the certificates in the PEM file at `path`.
     pub(super) async fn with_certificates(&self, path: &str) -> DirectResult<Self> {
         let read = async {
-            // A relative path would start in the repository.
+            // Reject relative paths, which would resolve to a file in the repository.
             let absolute = Some(Path::new(path)).filter(|path| path.is_absolute());
             let pem = absolute.and_then(|path| gantrycd_base::files::read(path).ok());
             let pem =
@@ -129,8 +137,10 @@ impl ServiceClient {
         })
     }
 
-    /// Gets a token or a list once for all stacks that need it. A refusal is reused too, so that a
-    /// wrong secret is not tried for each stack. `key` must have all inputs of `request`.
+    /// Runs `request` once and shares the result, such as a token or a list, with every stack that
+    /// asks for the same `key`. The key must cover all of the request's inputs.
+    ///
+    /// Errors are cached too, so that wrong credentials aren't retried for each stack.
     pub(super) async fn cached<T: Clone + Send + Sync + 'static>(
         &self,
         key: String,
@@ -142,15 +152,16 @@ impl ServiceClient {
             return answer;
         }
         let answer = request.await;
-        // The tool can renew that token during this run.
+        // Don't cache this error, because Terraform or OpenTofu may renew the token during the run.
         if !matches!(answer, Err(DirectError::ExpiredToken(_))) {
             *slot = Some((Instant::now(), Box::new(answer.clone())));
         }
         answer
     }
 
-    /// Like [`Self::cached`], and keeps the result for later rounds. A fetch of the user always logs in,
-    /// because the user may have chosen another account since the last one.
+    /// Like [`Self::cached`], but also saves the credentials for later background polls. A fetch
+    /// started by the user ignores saved credentials, because they may have switched accounts
+    /// since.
     pub(super) async fn log_in<T: Clone + Send + Sync + 'static>(
         &self,
         key: String,
@@ -170,13 +181,15 @@ impl ServiceClient {
         .await
     }
 
-    /// The answer that [`Self::cached`] already has.
+    /// Returns the successful result that [`Self::cached`] holds for `key`, without sending a
+    /// request.
     pub(super) async fn find_cached<T: Clone + 'static>(&self, key: &str) -> Option<T> {
         let slot = self.answers.lock().get(key)?.clone();
         reuse_answer(&*slot.lock().await)?.ok()
     }
 
-    /// Returns the standard output of a program, or its standard error if it fails.
+    /// Runs a credential helper, such as the Azure CLI. Returns its standard output on success and
+    /// its standard error on failure.
     pub(super) async fn run_login_program(
         &self,
         program: &Path,
@@ -184,12 +197,14 @@ impl ServiceClient {
     ) -> Result<String, String> {
         let call = ToolCall {
             program,
-            // A program can load code from the current directory, so it must not be the stack's.
+            // Avoid the stack's directory, because a program may load code from its working
+            // directory.
             directory: program.parent().unwrap_or(program),
             temporary: None,
             workspace: None,
             deadline: Instant::now() + self.timeout,
-            // A cancelled run drops this future, which ends the program.
+            // No shared token is needed: canceling the run drops this future, which kills the
+            // program.
             cancel: &CancelToken::new(),
         };
         let read = |stdout: &mut StdoutReader| std::io::read_to_string(stdout);
@@ -200,7 +215,8 @@ impl ServiceClient {
         }
     }
 
-    /// Returns a response with any status.
+    /// Sends a request, retrying temporary errors, and returns the response regardless of its
+    /// status.
     pub(super) async fn send(&self, request: ServiceRequest) -> DirectResult<ServiceResponse> {
         let url = parse_url(&request.url)?;
         let agent = if bypasses_proxy(&url) {
@@ -216,12 +232,13 @@ impl ServiceClient {
                 && response.status() == StatusCode::UNAUTHORIZED
                 && let Some(token) = request.bearer_token()
             {
-                // The next round must take the user's new login.
+                // Forget the rejected token, so that the next poll picks up the user's new
+                // credentials.
                 self.logins.remove_token(token);
             }
             let is_temporary = match &response {
                 Ok(response) => matches!(response.status().as_u16(), 408 | 429 | 500 | 502..=504),
-                // The server may have closed a connection that was kept open.
+                // Retry once, in case the server closed a keep-alive connection.
                 Err(_) => is_first,
             };
             match (pauses.next().filter(|_| is_temporary), response) {
@@ -233,7 +250,8 @@ impl ServiceClient {
         }
     }
 
-    /// Sends a request without repeating it. Only the inner error is worth another try.
+    /// Sends a request without retrying. The inner error is a transport error that may be worth a
+    /// retry, while the outer error is final.
     async fn send_once(
         &self,
         agent: Agent,
@@ -241,7 +259,7 @@ impl ServiceClient {
         request: ServiceRequest,
     ) -> DirectResult<Result<Response<Body>, ureq::Error>> {
         let response = run_detached(move || request.run(&agent));
-        // The user sees a progress, and can cancel it.
+        // An interactive fetch shows progress and can be canceled, so it needs no extra timeout.
         if !self.is_unattended {
             return response.await;
         }
@@ -256,7 +274,7 @@ impl ServiceClient {
         Err(DirectError::failed(FailureKind::TimedOut, message))
     }
 
-    /// Returns the JSON of a successful response.
+    /// Sends a request and parses the JSON body of a successful response.
     pub(super) async fn json<T: DeserializeOwned>(
         &self,
         request: ServiceRequest,
@@ -264,14 +282,15 @@ impl ServiceClient {
         self.send(request).await?.json().await
     }
 
-    /// Returns the text at a JSON pointer in the response to a login.
+    /// Sends a token request and extracts the token at the JSON pointer `pointer` from the
+    /// response, along with its expiry time.
     pub(super) async fn token(
         &self,
         request: ServiceRequest,
         pointer: &str,
     ) -> DirectResult<Login<String>> {
         let response = self.send(request).await?;
-        // OAuth refuses a login with this status.
+        // OAuth servers reject bad credentials with status 400.
         if response.status() == StatusCode::BAD_REQUEST {
             return Err(response.into_error(FailureKind::NoCredentials).await);
         }
@@ -292,12 +311,14 @@ fn reuse_answer<T: Clone + 'static>(cached: &CachedAnswer) -> Option<DirectResul
     answer.downcast_ref().cloned()
 }
 
-/// It has no `Debug`, because it contains credentials.
+/// An HTTP request that can be cloned for retries. Doesn't implement `Debug`, because it contains
+/// credentials.
 #[derive(Clone)]
 pub(super) struct ServiceRequest {
     url: String,
     headers: Vec<(String, String)>,
-    /// Only logins have a body.
+    /// The body of a `POST`, which is only used for authentication. Without one, the request is a
+    /// `GET`.
     body: Option<String>,
 }
 
@@ -342,7 +363,8 @@ impl ServiceRequest {
         value.strip_prefix("Bearer ")
     }
 
-    /// Asks for the status 304 if the object still has this ETag.
+    /// Makes the request conditional, so that the server returns 304 if the object still has this
+    /// ETag.
     pub(super) fn unless_etag(self, etag: Option<&str>) -> Self {
         match etag {
             Some(etag) => self.header("If-None-Match", format!("\"{etag}\"")),
@@ -350,7 +372,7 @@ impl ServiceRequest {
         }
     }
 
-    /// Takes over a request that a library has built.
+    /// Converts a request that was built or signed by a library.
     pub(super) fn from_parts(head: &request::Parts, body: &[u8]) -> Self {
         let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
         let headers = head.headers.iter();
@@ -363,7 +385,7 @@ impl ServiceRequest {
         }
     }
 
-    /// The address and the headers.
+    /// Returns a request builder with the URL and headers filled in.
     pub(super) fn head(&self) -> request::Builder {
         let request = Request::builder().uri(&self.url);
         self.headers.iter().fold(request, |request, (name, value)| {
@@ -380,7 +402,8 @@ impl ServiceRequest {
     }
 }
 
-/// Parses an address that may get a secret.
+/// Parses a URL that credentials may be sent to. It must use HTTPS, or HTTP on loopback, and can't
+/// contain `user@`.
 pub(super) fn parse_url(text: &str) -> DirectResult<Uri> {
     let has_host = |url: &Uri| url.authority().is_some_and(|it| !it.as_str().contains('@'));
     match text.parse().ok().filter(has_host) {
@@ -395,20 +418,20 @@ pub(super) fn parse_url(text: &str) -> DirectResult<Uri> {
     }
 }
 
-/// Escapes a text for one segment of a path, or for one value of a query.
+/// Percent-encodes a string for use as a path segment or query value.
 pub(super) fn escape(text: &str) -> String {
     utf8_percent_encode(text, RESERVED).to_string()
 }
 
-/// A query or a form. Fields with an empty value are left out.
+/// Encodes fields as a query string or form body, omitting those with empty values.
 pub(super) fn query(fields: &[(&str, &str)]) -> String {
     let fields = fields.iter().filter(|(_, value)| !value.is_empty());
     let fields = fields.map(|(name, value)| format!("{}={}", escape(name), escape(value)));
     fields.collect::<Vec<_>>().join("&")
 }
 
-/// Runs blocking work in a pool that is never shut down. So it does not delay the end of a cancelled
-/// run.
+/// Runs blocking work on a separate runtime that is never shut down, so that a canceled run can
+/// exit without waiting for the work to finish.
 pub(super) async fn run_detached<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> DirectResult<T> {

@@ -1,7 +1,8 @@
-//! The answer of a service to the request for a state, and the reading of its body.
+//! Interprets a backend's response to a state download, and parses the body. This is shared by all
+//! backends that we read directly.
 //!
-//! The *version* of a state changes with each write. It is an ETag, the generation of Cloud Storage,
-//! or the id of a state version in HCP Terraform.
+//! To avoid downloading unchanged state, we track its *version*, which changes on every write: an
+//! ETag, a Cloud Storage generation, or an HCP Terraform state version ID.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read};
@@ -19,25 +20,27 @@ use super::client::run_detached;
 use super::response::ServiceResponse;
 use super::{DirectError, DirectResult, ServiceClient};
 
-/// Parsing from memory is several times faster. A longer state is parsed while it arrives.
+/// The most state we buffer before parsing. Parsing from memory is several times faster, but larger
+/// state is parsed as it streams in.
 const MAX_BUFFERED_BYTES: usize = 8 << 20;
 
-/// The buffers that no download of a run is using. Reusing them avoids page faults.
+/// A pool of idle download buffers. Reusing them within a run avoids page faults.
 #[derive(Clone, Default)]
 pub(in crate::fetch) struct BodyBuffers(Arc<Mutex<Vec<Vec<u8>>>>);
 
+/// The backend's response to a conditional request for a workspace's state.
 pub(super) enum StateDownload {
     /// The workspace has no state.
     Missing,
-    /// The state still has the known version.
+    /// The state's version matches the cached one.
     Unchanged,
-    /// With the version, if the service names one.
+    /// The body is ready to be read. Includes the state's version if the service reported one.
     Started(Box<ServiceResponse>, Option<String>),
 }
 
 impl StateDownload {
-    /// Starts the download from a response, unless the state is unchanged. `header` names the
-    /// header with the version.
+    /// Interprets a response as unchanged state (304) or the start of a download. `header` is the
+    /// name of the response header that contains the version.
     pub(super) async fn from_response(
         response: ServiceResponse,
         header: &str,
@@ -53,13 +56,13 @@ impl StateDownload {
     }
 }
 
-/// Reads a version without its quotes. Returns `None` for an empty or a weak ETag.
+/// Strips the quotes from a version. Returns `None` for an empty value or a weak ETag (`W/"…"`).
 fn parse_version(text: &str) -> Option<String> {
     let version = text.trim_matches('"');
     (!version.is_empty() && !version.contains('"')).then(|| version.to_owned())
 }
 
-/// The names in a list, with their versions.
+/// The names returned by listing a bucket or container, each with its state's version if known.
 #[derive(Default)]
 pub(super) struct ListedVersions(BTreeMap<String, Option<String>>);
 
@@ -72,7 +75,7 @@ impl ListedVersions {
         self.0.keys().map(String::as_str)
     }
 
-    /// Keeps the list of a location for the downloads that follow.
+    /// Caches the listing for `location`, so that later downloads can skip unchanged state.
     pub(super) async fn remember(self, client: &ServiceClient, location: Digest) {
         _ = client
             .cached(location.to_hex(), async { Ok(Arc::new(self)) })
@@ -83,7 +86,7 @@ impl ListedVersions {
         client.find_cached(&location.to_hex()).await
     }
 
-    /// Whether the list shows that a state still has the known version.
+    /// Whether the listing shows that the state called `name` is still at version `known`.
     pub(super) fn confirms(&self, name: &str, known: Option<&str>) -> bool {
         known.is_some()
             && self
@@ -95,7 +98,7 @@ impl ListedVersions {
 
 pub(super) enum StateBody {
     Whole(Box<State>),
-    /// The connection broke or the body is blank, so another request may succeed.
+    /// The connection broke or the body was blank, so a retry may succeed.
     CutOff(DirectError),
 }
 
@@ -119,13 +122,14 @@ pub(super) async fn read_body(
         (parsed, body.has_failed, body.first_byte)
     });
     let (parsed, has_failed, first_byte) = read.await?;
-    // The page of a proxy says nothing about the stored state.
+    // An HTML page, probably from a proxy, doesn't tell us whether the cached state is outdated.
     if first_byte == Some(b'<') {
         let message =
             format!("{host} returned a web page instead of state: check your network and proxy");
         return Err(DirectError::failed(FailureKind::Unreadable, message));
     }
-    // A service sends a body only for a version that the copy lacks, so the copy is outdated.
+    // The service only sends a body when its version differs from ours, so the cached state is
+    // outdated even if we can't read the new one.
     let damaged = |message| {
         DirectError::Failed(
             FetchFailure::new(FailureKind::Unreadable, message).contradicting_copy(),
@@ -137,7 +141,8 @@ pub(super) async fn read_body(
             Ok(StateBody::CutOff(damaged(message)))
         }
         Ok(state) => Ok(StateBody::Whole(state.into())),
-        // A service has a status for a missing state. Without a length, this may be a broken download.
+        // Missing state has its own status code, so an empty body may be a truncated download that
+        // had no `Content-Length`.
         Err(ReadError::Empty) => {
             let message = format!(
                 "{host} returned an empty state file: try again. If the file in the backend really \
@@ -146,7 +151,7 @@ pub(super) async fn read_body(
             Ok(StateBody::CutOff(damaged(message)))
         }
         Err(ReadError::FileFault(FileFault::Encrypted)) => Err(DirectError::Encrypted),
-        // The tool upgrades such a state while it reads it.
+        // Fall back to Terraform or OpenTofu, which upgrades old formats as it reads them.
         Err(ReadError::FileFault(FileFault::OldFormat(version))) => Err(DirectError::unsupported(
             format!("the state uses the old format version {version}"),
         )),
@@ -172,7 +177,8 @@ fn parse_state(
     Ok(state)
 }
 
-/// Reads at most [`MAX_BUFFERED_BYTES`]. Unlike `read_to_end`, it does not fill a used buffer with zeros.
+/// Reads up to [`MAX_BUFFERED_BYTES`] of the body into `buffer`. Unlike `read_to_end`, this doesn't
+/// zero a reused buffer again.
 fn read_start(
     mut body: impl Read,
     expected_length: usize,
@@ -195,11 +201,12 @@ fn read_start(
     Ok(&buffer[..length])
 }
 
-/// Tells an error of the connection from an error in the content.
+/// A reader that records I/O errors, so that a broken connection can be told apart from invalid
+/// content.
 struct WatchedReader<R> {
     inner: R,
     has_failed: bool,
-    /// The first visible character of ASCII.
+    /// The first visible ASCII character in the body.
     first_byte: Option<u8>,
 }
 

@@ -1,7 +1,9 @@
-//! Gets a token for Cloud Storage from the user's login.
+//! Obtains an OAuth access token for reading state from the `gcs` backend.
 //!
-//! The formats are those of Application Default Credentials. The metadata server of a virtual
-//! machine is never asked.
+//! The token comes from the backend's arguments, environment variables or Application Default
+//! Credentials, optionally followed by service account impersonation. We never query a virtual
+//! machine's metadata server. Credentials that the repository chose are untrusted, so they can only
+//! direct requests to Google's own hosts.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -26,10 +28,10 @@ use super::{DirectError, DirectResult};
 const TOKEN_URL: &str = "https://oauth2.googleapis.com/token";
 const ACCOUNTS_URL: &str = "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts";
 
-/// The scope of the final token, where the login can choose one.
+/// The OAuth scope requested for the final token, if the credential type lets us choose.
 const READ_SCOPE: &str = "https://www.googleapis.com/auth/devstorage.read_only";
 
-/// The scope of a token that is exchanged for another one.
+/// The OAuth scope requested for an intermediate token that will be exchanged for another.
 const PLATFORM_SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 
 const JWT_LIFETIME_SECONDS: u64 = 600;
@@ -41,11 +43,11 @@ const IMPERSONATION_VARIABLES: &[&str] = &[
     "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
 ];
 
-/// A file with credentials.
+/// The contents of a Google credentials file.
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum GoogleCredentials {
-    /// From `gcloud auth application-default login`.
+    /// User credentials from `gcloud auth application-default login`.
     AuthorizedUser {
         client_id: String,
         client_secret: String,
@@ -57,7 +59,7 @@ enum GoogleCredentials {
         private_key: String,
         token_uri: Option<String>,
     },
-    /// Workload identity federation, which pipelines use.
+    /// Workload identity federation, as used in CI pipelines.
     ExternalAccount(ExternalAccount),
     ImpersonatedServiceAccount {
         source_credentials: Box<GoogleCredentials>,
@@ -77,7 +79,8 @@ struct ExternalAccount {
     workforce_pool_user_project: Option<String>,
 }
 
-/// The place of the other provider's token. The fields for programs and for AWS are not supported.
+/// Where to get the external identity provider's token. Executable and AWS sources aren't
+/// supported, so their fields fail to deserialize.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct SubjectSource {
@@ -89,7 +92,7 @@ struct SubjectSource {
     format: Json,
 }
 
-/// Whether an address belongs to one of Google's APIs.
+/// Whether a URL points to one of Google's APIs over HTTPS.
 pub(super) fn is_google(url: &Uri) -> bool {
     let is_api = |host: &str| host.ends_with(".googleapis.com") || host == "accounts.google.com";
     url.scheme_str() == Some("https") && url.host().is_some_and(is_api)
@@ -124,7 +127,8 @@ pub(super) async fn find_token(
 struct GoogleLogin<'a> {
     client: &'a ServiceClient,
     arguments: &'a BackendArguments,
-    /// Whether the repository chose the credentials, and so the addresses and files in them.
+    /// Whether the `credentials` argument came from the repository instead of the user's
+    /// environment. If so, the URLs and file paths in the credentials are untrusted.
     is_from_repository: bool,
 }
 
@@ -161,7 +165,7 @@ impl GoogleLogin<'_> {
         })
     }
 
-    /// Exchanges credentials for a token.
+    /// Exchanges credentials for an access token.
     async fn exchange(
         &self,
         credentials: &GoogleCredentials,
@@ -213,7 +217,8 @@ impl GoogleLogin<'_> {
         account: &ExternalAccount,
         scope: &str,
     ) -> DirectResult<Login<String>> {
-        // Such credentials can name any file as their token.
+        // An external account can name any local file as its token, so the repository could use one
+        // to leak the user's files.
         if self.is_from_repository {
             return Err(DirectError::untrusted(
                 FailureKind::NoCredentials,
@@ -276,7 +281,8 @@ impl GoogleLogin<'_> {
         self.client.token(request, "/accessToken").await
     }
 
-    /// Refuses an address that the repository chose, unless it is Google's.
+    /// Validates a URL from the credentials. If they came from the repository, it must be one of
+    /// Google's.
     fn check_url<'a>(&self, text: &'a str) -> DirectResult<&'a str> {
         let url = parse_url(text)?;
         if self.is_from_repository && !is_google(&url) {
@@ -292,8 +298,8 @@ impl GoogleLogin<'_> {
     }
 }
 
-/// Parses a file with credentials. Returns `None` if it is invalid, or for another universe than
-/// Google's public cloud, because that universe has its own addresses.
+/// Parses a credentials file. Returns `None` if it is invalid or has a non-default
+/// `universe_domain`, because other universes use different endpoints.
 fn parse_credentials(text: &str) -> Option<GoogleCredentials> {
     let file: Json = serde_json::from_str(text).ok()?;
     let universe = file.get("universe_domain").and_then(Json::as_str);
@@ -308,7 +314,8 @@ fn unsupported_credentials() -> DirectError {
     DirectError::no_login("the Google Cloud credentials are malformed or of an unsupported type")
 }
 
-/// The signed JWT with which a service account logs in. `None` if the key is not valid.
+/// Builds the signed JWT that a service account exchanges for an access token. Returns `None` if
+/// the private key is invalid.
 fn sign_assertion(account: &str, private_key: &str, url: &str, scope: &str) -> Option<String> {
     let key = PrivatePkcs8KeyDer::from_pem_slice(private_key.as_bytes()).ok()?;
     let key = RsaKeyPair::from_pkcs8(key.secret_pkcs8_der()).ok()?;

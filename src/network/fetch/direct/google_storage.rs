@@ -1,4 +1,9 @@
-//! The `gcs` backend. The state of a workspace is the object `PREFIX/WORKSPACE.tfstate`.
+//! Reads state from the `gcs` backend through the Cloud Storage JSON API, without running Terraform
+//! or OpenTofu.
+//!
+//! Each workspace's state is the object `PREFIX/WORKSPACE.tfstate`, so listing the prefix yields
+//! the workspaces. An object's generation number tells us whether it has changed since we cached
+//! it.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -15,6 +20,8 @@ use super::download::{ListedVersions, StateDownload};
 use super::google_login::{find_token, is_google};
 use super::{DirectError, DirectResult, MAX_PAGES};
 
+/// The backend arguments we recognize. Any other argument makes us fall back to Terraform or
+/// OpenTofu.
 pub(super) const ARGUMENTS: &[&str] = &[
     "access_token",
     "bucket",
@@ -25,7 +32,7 @@ pub(super) const ARGUMENTS: &[&str] = &[
     "kms_encryption_key",
     "prefix",
     "storage_custom_endpoint",
-    // Terragrunt uses these to create the bucket, and does not pass them on.
+    // Terragrunt uses these to create the bucket and doesn't pass them to the backend.
     "enable_bucket_policy_only",
     "gcs_bucket_labels",
     "location",
@@ -45,9 +52,9 @@ const STATE_SUFFIX: &str = ".tfstate";
 
 pub(super) struct StorageBucket<'a> {
     client: &'a ServiceClient,
-    /// The address of the bucket's objects.
+    /// The API URL of the bucket's object collection.
     url: String,
-    /// Empty, or with a final slash.
+    /// The object name prefix, which is either empty or ends with a slash.
     prefix: String,
     token: String,
     /// A customer-supplied encryption key.
@@ -76,7 +83,8 @@ impl<'a> StorageBucket<'a> {
         arguments: &BackendArguments,
     ) -> DirectResult<Self> {
         let bucket = arguments.required("bucket", &[])?;
-        // Without `prefix`, all stacks would get the same state, so `init` probably gets one.
+        // Without a `prefix`, all stacks in the bucket would share one state, so it is probably
+        // passed to `init`.
         if arguments.value("prefix")?.is_none_or(|it| it == "") {
             return Err(missing_argument("prefix"));
         }
@@ -103,7 +111,7 @@ impl<'a> StorageBucket<'a> {
         Ok(names)
     }
 
-    /// The workspaces with the versions of their states.
+    /// Lists the workspaces, along with the generation of each one's state.
     async fn read_list(&self) -> DirectResult<ListedVersions> {
         let mut names = ListedVersions::default();
         let mut page_token = String::new();
@@ -156,7 +164,8 @@ impl<'a> StorageBucket<'a> {
         }
         let response = self.client.send(request.bearer(&self.token)).await?;
         if response.is_not_found() {
-            // A missing bucket has the same status, but no list.
+            // A missing bucket also returns 404. Listing fails in that case, which tells the two
+            // apart.
             if list.is_none() {
                 self.list_workspaces().await?;
             }
@@ -166,8 +175,11 @@ impl<'a> StorageBucket<'a> {
     }
 }
 
-/// The address of the API. If the repository names a server that is not Google's, that server gets
-/// only a token that the repository contains too.
+/// Determines the API's base URL.
+///
+/// If the repository sets a custom endpoint that isn't Google's, the user's secrets must not be
+/// sent there. It is therefore only accepted if the backend also sets its own `access_token` and no
+/// encryption key is in use.
 fn find_endpoint(arguments: &BackendArguments, has_key: bool) -> DirectResult<String> {
     const NAME: &str = "storage_custom_endpoint";
     if variable(&["STORAGE_EMULATOR_HOST"]).is_some() {
@@ -209,8 +221,8 @@ fn read_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8>>> {
     key.map(Some).map_err(invalid)
 }
 
-/// Normalizes the `prefix` of a backend, so that it is empty or ends with a slash. A prefix that
-/// starts with a slash is relative too.
+/// Normalizes the backend's `prefix` so that it is empty or ends with a slash. Leading slashes are
+/// ignored.
 fn clean_prefix(prefix: &str) -> String {
     match &*clean_path(prefix.trim_start_matches('/')) {
         "." => String::new(),

@@ -1,4 +1,8 @@
-//! The `cloud` block and the `remote` backend: HCP Terraform, and other services with its API.
+//! Reads state for a `cloud` block or `remote` backend from HCP Terraform, or from another service
+//! that implements its API, without running Terraform or OpenTofu.
+//!
+//! We locate the API through service discovery, look up the workspace, and ask for its current
+//! state version. The state itself is only downloaded if that version differs from the cached one.
 
 use gantrycd_base::cache::Digest;
 use gantrycd_inputs::project::DEFAULT_WORKSPACE;
@@ -19,7 +23,7 @@ pub(super) const ARGUMENTS: &[&str] = &["hostname", "organization", "token", "wo
 
 const DEFAULT_HOST: &str = "app.terraform.io";
 
-/// The names of the API in the discovery of a host. Some services have only the second one.
+/// The API's service IDs in a host's discovery document. Some services only advertise the second.
 const SERVICE_NAMES: [&str; 2] = ["tfe.v2", "tfe.v2.1"];
 
 const MAX_REDIRECTS: usize = 5;
@@ -30,19 +34,20 @@ pub(super) struct HcpOrganization<'a> {
     selection: WorkspaceSelection,
 }
 
-/// The `workspaces` block.
+/// How the `workspaces` block selects workspaces.
 enum WorkspaceSelection {
     Name(String),
-    /// Terraform calls each workspace by the rest of its name.
+    /// All workspaces with this name prefix. Terraform refers to each by its name without the
+    /// prefix.
     Prefix(String),
     Tags {
-        /// The fields of the query that finds the workspaces.
+        /// The query parameters that select the tagged workspaces.
         filter: Vec<(String, String)>,
         project: Option<String>,
     },
 }
 
-/// A workspace or a project.
+/// A workspace, project or state version, as returned by the API.
 #[derive(Deserialize)]
 struct HcpObject {
     id: String,
@@ -60,14 +65,14 @@ struct HcpDocument<T> {
 }
 
 impl<'a> HcpOrganization<'a> {
-    /// Connects to the organization that a `cloud` block or a `remote` backend names. `workspace`
-    /// is the one that the user selected. It counts if the block selects none.
+    /// Connects to the organization named in a `cloud` block or `remote` backend. `workspace` is
+    /// the user's selection, which applies if a `cloud` block doesn't specify any workspaces.
     pub(super) async fn connect(
         client: &'a ServiceClient,
         arguments: &BackendArguments,
         workspace: &str,
     ) -> DirectResult<Self> {
-        // The `remote` backend reads no variables.
+        // Only the `cloud` block falls back to environment variables.
         let variables = |name| {
             (arguments.kind() == "cloud")
                 .then_some(name)
@@ -131,7 +136,7 @@ impl<'a> HcpOrganization<'a> {
         let path = format!("workspaces/{}/current-state-version", escape(&workspace.id));
         let response = self.api.get(&path).await?;
         if response.is_not_found() {
-            // The API gives the same answer if the token lacks a permission.
+            // The API also returns 404 if the token isn't allowed to read the state.
             let has_state = !workspace.relationships["current-state-version"]["data"].is_null();
             let may_read = workspace.attributes["permissions"]["can-read-state-versions"] != false;
             if has_state || !may_read {
@@ -169,7 +174,8 @@ impl<'a> HcpOrganization<'a> {
                 "organization `{organization}` has no workspace `{name}`, or your token can't \
                  access it"
             );
-            // A workspace that the list has just shown is not gone, so its copy must stay.
+            // A workspace that was just listed can't be assumed deleted. Avoid `NoWorkspace`, which
+            // could discard its cached state.
             let kind = match self.selection {
                 WorkspaceSelection::Name(_) => FailureKind::NoWorkspace,
                 _ => FailureKind::Failed,
@@ -232,7 +238,8 @@ impl WorkspaceSelection {
             return Ok(Self::Prefix(prefix));
         }
         let mut filter = Vec::new();
-        // The record of `init` has the type beside the value.
+        // In the backend configuration that `init` records, `tags` is wrapped as
+        // `{ "value": …, "type": … }`.
         let tags = &block["tags"];
         let tags = if tags["type"].is_array() {
             &tags["value"]
@@ -263,10 +270,10 @@ impl WorkspaceSelection {
     }
 }
 
-/// The API of one host, and the token for it.
+/// A client for one host's API.
 struct HcpApi<'a> {
     client: &'a ServiceClient,
-    /// It ends with a slash.
+    /// The API's base URL, ending with a slash.
     url: Uri,
     token: Option<String>,
 }
@@ -296,7 +303,7 @@ impl<'a> HcpApi<'a> {
         Ok(Self { client, url, token })
     }
 
-    /// Asks a host for the address of its API.
+    /// Finds the API's base URL through Terraform's service discovery protocol.
     async fn discover(client: &ServiceClient, root: Uri) -> DirectResult<Uri> {
         let host = HcpApi {
             client,
@@ -312,8 +319,8 @@ impl<'a> HcpApi<'a> {
         Ok(url)
     }
 
-    /// Reads a path of the API or an address that the API returned, and follows redirects. Only the
-    /// host of the API gets the token. Other hosts find a signature in the address.
+    /// Sends a `GET` for an API path, or for a URL that the API returned, following redirects. The
+    /// token is only sent to the API's own origin, since URLs on other hosts are presigned.
     async fn get(&self, reference: &str) -> DirectResult<ServiceResponse> {
         let refused = |problem: &str| {
             let host = self.url.host().unwrap_or_default();
@@ -352,7 +359,7 @@ fn find_api(root: &Uri, services: &Json) -> DirectResult<Uri> {
     resolve(root, &format!("{}/", api.trim_end_matches('/')))
 }
 
-/// Makes a reference absolute.
+/// Resolves a possibly relative URL against `base`.
 fn resolve(base: &Uri, reference: &str) -> DirectResult<Uri> {
     let scheme = base.scheme_str().unwrap_or_default();
     let authority = base.authority().map_or("", |it| it.as_str());

@@ -1,4 +1,7 @@
-//! Keeps the keys and tokens of logins in memory until they expire, so that a round need not log in.
+//! An in-memory cache for the cloud access keys and tokens used to read state.
+//!
+//! The editor polls backends for newer state in the background. Keeping credentials until they
+//! expire saves each poll from having to authenticate again.
 
 use std::any::Any;
 use std::collections::HashMap;
@@ -9,17 +12,19 @@ use chrono::DateTime;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
-/// A login must stay valid until the requests of a round have arrived.
+/// Credentials that expire within this time aren't reused, because they must stay valid until a
+/// poll's requests reach the server.
 const MARGIN: Duration = Duration::from_secs(15);
 
-/// For a token whose answer has no known expiry. An old Azure CLI prints only a local time, and its
-/// tokens are valid for five minutes or more.
+/// The lifetime assumed for a token whose response has no expiry time we can read. Older versions
+/// of the Azure CLI only print a local time, but their tokens last at least five minutes.
 const ASSUMED_LIFETIME: Duration = Duration::from_secs(5 * 60);
 
-/// The result of a login. It has no `Debug`, because it contains credentials.
+/// Credentials and their expiry time. Doesn't implement `Debug`, to keep them out of logs.
 pub(super) struct Login<T> {
     pub(super) value: T,
-    /// By the wall clock, which goes on while the machine sleeps. `None` if it never expires.
+    /// When the credentials expire, or `None` if they never do. This uses the wall clock, which
+    /// keeps running while the machine sleeps.
     pub(super) expires_at: Option<SystemTime>,
 }
 
@@ -31,7 +36,8 @@ impl<T> Login<T> {
         }
     }
 
-    /// Creates a login with the expiry in `answer`, which is the JSON that has the token.
+    /// Creates a login, reading its expiry time from `answer`, the JSON response that contained the
+    /// token.
     pub(super) fn from_answer(value: T, answer: &Json) -> Self {
         let now = SystemTime::now();
         let expires_at = read_expiry(answer, now).or(Some(now + ASSUMED_LIFETIME));
@@ -39,7 +45,8 @@ impl<T> Login<T> {
     }
 }
 
-/// Knows the fields of OAuth, of the Azure CLI, and of an impersonation in Google Cloud.
+/// Reads the expiry time from a token response: OAuth's `expires_in`, the Azure CLI's `expires_on`,
+/// or `expireTime` from Google Cloud impersonation.
 fn read_expiry(answer: &Json, now: SystemTime) -> Option<SystemTime> {
     if let Some(seconds) = answer["expires_in"].as_u64() {
         now.checked_add(Duration::from_secs(seconds))
@@ -56,7 +63,8 @@ pub(super) fn parse_time(text: &str) -> Option<SystemTime> {
 
 type AnyLogin = Login<Box<dyn Any + Send>>;
 
-/// The logins of one process, by all their inputs. Clones share them. They never reach the disk.
+/// The process's cached credentials, keyed by all the inputs used to obtain them. Clones share the
+/// cache, which is never written to disk.
 #[derive(Clone, Default)]
 pub struct Logins(Arc<Mutex<HashMap<String, AnyLogin>>>);
 
@@ -76,7 +84,8 @@ impl Logins {
         self.0.lock().insert(key, kept);
     }
 
-    /// Removes the logins that have given this token: as text, or in the answer of the Azure CLI.
+    /// Evicts the entries that hold a rejected token, either as a plain string or inside an Azure
+    /// CLI response.
     pub(super) fn remove_token(&self, refused: &str) {
         self.0.lock().retain(|_, login| {
             let token = match login.value.downcast_ref::<Json>() {

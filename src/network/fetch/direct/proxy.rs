@@ -1,6 +1,8 @@
-//! Chooses the proxy for a backend by the rules of Go, which both tools follow.
+//! Chooses the proxy for requests to a state backend.
 //!
-//! Only loopback is asked without TLS, and never through a proxy. So `HTTP_PROXY` never counts.
+//! We interpret `HTTPS_PROXY` and `NO_PROXY` the way Go does, so that requests take the same route
+//! as they would from Terraform or OpenTofu. `HTTP_PROXY` is irrelevant, because we only use plain
+//! HTTP for loopback addresses, which always bypass the proxy.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,8 @@
-//! The response of a service, and the error message for its status. A message never quotes the body.
+//! Wraps an HTTP response from a state backend or authentication service, and turns error statuses
+//! into messages with advice.
+//!
+//! A response body could contain state or credentials, so messages quote nothing from it except a
+//! short error code such as `AccessDenied`.
 
 use std::io::Read;
 
@@ -45,7 +49,7 @@ impl ServiceResponse {
         Err(self.into_error(kind).await)
     }
 
-    /// The body of a successful response.
+    /// Reads the body as a string, or fails if the status isn't a success.
     pub(super) async fn text(self) -> DirectResult<String> {
         self.require_success().await?.read_body().await
     }
@@ -60,8 +64,8 @@ impl ServiceResponse {
         quick_xml::de::from_str(&self.text().await?).map_err(|_| malformed)
     }
 
-    /// Returns the response, or `None` for the status 404 with this error code. Other codes with
-    /// that status are errors.
+    /// Returns `None` for a 404 with the error code `missing_code`, and an error for any other 404.
+    /// All other responses are passed through.
     pub(super) async fn unless_missing(self, missing_code: &str) -> DirectResult<Option<Self>> {
         if !self.is_not_found() {
             return Ok(Some(self));
@@ -76,7 +80,7 @@ impl ServiceResponse {
         self.inner.into_body().into_reader()
     }
 
-    /// The error for a body that lacks what the API promises.
+    /// Creates the error for a body that doesn't match the API's documented format.
     pub(super) fn malformed(&self) -> DirectError {
         let message = format!("{} sent a malformed response", self.host());
         DirectError::failed(FailureKind::Unreadable, message)
@@ -97,7 +101,7 @@ impl ServiceResponse {
         let host = self.host().to_owned();
         let mut message = format!("{host} returned {status}");
         let code = self.error_code().await;
-        // AWS answers an expired login with 400.
+        // AWS reports expired credentials with status 400.
         let kind = match code.as_deref() {
             Some("ExpiredToken" | "InvalidToken") => FailureKind::NoCredentials,
             _ => kind,
@@ -117,7 +121,8 @@ impl ServiceResponse {
         (DirectError::failed(kind, message + advice), code)
     }
 
-    /// A word such as `invalid_grant` or `ContainerNotFound`.
+    /// Extracts the service's error code, such as `invalid_grant` or `ContainerNotFound`. Anything
+    /// but a short word is discarded, so the result is safe to display.
     async fn error_code(self) -> Option<String> {
         let code = match self.header("x-ms-error-code") {
             Some(code) => code.to_owned(),
@@ -128,8 +133,7 @@ impl ServiceResponse {
     }
 }
 
-/// Finds the error code in the body of a response. AWS answers in XML, and the other services in
-/// JSON.
+/// Finds the error code in a response body, which is XML for AWS and JSON for the other services.
 fn find_error_code(body: &str) -> Option<String> {
     let Ok(json) = serde_json::from_str::<Json>(body) else {
         return Some(
@@ -148,7 +152,7 @@ fn find_error_code(body: &str) -> Option<String> {
 
 pub(super) fn no_response(url: &Uri, error: &ureq::Error) -> DirectError {
     let reason = match error {
-        // These can quote the request or the response.
+        // The messages of these errors may quote the request or response.
         ureq::Error::BadUri(_) | ureq::Error::Protocol(_) => "it is not valid HTTP".to_owned(),
         error => error.to_string(),
     };

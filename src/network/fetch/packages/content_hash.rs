@@ -1,5 +1,8 @@
-//! The hash in the name of a stored package. It stands for all names and contents in the directory,
-//! and is a part of the stored format.
+//! Hashes the contents of a downloaded module package, so that we can detect damaged or edited
+//! files.
+//!
+//! The hash covers every file name and file's contents, and becomes part of the package's directory
+//! name. That makes the algorithm part of the stored format, so it must not change.
 
 use std::path::Path;
 use std::{fs, io};
@@ -8,16 +11,16 @@ use gantrycd_base::files::{self, file_name};
 use gantrycd_inputs::packages::Package;
 use sha2::{Digest as _, Sha256};
 
-/// Whether a directory of the store still has the files that gave it its name.
+/// Whether a stored package's files still match the hash in its directory name.
 pub(super) fn is_intact(package: &Package, directory: &Path) -> bool {
     hash_directory(directory)
         .is_ok_and(|hash| package.directory_name(&hash) == file_name(directory))
 }
 
-/// Hashes a directory with everything below it.
+/// Hashes a directory recursively.
 ///
 /// # Errors
-/// An entry cannot be read, or is neither a directory nor a regular file.
+/// Fails if an entry can't be read, or is neither a directory nor a regular file.
 pub(super) fn hash_directory(directory: &Path) -> io::Result<Vec<u8>> {
     let mut hash = Sha256::new();
     add_directory(&mut hash, directory)?;

@@ -1,8 +1,9 @@
-//! Lets the user's own tool download one package into a temporary directory, so that logins and
-//! mirrors work.
+//! Downloads one remote module package by running `terraform get` or `tofu get` in a temporary
+//! directory, so that the user's credentials and mirrors apply.
 //!
-//! The call names a directory that the package lacks. The tool then stops right after the download:
-//! it follows no nested source, and asks for no input.
+//! The generated module call deliberately names a subdirectory that doesn't exist in the package.
+//! This makes the command stop right after the download, without following nested sources or
+//! prompting for input.
 
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -27,10 +28,10 @@ use super::{DownloadContext, PackageOutcome, PackageRequest};
 
 const ABSENT_DIRECTORY: &str = "gantrycd-absent";
 
-/// The directory into which the tool downloads the call `package`.
+/// Where `get` installs the generated `module "package"` call.
 const INSTALL_DIRECTORY: &str = ".terraform/modules/package";
 
-/// The tool prints two lines about a download.
+/// The limit on captured output. This is generous, since `get` prints two lines per download.
 const MAX_STDOUT_BYTES: u64 = 64 * 1024;
 
 pub(super) async fn download(
@@ -89,16 +90,17 @@ async fn download_and_save(
     saved.map_err(not_written).map(PackageOutcome::Downloaded)
 }
 
-/// Finds the directory in which the tool starts, and from which version managers look for their
-/// files. The directory of a generated unit may not exist, so the nearest existing one counts.
+/// Returns the directory to start Terraform or OpenTofu in, which is where version managers look
+/// for their version files. A generated Terragrunt unit's directory may not exist yet, so this
+/// falls back to the nearest existing ancestor.
 fn find_start_directory(context: &DownloadContext, request: &PackageRequest) -> PathBuf {
     let directory = context.root.join(&*request.directory);
     let existing = directory.ancestors().find(|it| it.is_dir());
     existing.unwrap_or(&context.root).to_owned()
 }
 
-/// Selects the tool that downloads a package. Both tools download the same files, so only a setting
-/// requires one of them.
+/// Chooses between Terraform and OpenTofu for a download. Both fetch the same files, so unless the
+/// `tool` setting requires one of them, any that is installed will do.
 fn select_tool<'a>(
     context: &'a DownloadContext,
     directory: &Path,
@@ -110,7 +112,7 @@ fn select_tool<'a>(
     }
 }
 
-/// Creates a root module with one call.
+/// Creates a temporary root module with a single call to `package`.
 fn write_call(package: &Package) -> io::Result<TempDir> {
     let quote = |text: &str| {
         let quoted = serde_json::Value::from(text).to_string();
@@ -132,13 +134,14 @@ fn read_stdout(stdout: &mut StdoutReader) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// The path in the download at which sources start. `None` unless the tool confirms that the
-/// download is complete: a broken archive leaves some of its files behind.
+/// Returns the path within the download that module sources are relative to. Returns `None` unless
+/// the output confirms that the download completed, because a broken archive can leave some files
+/// behind.
 fn find_root(output: &ToolOutput<String>) -> Option<String> {
     let ToolExit::Exited(status) = output.exit else {
         return None;
     };
-    // A registry can put a directory before that of the call.
+    // A registry can prepend its own subdirectory to the one in our call.
     let from_registry = output.parsed.as_ref()?.lines().find_map(|line| {
         let line = line.trim_end().replace('\\', "/");
         let (_, below) = line.split_once(&format!("- package in {INSTALL_DIRECTORY}/"))?;
@@ -154,7 +157,7 @@ fn describe_failure(
     tool: Tool,
     output: &ToolOutput<String>,
 ) -> FetchFailure {
-    // The tool quotes our call, and repeats the address before it gives the reason.
+    // Strip the excerpt of our generated call, and the addresses that precede the actual reason.
     static REPETITIONS: LazyLock<Regex> = LazyLock::new(|| {
         let excerpt = r"(?m:^ +(?:on main\.tf line |\d+: ).*\n)";
         let address = r#"(?s:Could not download module.*?":\s+(?:error\s+downloading\s+'.*?':)?)"#;
@@ -168,7 +171,8 @@ fn describe_failure(
     }
 }
 
-/// Whether each download gives the same files. Only the clone shows whether `ref` names a branch.
+/// Whether downloading the package again would produce the same files. For Git sources this needs
+/// the clone, to tell whether `ref` is a commit or tag instead of a branch.
 fn is_pinned(package: &Package, files: &Path) -> bool {
     let git = GitDirectory::find(files);
     if matches!(package, Package::Registry { .. }) || !git.exists() {

@@ -1,4 +1,7 @@
-//! Lists the remote sources of stacks, and those in the downloaded modules.
+//! Works out which remote modules to download.
+//!
+//! We start with the remote `source` arguments in the selected stacks and Terragrunt units. Once
+//! those are downloaded, [`NestedSources`] finds the remote modules that they call in turn.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -12,18 +15,19 @@ use gantrycd_inputs::settings::{StateSettings, Tool, compile_glob};
 use crate::fetch::pull::{FailureKind, FetchFailure};
 use crate::fetch::targets::{StackFilter, TargetError, unknown_stack};
 
-/// A remote source, and one of the stacks that need it.
+/// A remote module source to download, with one of the stacks that needs it.
 #[derive(Clone)]
 pub struct PackageRequest {
     pub(super) source: RemoteSource,
     pub(super) stack: Box<str>,
     /// The stack's directory, relative to the workspace.
     pub directory: Box<str>,
-    /// The tool that the user has set for the stack.
+    /// The stack's `tool` setting, if any.
     pub(super) tool: Option<Tool>,
 }
 
-/// The distinct remote sources of some stacks. A name that matches no stack adds none.
+/// Lists the distinct remote sources of the stacks selected by `filter`. Names that match no stack
+/// are ignored.
 pub fn find_package_requests(
     snapshot: &Snapshot,
     settings: &StateSettings,
@@ -39,8 +43,8 @@ pub fn find_package_requests(
     list_package_requests(snapshot, settings, stacks)
 }
 
-/// Lists the distinct remote sources of some stacks, which can be from another revision than the
-/// snapshot.
+/// Lists the distinct remote sources of `stacks`, which may come from a different revision than
+/// `snapshot`.
 pub fn list_package_requests(
     snapshot: &Snapshot,
     settings: &StateSettings,
@@ -75,7 +79,7 @@ fn all_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &StackInput> {
         .map(|stack| -> &StackInput { stack })
 }
 
-/// The stacks that match a name, a directory or a glob, with any backend.
+/// Finds the stacks that match a name, directory or glob, regardless of their backend.
 pub fn find_stacks<'a>(
     snapshot: &'a Snapshot,
     name: &str,
@@ -94,7 +98,8 @@ pub fn find_stacks<'a>(
     Ok(found)
 }
 
-/// Follows the calls in stored modules. It visits each module once, so cycles end.
+/// Follows the module calls in downloaded packages. Each module is visited once, so cycles
+/// terminate.
 #[derive(Default)]
 pub(super) struct NestedSources {
     sources: BTreeSet<RemoteSource>,
@@ -102,10 +107,11 @@ pub(super) struct NestedSources {
 }
 
 impl NestedSources {
-    /// The remote calls in the module of a request, and in the local modules that it calls.
+    /// Returns a request for each remote call in the requested module and in the local modules it
+    /// calls.
     ///
     /// # Errors
-    /// If the package is stored, but lacks the directory of the request.
+    /// Fails if the package is stored but doesn't contain the requested subdirectory.
     pub(super) fn find(
         &mut self,
         store: &PackageStore,

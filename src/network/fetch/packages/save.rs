@@ -1,6 +1,8 @@
-//! Copies a download into the store, completely or not at all.
+//! Atomically copies a downloaded module package into the store in `.gantrycd/modules`, and writes
+//! the record that maps its source to the stored files.
 //!
-//! The store gets only directories and regular files, so no later path can leave it.
+//! Only directories and regular files are stored. Symlinks are resolved while copying, so that a
+//! path within a package can't later lead out of the store.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -19,20 +21,22 @@ use crate::fetch::store::{create_cache_directory, write_private};
 
 use super::content_hash::{hash_directory, is_intact};
 
-/// The starts of names that tools use for their own data, which can include a login.
+/// Name prefixes of tools' own metadata, which we don't copy because it may contain credentials.
 const TOOL_DATA: [&str; 5] = [".git", ".hg", ".terraform", ".terragrunt", ".gantrycd"];
 
 pub(super) struct FinishedDownload {
     pub(super) package: Package,
-    /// The directory with the files. For a `file://` source, it can be a link.
+    /// The directory containing the downloaded files. For a `file://` source, this may be a
+    /// symlink.
     pub(super) files: PathBuf,
-    /// The path in that directory at which sources start.
+    /// The path within `files` that module sources are relative to.
     pub(super) root: String,
     pub(super) is_pinned: bool,
     pub(super) started_at: SystemTime,
 }
 
-/// Returns the path of the new record. With `force`, it also replaces files that are stored already.
+/// Stores a download and returns the path of its new record. Identical files that are already
+/// stored are only replaced if `force` is set.
 pub(super) fn save(
     workspace: &Path,
     download: FinishedDownload,
@@ -54,9 +58,9 @@ pub(super) fn save(
     let target = store.join(&name);
     let is_stored = || is_intact(&download.package, &target);
     if force || !is_stored() {
-        // Usually nothing is there.
+        // Move any existing copy out of the way. Usually there is none.
         _ = fs::rename(&target, unfinished.path().join("old"));
-        // Another download can store the same files at the same time.
+        // A concurrent download may have just stored the same files.
         fs::rename(&copy, &target).or_else(|error| is_stored().then_some(()).ok_or(error))?;
     }
     let record = PackageRecord::new(name, download.root, download.is_pinned, download.started_at);
@@ -67,8 +71,8 @@ pub(super) fn save(
     Ok(path)
 }
 
-/// Deletes the stored files of a package if they have changed, so that they do not count even if the
-/// next download fails. Returns whether the package has undamaged files.
+/// Deletes a package's stored files if they no longer match their hash, so that they aren't used
+/// even if the next download fails. Returns `true` if the files are intact.
 pub(super) fn discard_if_damaged(
     workspace: &Path,
     package: &Package,
@@ -78,14 +82,16 @@ pub(super) fn discard_if_damaged(
     if is_intact(package, &directory) {
         return true;
     }
-    // A link must not redirect the deletion. If the files stay, the download replaces them or fails.
+    // Make sure that no symlink redirects the deletion. If the files remain, the download will
+    // either replace them or fail.
     if create_cache_directory(workspace, &workspace.join(PACKAGE_DIRECTORY)).is_ok() {
         _ = fs::remove_dir_all(directory);
     }
     false
 }
 
-/// Deletes the earlier files of these packages, unless a record still refers to them.
+/// Deletes the directories that `packages` used before the run, unless a record still refers to
+/// them.
 pub(super) fn remove_replaced(
     workspace: &Path,
     before: &PackageStore,
@@ -95,21 +101,23 @@ pub(super) fn remove_replaced(
     let records = packages.iter().filter(|key| after.record(key).is_some());
     for old in records.filter_map(|key| before.record(key)) {
         if !after.uses_directory(&old.directory) {
-            // Files that stay only take up space.
+            // Ignore errors, since leftover files only waste space.
             _ = fs::remove_dir_all(workspace.join(PACKAGE_DIRECTORY).join(&old.directory));
         }
     }
 }
 
 struct PackageCopier<'a> {
-    /// The real path of the download.
+    /// The canonical path of the download.
     package: &'a Path,
-    /// Whether that is a directory of the user, whose hidden files can be secrets.
+    /// Whether the package is one of the user's own directories, where hidden files may contain
+    /// secrets.
     is_local: bool,
 }
 
 impl PackageCopier<'_> {
-    /// Follows no link to a directory within another such link, so that cycles end.
+    /// Copies a directory recursively. To break cycles, a symlink to a directory isn't followed
+    /// from within another symlinked directory.
     fn copy_directory(&self, from: &Path, to: &Path, follows_links: bool) -> io::Result<()> {
         fs::create_dir(to)?;
         let names = fs::read_dir(from)?.map(|entry| Ok(entry?.file_name()));
@@ -129,14 +137,16 @@ impl PackageCopier<'_> {
                 Some(real) if real.is_dir() && (follows_links || !is_link) => {
                     self.copy_directory(&real, &to, follows_links && !is_link)?;
                 }
-                // In place of a file, an empty directory shows that the content is unknown.
+                // Leave an empty directory for an entry we can't copy, so that it shows up as
+                // unreadable instead of missing.
                 _ => fs::create_dir(to)?,
             }
         }
         Ok(())
     }
 
-    /// The target of a link, if it is a part of the package that is copied too.
+    /// Resolves a symlink, provided that its target is inside the package and isn't excluded from
+    /// the copy.
     fn follow(&self, link: &Path) -> Option<PathBuf> {
         let target = canonical_path(link).ok()?;
         let below = target.strip_prefix(self.package).ok()?;

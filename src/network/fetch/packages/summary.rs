@@ -1,4 +1,5 @@
-//! The results of downloading packages.
+//! The outcome of downloading each remote module package, and the one-line summary shown to the
+//! user, such as `3 module packages downloaded, 1 failed`.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -11,18 +12,19 @@ use super::PackageRequest;
 
 #[derive(Debug)]
 pub enum PackageOutcome {
-    /// With the absolute path of its record.
+    /// The package was downloaded. Contains the absolute path of its record in the store.
     Downloaded(PathBuf),
-    /// It is pinned, and an earlier run has stored it.
+    /// The package was stored by an earlier run, and is pinned to a version that can't have
+    /// changed.
     AlreadyStored,
     Cancelled,
-    /// An older copy stays.
+    /// The download failed. Any previously stored copy is kept.
     Failed(FetchFailure),
 }
 
 #[derive(Debug)]
 pub struct PackageResult {
-    /// The address and the version, without a login.
+    /// The package's address and version, with credentials removed.
     pub package: String,
     /// One of the stacks that need the package.
     pub stack: Box<str>,
@@ -57,7 +59,7 @@ impl PackageSummary {
         outcomes.filter(|outcome| is_counted(outcome)).count()
     }
 
-    /// The records that the run wrote.
+    /// Returns the paths of the package records that the run wrote.
     pub fn written_files(&self) -> impl Iterator<Item = &PathBuf> {
         self.results.iter().filter_map(|it| match &it.outcome {
             PackageOutcome::Downloaded(path) => Some(path),
@@ -77,7 +79,8 @@ impl PackageSummary {
 }
 
 impl fmt::Display for PackageSummary {
-    /// How many packages were downloaded, and what happened to the others, without a full stop.
+    /// Summarizes how many packages were downloaded and what happened to the rest, without a
+    /// trailing period.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.results.is_empty() {
             return f.write_str("no modules to download: no stack uses a known remote source");

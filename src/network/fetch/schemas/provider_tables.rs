@@ -1,7 +1,9 @@
-//! Checks the tables in `src/identity` against the schemas of the real providers.
+//! Tests that the provider tables in `src/identity` only name resource types and attributes that
+//! exist in the real providers' schemas.
 //!
-//! `.ci/update-provider-tables` sets `GANTRYCD_SCHEMAS`. The test then writes the generated tables, and
-//! records which of the named attributes exist. Otherwise it compares the tables with that record.
+//! Normally, the tables are compared with the records in `tests/data/schemas`, so no providers are
+//! needed. When `.ci/update-provider-tables` sets `GANTRYCD_SCHEMAS`, the test first uses the real
+//! schemas to regenerate those records and the generated tables, such as `tags.json`.
 
 mod computed;
 mod readers;
@@ -22,7 +24,8 @@ use super::PrintedResource;
 
 const RECORDS: &str = "tests/data/schemas";
 
-/// The attributes of each block. A block is `TYPE`, or `data.TYPE` for a data source.
+/// Attribute names by block, where a block is `TYPE` for a resource or `data.TYPE` for a data
+/// source.
 #[derive(Default)]
 struct BlockAttributes(BTreeMap<String, BTreeSet<String>>);
 
@@ -32,7 +35,7 @@ impl BlockAttributes {
         known.extend(names.into_iter().map(str::to_owned));
     }
 
-    /// Reads lines `BLOCK ATTRIBUTE…`, and skips comments.
+    /// Parses lines of the form `BLOCK ATTRIBUTE…`, skipping `#` comments.
     fn parse(text: &str) -> Self {
         let mut blocks = Self::default();
         for line in text.lines().filter(|line| !line.starts_with('#')) {
@@ -52,7 +55,7 @@ impl BlockAttributes {
         lines.collect()
     }
 
-    /// Each block, and each attribute as `BLOCK ATTRIBUTE`.
+    /// Flattens the map into one string per block (`BLOCK`) and per attribute (`BLOCK ATTRIBUTE`).
     fn facts(&self) -> BTreeSet<String> {
         let attributes = self
             .0
@@ -69,8 +72,8 @@ struct RealSchema {
 }
 
 impl RealSchema {
-    /// Reads the schema of each provider in the directory `GANTRYCD_SCHEMAS`. The result is empty
-    /// without this variable.
+    /// Reads each provider's schema from the directory in `GANTRYCD_SCHEMAS`. Returns an empty map
+    /// if the variable isn't set.
     fn read_all() -> BTreeMap<String, Self> {
         let Some(directory) = std::env::var_os("GANTRYCD_SCHEMAS").map(PathBuf::from) else {
             return BTreeMap::new();
@@ -87,7 +90,7 @@ impl RealSchema {
         schemas.collect()
     }
 
-    /// The part of `named` that exists.
+    /// Returns the blocks and attributes in `named` that exist in this schema.
     fn confirm(&self, named: &BlockAttributes) -> BlockAttributes {
         let mut existing = BlockAttributes::default();
         for (block, names) in &named.0 {
@@ -103,7 +106,7 @@ impl RealSchema {
         existing
     }
 
-    /// The row of `tags.json` for each resource type.
+    /// Builds the `tags.json` entry for each resource type.
     fn tag_rows(&self, provider: &str) -> BTreeMap<&str, Json> {
         let rows = entries(&self.schema["resource_schemas"]).map(|(name, printed)| {
             let printed = PrintedResource::deserialize(printed).unwrap();
@@ -117,7 +120,8 @@ impl RealSchema {
         rows.collect()
     }
 
-    /// Writes `tags.json`, unless that would lose the types of a newer version.
+    /// Rewrites the provider's `tags.json`. If the table came from a newer provider version, prints
+    /// the differences instead, so that newer types aren't lost.
     fn update_tags(&self, provider: &str) {
         let old = read_tags(provider);
         let rows = self.tag_rows(provider);
@@ -146,7 +150,8 @@ impl RealSchema {
             self.version,
             Vec::from_iter(rows).join(",\n")
         );
-        // No schema says whether a data source fills its `tags`.
+        // Keep the existing list, because schemas don't say whether a data source populates its
+        // `tags`.
         if let Some(names) = old["data_sources_with_tags"].as_array() {
             let names = names
                 .iter()
@@ -160,7 +165,8 @@ impl RealSchema {
     }
 }
 
-/// Whether a block has `name` or `outer.inner`. The outer part is a block, or an attribute with objects.
+/// Whether a block's schema contains a path such as `name` or `outer.inner`, where `outer` is a
+/// nested block or an attribute that holds objects.
 fn has_path(block: &Json, path: &str) -> bool {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
     let attribute = &block["attributes"][name];
@@ -173,7 +179,7 @@ fn has_path(block: &Json, path: &str) -> bool {
         || type_has_path(&attribute["type"], rest)
 }
 
-/// Whether a type of a schema has the attribute at a path. A type is a word,
+/// Whether a schema type has an attribute at `path`. A type is a name such as `"string"`,
 /// `["object", ATTRIBUTES]`, or a collection such as `["set", TYPE]`.
 fn type_has_path(value_type: &Json, path: &str) -> bool {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
@@ -185,7 +191,7 @@ fn type_has_path(value_type: &Json, path: &str) -> bool {
     }
 }
 
-/// All blocks and attributes that the tables of a provider name.
+/// Collects all blocks and attributes that a provider's tables refer to.
 fn named_attributes(provider: &str) -> BlockAttributes {
     let mut named = BlockAttributes::default();
     for (block, names) in schema_names(provider) {
@@ -205,7 +211,7 @@ fn tags_path(provider: &str) -> PathBuf {
     in_repository(&format!("src/identity/{provider}/tags.json"))
 }
 
-/// Reads the table of a provider's tags, or returns null if the provider has no tags.
+/// Reads a provider's `tags.json`, or returns null if it doesn't have one.
 fn read_tags(provider: &str) -> Json {
     let path = Some(tags_path(provider)).filter(|path| path.exists());
     path.map_or(Json::Null, |path| read_json(&path))

@@ -1,4 +1,10 @@
-//! Writes `computed.json` of a provider: the attributes that no configuration can set.
+//! Generates a provider's `computed.json` from its real schema, when the provider tables are
+//! updated.
+//!
+//! The table lists the attributes that can't be set in the configuration, so that an ID found in
+//! one isn't mistaken for a dependency on another stack. To keep it small, each attribute lists
+//! either the types where it is read-only (`only`) or those where it isn't (`except`), whichever is
+//! shorter. A third section, `kept`, lists arguments that are both optional and computed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,18 +13,20 @@ use serde_json::{Value as Json, json};
 
 use super::{RealSchema, entries, in_repository};
 
-/// An attribute that ends with one of these words has no id and no unique name, so the table leaves it out.
+/// Top-level attributes ending in one of these words don't hold an ID or unique name, so the table
+/// omits them.
 const WORDS_WITHOUT_IDS: &str = "all at code count date description etag fingerprint hash \
     labels message mode password reason region state time timestamp token type uid version";
 
-/// Nested attributes are many, so the table has only those that end with one of these words.
+/// There are too many nested attributes to list, so the table only includes those ending in one of
+/// these words.
 const NESTED_WORDS: &str = "account arn arns email endpoint fqdn id ids link uri url";
 
-/// The same for the arguments that the provider computes if they are not set.
+/// The `kept` section only includes optional, computed arguments ending in one of these words.
 const KEPT_WORDS: &str = "ami arn arns group groups id ids instance interface key link \
     network policy role subnets subnetwork";
 
-/// For each type that has an attribute, whether it is only computed there.
+/// For one attribute name, maps each resource type that has it to whether it is read-only there.
 type TypesOfAttribute<'a> = BTreeMap<&'a str, bool>;
 
 pub(super) fn write_table(provider: &str, real: &RealSchema) {
@@ -51,7 +59,8 @@ pub(super) fn write_table(provider: &str, real: &RealSchema) {
     fs::write(path, table).unwrap();
 }
 
-/// One line for each argument that is optional and computed, with its types.
+/// Builds the lines of the `kept` section: each optional, computed argument with the resource types
+/// it occurs in.
 fn list_kept_arguments(real: &RealSchema) -> Vec<String> {
     let mut kept = BTreeMap::<&str, BTreeSet<&str>>::new();
     for (resource_type, schema) in entries(&real.schema["resource_schemas"]) {
@@ -70,7 +79,8 @@ fn list_kept_arguments(real: &RealSchema) -> Vec<String> {
     (lines.map(|(name, types)| format!("\"{name}\":{}", json!(types)))).collect()
 }
 
-/// Visits each attribute that may have an id. `top` is the top-level block above `block`.
+/// Calls `visit` with each attribute that could hold an ID, and whether it is read-only. `top` is
+/// the top-level block that contains `block`, if any.
 fn visit_attributes(block: &Json, top: Option<&str>, visit: &mut impl FnMut(String, bool)) {
     for (name, attribute) in entries(&block["attributes"]) {
         let word = name.rsplit('_').next().unwrap_or_default();

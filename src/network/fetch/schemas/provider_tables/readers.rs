@@ -1,4 +1,9 @@
-//! Checks that each data source of a compared type is a reader, or has a reason in `non_readers.txt`.
+//! Tests that the provider tables don't overlook a data source.
+//!
+//! If we compare a resource type across stacks, the data source of the same name should be a
+//! *reader*, meaning that we can tell which object it looks up. Otherwise we'd miss the dependency,
+//! so every exception must be listed with a reason in `non_readers.txt`. Finding unlisted data
+//! sources requires the real schemas in `GANTRYCD_SCHEMAS`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -22,11 +27,12 @@ fn each_data_source_of_a_compared_type_is_a_reader_or_has_a_reason() {
         for (name, data) in entries(&schema["data_source_schemas"]) {
             let resource = &schema["resource_schemas"][name];
             let attributes = [resource, data].map(|it| list_attributes(it, |_, _| true));
-            // The older plugin SDK lets each block have an `id`.
+            // Ignore an optional `id`, which the older plugin SDK adds to every block.
             let arguments = list_attributes(data, |name, attribute| {
                 attribute["required"] == true || attribute["optional"] == true && name != "id"
             });
-            // The data source of a Google IAM policy finds an empty one after its destruction.
+            // A Google IAM policy data source just returns an empty policy once the resource is
+            // destroyed.
             let is_policy = name.starts_with("google_") && name.ends_with("_iam_policy");
             if !resource.is_null()
                 && !is_policy

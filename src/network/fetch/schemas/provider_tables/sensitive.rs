@@ -1,4 +1,9 @@
-//! Writes `sensitive_attributes.json`: the attributes that the schemas call sensitive or write-only.
+//! Generates `sensitive_attributes.json` from the real provider schemas, when the provider tables
+//! are updated.
+//!
+//! The table lists the attributes that a schema marks as sensitive or write-only. State written by
+//! older versions of Terraform or OpenTofu doesn't flag them, so we need this list to avoid caching
+//! secrets.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -8,7 +13,8 @@ use serde_json::{Value as Json, json};
 
 use super::{RealSchema, entries, in_repository, read_json};
 
-/// These have a secret or a copy of one, although their schemas do not say so.
+/// Attributes that can contain a secret, or a copy of one, even though their schemas don't mark
+/// them as sensitive.
 const UNMARKED: [(&str, &str); 5] = [
     ("aws_cloudfront_distribution", "origin.custom_header.value"),
     ("aws_dx_macsec_key_association", "cak"),
@@ -19,8 +25,8 @@ const UNMARKED: [(&str, &str); 5] = [
 
 type Paths<'a> = BTreeSet<Vec<&'a str>>;
 
-/// Adds the sensitive paths of the schemas to the table. It removes none, because states keep the
-/// attributes of older versions.
+/// Adds the schemas' sensitive paths to the table. Existing paths are never removed, because state
+/// may still contain attributes from older provider versions.
 pub(super) fn extend_table(schemas: &BTreeMap<String, RealSchema>) {
     let file = in_repository("src/identity/sensitive_attributes.json");
     let old = read_json(&file);
