@@ -1,5 +1,10 @@
-//! Connects a snapshot to the organization index: the rows that its stacks publish, the keys that
-//! they ask for, and the stacks of other repositories in the answers. Nothing here uses the network.
+//! Translates between the workspace's stacks and the organization index, a shared database that
+//! lets us detect conflicts with stacks in other repositories.
+//!
+//! When publishing, this module builds each stack's index rows, which record the objects and
+//! outputs that it manages or uses. When checking, it works out which keys to look up and turns the
+//! answers into input for the analysis. Nothing here uses the network: the database client is in
+//! `organization_index`.
 
 mod checkout;
 mod kept_readers;
@@ -20,8 +25,12 @@ use gantrycd_identity::SENSITIVE;
 use gantrycd_inputs::published::IndexKey;
 use gantrycd_plan::Stack;
 
-/// Whether a subject means the same in all repositories. In emulators, unrelated repositories have
-/// equal ids. The keys of overlaps follow this rule already.
+/// Whether `subject` refers to the same thing in every repository, so that it can be published and
+/// looked up.
+///
+/// Unrelated repositories that use a cloud emulator end up with identical IDs, so those need a
+/// realm. Overlap keys already take this into account. An ID with a sensitive part is only usable
+/// if its index key is known.
 fn is_comparable(stack: &Stack, subject: &IndexSubject) -> bool {
     match subject {
         IndexSubject::Object(object) => {

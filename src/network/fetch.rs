@@ -1,8 +1,11 @@
-//! Downloads states and modules, and caches them below `.gantrycd`. [`direct`] reads the backends of
-//! the large clouds. The user's own `tofu` or `terraform` reads all others.
+//! Downloads state and modules and caches them under `.gantrycd`, so that the analysis can work
+//! from local files alone.
 //!
-//! [`command`] has all commands that are ever run; none of them changes an existing state. Only
-//! the attributes that identity needs are written to disk.
+//! [`direct`] reads state from the backends of the major clouds over HTTP. For other backends, we
+//! run the user's own `tofu` or `terraform`, which the code calls "the tool". [`command`] defines
+//! the commands for that, none of which modifies existing state.
+//!
+//! State contains secrets, so only the attributes that the analysis needs are written to disk.
 
 pub(crate) mod backend_copy;
 mod command;
@@ -47,7 +50,7 @@ pub use targets::{
     FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, find_target,
     is_config_newer, is_remote, select_targets,
 };
-/// Cancels a fetch. All programs that it has started end.
+/// Cancels a fetch, which also kills the programs that it started.
 pub use tokio_util::sync::CancellationToken as CancelToken;
 use tool::find_program;
 pub(crate) use tool::{helper_command, program_output};

@@ -1,4 +1,10 @@
-//! The Git repository around a workspace, and the names that the index has for it and its stacks.
+//! Identifies the Git repository around a workspace, and derives the names under which the
+//! repository and its stacks appear in the organization index (the database that repositories
+//! share).
+//!
+//! Every clone has to arrive at the same names, so `git@github.com:Acme/Payments.git` becomes
+//! `github.com/acme/payments`, and stacks are named relative to the repository root. This file also
+//! answers the Git questions needed for publishing and pruning, such as whether a file is tracked.
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
@@ -13,19 +19,19 @@ use gantrycd_inputs::project::{StackDefinition, normalize, relative};
 use crate::git::Git;
 use crate::organization_index::Commit;
 
-/// A workspace in its repository.
+/// A workspace together with the Git repository that contains it.
 #[derive(Clone)]
 pub struct IndexedCheckout {
     workspace: Arc<Path>,
-    /// The workspace, or one repository of a window.
+    /// The workspace root, or one repository's root if an editor window contains several.
     pub(super) top: PathBuf,
-    /// The root of the repository. Without Git, it is the workspace.
+    /// The root of the Git repository, or `top` if there is none.
     root: PathBuf,
-    /// The name of the remote `origin`.
+    /// The repository name derived from the URL of the `origin` remote.
     origin: Option<String>,
-    /// The names of all remotes.
+    /// The repository names derived from the URLs of all remotes.
     pub(super) remotes: Vec<String>,
-    /// The paths of the files that Git tracks, relative to the root.
+    /// The paths that Git tracks, relative to `root`. Read on first use.
     tracked_files: OnceLock<HashSet<Box<str>>>,
 }
 
@@ -34,7 +40,8 @@ impl IndexedCheckout {
         Self::find_at(workspace, workspace)
     }
 
-    /// One for each repository of a window.
+    /// Returns the workspace's checkout, or one per repository if an editor window contains
+    /// several.
     pub fn list(snapshot: &Snapshot) -> Vec<Self> {
         snapshot
             .tops()
@@ -61,14 +68,15 @@ impl IndexedCheckout {
         }
     }
 
-    /// The name of the repository: the setting, else the remote.
+    /// Returns the repository's name in the index: the `index.repository` setting, or else the name
+    /// derived from `origin`.
     pub fn repository(&self, snapshot: &Snapshot) -> Option<String> {
         let setting = snapshot.settings_at(&self.top).index.repository.as_deref();
         let setting = setting.map(normalize_repository_name);
         setting.filter(|it| !it.is_empty()).or(self.origin.clone())
     }
 
-    /// The name of a stack, relative to the root of the repository.
+    /// Returns a stack's name in the index, which is relative to the repository root.
     pub fn stack_name(&self, stack: &StackDefinition) -> String {
         let path = self.relative(&normalize(&self.workspace.join(stack.base_name())));
         match stack.origin.suffix() {
@@ -89,7 +97,7 @@ impl IndexedCheckout {
         Git::new(&self.root)
     }
 
-    /// The commit that is checked out.
+    /// Returns the commit that is checked out.
     pub fn commit(&self) -> Option<Commit> {
         let arguments = ["log", "-1", "--no-show-signature", "--format=%H %ct"];
         let line = self.git().read_line(&arguments).ok()?;
@@ -106,7 +114,8 @@ impl IndexedCheckout {
         value.is_ok_and(|value| value == "true")
     }
 
-    /// Whether the files are checked out. `git clone --no-checkout` writes no index file.
+    /// Whether the files have been checked out. This is detected from Git's index file, which
+    /// `git clone --no-checkout` doesn't write.
     pub(super) fn has_working_tree(&self) -> bool {
         let index = self.git().read_line(&["rev-parse", "--git-path", "index"]);
         index.is_ok_and(|path| self.root.join(path).exists())
@@ -121,7 +130,8 @@ impl IndexedCheckout {
         tracked.contains(&self.relative(path))
     }
 
-    /// Whether a path leads into a submodule that is not checked out. Git tracks that like a file.
+    /// Whether `path` lies in a submodule that isn't checked out, which appears as an empty
+    /// directory that Git tracks like a file.
     pub(super) fn is_in_empty_submodule(&self, path: &Path) -> bool {
         let nearest = path.ancestors().find(|it| it.exists());
         nearest.is_some_and(|directory| {
@@ -131,17 +141,19 @@ impl IndexedCheckout {
     }
 }
 
-/// Accepts the name of a repository, or the URL of its remote.
+/// Normalizes a repository name or remote URL to the form used in the index.
 pub fn normalize_repository_name(text: &str) -> String {
     name_of_remote(text).unwrap_or_else(|| text.trim().trim_end_matches('/').to_lowercase())
 }
 
-/// `host/path` without scheme, user, port and `.git`, in lower case. `None` for a local path.
+/// Converts a remote URL to lowercase `host/path`, dropping the scheme, user, port and `.git`
+/// suffix. Returns `None` for a local path or a URL that can't be split reliably.
 fn name_of_remote(remote: &str) -> Option<String> {
     let url = RemoteUrl::parse(remote)?;
     let host = url.host();
     let path = url.path;
-    // A single letter is a drive of Windows. A password with `/` moves its `@` into the path.
+    // A one-letter host is a Windows drive. An `@` in the path means that the password contained a
+    // `/`.
     let is_valid = host.len() > 1 && !host.contains('/') && !path.contains('@');
     (is_valid && !path.is_empty()).then(|| format!("{host}/{path}").to_lowercase())
 }

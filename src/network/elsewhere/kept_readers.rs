@@ -1,5 +1,10 @@
-//! Keeps the published readers of a stack that this checkout cannot evaluate. A publication
-//! replaces all rows of its stack, so it would otherwise erase them.
+//! Preserves a stack's published dependencies when the current checkout can't evaluate them.
+//!
+//! Publishing replaces all of a stack's rows (records) in the organization index, including its
+//! *readers*: its data sources and its reads of other stacks' outputs. If a module hasn't been
+//! downloaded, for example, the reads inside it would vanish from the index, and other repositories
+//! would no longer be warned before breaking them. Previously published readers are therefore kept
+//! if we can't rule them out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -17,31 +22,33 @@ use crate::organization_index::{RowToPublish, StackToPublish};
 
 use super::publication::sort_rows;
 
-/// The reasons why the new rows of a stack may lack readers.
+/// The reasons why a stack may read more than the rows about to be published show.
 #[derive(Default)]
 pub struct ReaderUncertainties {
-    /// The doubt about code that may read any output.
+    /// Set if the stack may read any output, because some code wasn't read or an output name is
+    /// unknown.
     unread_code: Option<Uncertainty>,
-    /// The doubt about a data source that may read any state besides `known_states`.
+    /// Set if a remote state data source has an unknown address, so it may read a state that isn't
+    /// in `known_states`.
     unknown_state: Option<Uncertainty>,
     known_states: BTreeSet<StateAddress>,
-    /// The recorded data sources that were not evaluated, by address. The flag is true if the block
-    /// was read.
+    /// The data sources in the state that couldn't be evaluated, by address. The flag is true if
+    /// the data source's block was found in the configuration.
     data_sources: BTreeMap<String, (Uncertainty, bool)>,
-    /// The outputs that the stack may need.
+    /// The outputs that the stack may or may not need, by index key.
     outputs: BTreeMap<IndexKey, Uncertainty>,
 }
 
-/// The readers that a publication takes from the index.
+/// A summary of the previously published readers that were kept.
 pub struct KeptReaders {
     pub count: usize,
-    /// The reason for the first one.
+    /// Why the first of them was kept.
     pub uncertainty: Uncertainty,
 }
 
 impl ReaderUncertainties {
-    /// Finds the reasons why a stack may read more than the analysis has found. Returns `None` if
-    /// all readers of the stack were evaluated, or if it is destroyed.
+    /// Finds the reasons why a stack may read more than the analysis found. Returns `None` if all
+    /// of its reads were evaluated, or if the stack has been destroyed.
     pub fn find(snapshot: &Snapshot, stack: &Stack) -> Option<Self> {
         if snapshot.claims.facts(stack.id).has_empty_state {
             return None;
@@ -108,8 +115,8 @@ impl ReaderUncertainties {
         }
     }
 
-    /// Adds the rows of `published` that may still be true. They replace the guesses of this
-    /// checkout.
+    /// Copies the readers in `published` that may still be valid into `stack`, replacing any less
+    /// precise rows derived from this checkout. Returns `None` if none were kept.
     pub fn keep(
         &self,
         stack: &mut StackToPublish,
@@ -143,7 +150,8 @@ impl ReaderUncertainties {
         new: Option<&RowToPublish>,
     ) -> Option<&Uncertainty> {
         let IndexUsage::ReadsOutput { is_required } = old.details.usage else {
-            // The state shows which object it has found, but only the block shows how it asks.
+            // The state shows which object a data source found, but only its block shows how it
+            // does the lookup.
             let (uncertainty, has_block) = self.data_sources.get(&old.address)?;
             let is_better = new.is_none_or(|new| new.key == old.key && !has_block);
             return is_better.then_some(uncertainty);
@@ -167,8 +175,9 @@ impl ReaderUncertainties {
     }
 }
 
-/// Returns the key that distinguishes the readers of a stack. A data source has one row. The
-/// address of an output lacks its state.
+/// Returns a key that is unique among a stack's readers. A data source is identified by its
+/// address. An output read also needs its index key, because `outputs.NAME` doesn't say which state
+/// it comes from.
 fn reader_key(row: &RowToPublish) -> (String, Option<IndexKey>) {
     let is_output = matches!(row.details.usage, IndexUsage::ReadsOutput { .. });
     (row.address.clone(), is_output.then_some(row.key))
@@ -191,8 +200,9 @@ fn find_unread_code(stack: &Stack) -> Option<Uncertainty> {
     })
 }
 
-/// Returns a doubt if the stack reads an output by an unknown name. The analysis records no read
-/// for `outputs[var.name]` if the name is unknown.
+/// Returns an uncertainty if the stack reads an output whose name is unknown, as in
+/// `outputs[var.name]`. The analysis records no read in that case, so this searches the source
+/// text.
 fn find_unknown_output_name(stack: &Stack) -> Option<Uncertainty> {
     static COMPUTED_NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\.outputs\s*\[").expect("the pattern is valid"));

@@ -1,5 +1,9 @@
-//! Finds the stacks of this workspace in the index: by their names, else by their backend
-//! addresses.
+//! Matches the workspace's own stacks with their entries in the organization index, first by name
+//! and then by backend address.
+//!
+//! This keeps a stack from being mistaken for another repository's. It also lets a stack without
+//! state, as in a fresh clone, use its published rows (the index's records of what it manages and
+//! uses) instead.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,14 +17,15 @@ use crate::organization_index::{IndexAnswers, PublishedVersion};
 
 use super::IndexedCheckout;
 
-/// The keys under which the index may know a stack of this workspace.
+/// The keys under which one of the workspace's stacks may appear in the organization index.
 #[derive(Clone, Copy)]
 pub struct OwnStackKeys {
-    /// `None` if the repository has no name.
+    /// The key of the stack's name. `None` if the repository has no name or the stack is external.
     pub(super) stack: Option<IndexKey>,
-    /// `None` without a lineage.
+    /// The key of the state's lineage, or of the published state that the stack uses. `None` if it
+    /// has neither.
     pub state: Option<IndexKey>,
-    /// `None` if the address of the state is unknown or local.
+    /// The key of the backend address. `None` if the address is unknown or the state is local.
     pub(super) backend: Option<IndexKey>,
 }
 
@@ -48,7 +53,9 @@ impl OwnStackKeys {
         }
     }
 
-    /// Whether a published state is a version of this stack's state, and not a copy of it.
+    /// Whether `version` is a version of this stack's own state. A copied state has the same
+    /// lineage, so the backend address must match too, or the stack name if either address is
+    /// unknown.
     pub fn has_state(&self, version: &PublishedVersion) -> bool {
         self.state == Some(version.state_key)
             && match self.backend.zip(version.backend_key) {
@@ -57,27 +64,29 @@ impl OwnStackKeys {
             }
     }
 
-    /// Whether both addresses are known, and differ.
+    /// Whether the stack's backend address and the `published` one are both known and differ.
     pub(super) fn has_other_backend(&self, published: Option<IndexKey>) -> bool {
         let pair = self.backend.zip(published);
         pair.is_some_and(|(own, published)| own != published)
     }
 }
 
-/// A stack without a state. Published rows can stand in for it.
+/// A stack without local state, for which rows from the index can be used instead.
 pub(super) struct StatelessStack {
-    /// Its name in the workspace.
+    /// The stack's name in the workspace.
     pub name: Box<str>,
     pub keys: OwnStackKeys,
-    /// Whether its backend address is certain, and no other stack of the workspace has it.
+    /// Whether the stack's backend address is certain and isn't shared with another stack in the
+    /// workspace.
     pub has_unique_backend: bool,
-    /// The published stack whose rows this stack already uses.
+    /// The key of the published stack whose rows this stack already uses.
     pub source: Option<IndexKey>,
     pub is_selected: bool,
 }
 
 impl StatelessStack {
-    /// Chooses among the rows of the published stacks in `candidates`.
+    /// Chooses the published rows to use as this stack's state. A match by name is preferred,
+    /// followed by the most recently published of the `candidates` with the same backend address.
     pub(super) fn choose_rows<'a>(
         &self,
         candidates: &BTreeSet<IndexKey>,
@@ -86,7 +95,8 @@ impl StatelessStack {
         let rows_of = |key: &IndexKey| Some(&answers.by_stack.get(key)?.rows);
         let backend_of = |rows: &[IndexRow]| rows.iter().find_map(IndexRow::backend_key);
         let by_name = self.keys.stack.as_ref().and_then(rows_of);
-        // Rows from another address prove nothing about the state that Terraform loads now.
+        // Rows published from a different backend address say nothing about the state that
+        // Terraform would load now.
         let by_name = by_name
             .filter(|rows| !rows.is_empty() && !self.keys.has_other_backend(backend_of(rows)));
         if let Some(rows) = by_name {
@@ -103,8 +113,9 @@ impl StatelessStack {
     }
 }
 
-/// Whether all rows belong to one state that is not hidden. Hidden rows have no addresses, and it
-/// is unknown which of several instances a checkout represents.
+/// Whether all rows belong to a single state that isn't hidden. Hidden rows lack resource
+/// addresses, and if a stack was published under several `--instance` names, we can't tell which
+/// one this checkout represents.
 fn is_one_visible_state(rows: &[IndexRow]) -> bool {
     let mut stacks = rows.iter().map(|row| &row.stack);
     stacks.next().is_some_and(|first| {

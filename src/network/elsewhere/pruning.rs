@@ -1,5 +1,9 @@
-//! Decides which stacks are gone from a workspace, although the index or `.gantrycd` still has
-//! them.
+//! Decides which stacks have been removed from the workspace but still linger in the organization
+//! index or in the state cached under `.gantrycd`.
+//!
+//! A stale entry would keep causing findings in other repositories, so `publish --prune` deletes
+//! it. Deleting a live stack would hide real conflicts, however, so nothing is pruned from a
+//! checkout that may be incomplete, such as a sparse one.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,13 +21,15 @@ use crate::organization_index::PrunableStack;
 use super::IndexedCheckout;
 use super::publication::is_excluded;
 
-/// Whether only an inventory is left of a stack. A fresh clone would not have the stack.
+/// Whether all that remains of a stack is its cached state, so that it wouldn't exist in a fresh
+/// clone.
 pub fn is_leftover(stack: &StackDefinition) -> bool {
     let state = stack.local_state();
     let Some(inventory) = state.filter(|it| it.file.format == StateFormat::Inventory) else {
         return false;
     };
-    // Without its backend file, `DIRECTORY@NAME` looks like a Terraform workspace.
+    // Once its backend file is deleted, `DIRECTORY@NAME` looks like a Terraform workspace, but its
+    // cached state still says that it came from `default`.
     stack.root_module.is_none()
         || *stack.workspace != *DEFAULT_WORKSPACE && is_from_default_workspace(&inventory.path)
 }
@@ -38,22 +44,23 @@ fn is_from_default_workspace(inventory: &Path) -> bool {
         .is_ok_and(|it| it.workspace == DEFAULT_WORKSPACE)
 }
 
-/// Decides whether a published stack is gone from the workspace. Its paths and names are relative
-/// to the root of the repository.
+/// Decides whether a published stack has been removed from the workspace. All paths and names are
+/// relative to the repository root.
 pub struct PruneRule<'a> {
     snapshot: &'a Snapshot,
     checkout: &'a IndexedCheckout,
-    /// The directories of the stacks that are published.
+    /// The directories of the workspace's stacks, except for excluded and leftover ones.
     directories: BTreeSet<Box<str>>,
-    /// The names of these stacks.
+    /// The names of the stacks in `directories`.
     names: BTreeSet<String>,
 }
 
 impl<'a> PruneRule<'a> {
-    /// Creates the rule that decides which published stacks are gone.
+    /// Creates the rule from the stacks that currently exist.
     ///
     /// # Errors
-    /// The checkout may lack stacks that exist. The error gives the reason.
+    ///
+    /// Fails with the reason if the checkout may be missing some stacks.
     pub fn new(
         snapshot: &'a Snapshot,
         checkout: &'a IndexedCheckout,
@@ -83,13 +90,14 @@ impl<'a> PruneRule<'a> {
         })
     }
 
-    /// Whether a published stack of this workspace is deleted or excluded. A directory keeps all
-    /// its Terraform workspaces, because a fresh checkout does not know them.
+    /// Whether a stack published from this workspace has been deleted or excluded. Terraform
+    /// workspaces aren't considered deleted while their directory exists, because a fresh checkout
+    /// doesn't know about them.
     pub fn is_gone(&self, stack: &PrunableStack) -> bool {
         let origin = StackOrigin::parse(&stack.name, |it| self.directories.contains(it));
         let directory = origin.directory().unwrap_or(&stack.name);
         let path = normalize(&self.checkout.root().join(directory));
-        // A workspace below this one may publish its own stacks.
+        // A nested workspace may publish its own stacks, so leave those alone.
         let is_own =
             path.starts_with(&self.snapshot.root) && find_root(&path) == *self.snapshot.root;
         let suffix = origin.suffix().map(|suffix| format!("@{suffix}"));

@@ -1,4 +1,9 @@
-//! Builds the rows that a stack publishes.
+//! Builds the rows that a stack publishes to the organization index, so that other repositories can
+//! detect conflicts with it.
+//!
+//! Each row records one fact, such as "manages this bucket", "reads this output" or "mentions this
+//! ID in an attribute", along with the resource address and source line. Since the index is shared,
+//! sensitive names and caller identities are replaced before publishing.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -18,15 +23,16 @@ use crate::organization_index::{PublishSource, RowToPublish, StackToPublish};
 
 use super::{IndexedCheckout, is_comparable};
 
-/// Why a stack has nothing to publish.
+/// Why a stack isn't published.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum UnpublishedReason {
-    /// `index.exclude` matches it, or it belongs to another workspace.
+    /// The stack matches `index.exclude`, or belongs to another workspace.
     Excluded,
     NoState,
-    /// A part of its rows would replace all rows in the index.
+    /// The state is unreadable or lacks required facts, so publishing would replace the stack's
+    /// rows with an incomplete set.
     IncompleteState,
-    /// See [`is_leftover`](super::is_leftover).
+    /// Only the stack's cached state remains. See [`is_leftover`](super::is_leftover).
     Leftover,
 }
 
@@ -36,10 +42,11 @@ impl UnpublishedReason {
     }
 }
 
-/// Collects the rows of a stack and the version of its state for the index.
+/// Collects a stack's rows and the version of its state for publishing.
 ///
 /// # Errors
-/// The stack is not published.
+///
+/// Fails with the reason if the stack must not be published.
 pub fn stack_to_publish(
     snapshot: &Snapshot,
     checkout: &IndexedCheckout,
@@ -55,9 +62,11 @@ pub fn stack_to_publish(
     }
     let state = state.ok_or(UnpublishedReason::NoState)?;
     let name = checkout.stack_name(stack);
-    // A file from the future would keep all later states out.
+    // Timestamps are capped at the current time, because one in the future would block all later
+    // publications.
     let now = SystemTime::now();
-    // The file of a `local` backend is the state itself, so it is current at any age.
+    // A copy is only as recent as its file. With a `local` backend, the file is the state itself,
+    // so it is current regardless of age.
     let is_copy =
         stack.completeness.state.is_partial() || state.file.format != StateFormat::StateV4;
     let modified = if is_copy { state.modified } else { None };
@@ -83,7 +92,8 @@ pub fn stack_to_publish(
     })
 }
 
-/// Replaces each id that contains a sensitive name of any stack of the workspace. Its key stays.
+/// Replaces each ID that contains a sensitive name from any stack in the workspace with a
+/// placeholder. The row keeps its key, so it can still be matched.
 pub fn hide_sensitive_names(snapshot: &Snapshot, stacks: &mut [StackToPublish]) {
     let redaction = snapshot.stacks.redaction();
     for row in stacks.iter_mut().flat_map(|stack| &mut stack.rows) {
@@ -135,15 +145,16 @@ fn rows_to_publish(
                 position: location.and_then(|location| position(snapshot, checkout, location)),
             }
         });
-    // PostgreSQL cannot store this character.
+    // PostgreSQL can't store NUL characters in text.
     let has_nul = |row: &RowToPublish| {
         row.address.contains('\0') || row.object.as_ref().is_some_and(|it| it.id.contains('\0'))
     };
     rows.filter(|row| !has_nul(row)).collect()
 }
 
-/// Replaces the end of a caller's id by `caller`. A data source for the account has the id of its
-/// caller, which can end with the name of a person. A fresh clone needs only the account before it.
+/// Replaces the last part of a caller's ID with `caller`. A data source that looks up the current
+/// account is identified by its caller, whose ID may end in a person's name. A fresh clone only
+/// needs the account that precedes it.
 fn hide_caller(mut object: PublishedObject) -> PublishedObject {
     if ResourceType::find(&object.resource_type)
         .placement
@@ -155,15 +166,18 @@ fn hide_caller(mut object: PublishedObject) -> PublishedObject {
     object
 }
 
-/// The usage, and the end of the address of its row. `None` for an attribute that only repeats other
-/// resources, and for a tag.
+/// Returns how to publish an ID that a resource owns or mentions, and the suffix to append to the
+/// row's address.
+///
+/// Returns `None` for a name that isn't stored in the cached state, a name in a sensitive
+/// attribute, or an attribute that merely mirrors other resources.
 fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<String>)> {
     let id = recorded.id.hash();
     let used = match recorded.role {
         RecordedAs::OwnId => return Some((IndexUsage::OwnsId { id }, None)),
         RecordedAs::OwnName(name) => {
             let names = stack.record(recorded.row)?.row.own_names();
-            // Released clients know only the forms that a stored state has.
+            // Released clients only understand the name forms that appear in cached state.
             let stored = names.iter().find(|own| own.id == id)?;
             let usage = IndexUsage::OwnsName {
                 id,
@@ -175,7 +189,7 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<
         }
         RecordedAs::Mention(used) => used,
     };
-    // An older inventory has the hashes of sensitive texts.
+    // State cached by an older release may contain hashes of sensitive strings.
     let sensitive = SensitiveAttributes::find(&stack.address(recorded.row).resource_type);
     if !used.mention.is_id() && sensitive.is_some_and(|it| it.covers(&[&used.mention.attribute])) {
         return None;
@@ -201,8 +215,11 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<
     Some((usage, Some(used.mention.attribute.to_string())))
 }
 
-/// Builds the row that marks a stack as defined by a committed backend file. Returns `None` if a
-/// pipeline may generate the file. Another checkout then lacks it, although the stack exists.
+/// Builds the row that marks a stack as defined by a committed backend file, which allows the stack
+/// to be pruned once that file is gone.
+///
+/// Returns `None` for other stacks. That includes those whose file is untracked: a pipeline may
+/// generate it, so it can be missing from a checkout even though the stack exists.
 fn backend_file_row(
     checkout: &IndexedCheckout,
     stack: &Stack,
@@ -222,7 +239,8 @@ fn backend_file_row(
     })
 }
 
-/// Sorts the rows, because their order differs between a state file and an inventory.
+/// Puts rows in a canonical order, because a state file and its cached copy list resources
+/// differently.
 pub(super) fn sort_rows(rows: &mut [RowToPublish]) {
     rows.sort_by(|a, b| order(a).cmp(&order(b)));
 }
@@ -231,7 +249,7 @@ fn order(row: &RowToPublish) -> impl Ord {
     (row.key, &row.address, row.details.lifecycle.is_deposed)
 }
 
-/// The address of a use, and the text that makes it.
+/// Returns the address to publish for a use, and its location in the configuration.
 fn find_source(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -273,8 +291,8 @@ fn lifecycle(row: &StateRow) -> PublishedLifecycle {
     }
 }
 
-/// Converts a location to a path in the repository and a line. Returns `None` for a file that the
-/// repository does not have, such as one of a downloaded module.
+/// Converts a location to a repository-relative path and a one-based line number. Returns `None`
+/// for a file that isn't part of the repository, such as one in a downloaded module.
 fn position(
     snapshot: &Snapshot,
     checkout: &IndexedCheckout,

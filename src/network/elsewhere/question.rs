@@ -1,4 +1,11 @@
-//! Finds the keys that some stacks ask the index for, and turns the answers into facts.
+//! Works out what to look up in the organization index, and turns the answers into input for the
+//! analysis.
+//!
+//! Everything that stacks can share, such as an object, a state or an output, is a *subject* with a
+//! hashed key. For each key, the index returns one row per published use. Rows from other
+//! repositories become the stacks to compare against, while the workspace's own published rows
+//! substitute for missing state. Much of this file is about telling the two apart, even after a
+//! rename, move or fork.
 
 mod shared_states;
 
@@ -23,38 +30,41 @@ use crate::organization_index::{IndexAnswers, IndexQuery};
 use super::own_stack::{OwnStackKeys, StatelessStack};
 use super::{IndexedCheckout, is_comparable};
 
-/// Everything that the selected stacks of one snapshot want to know.
+/// The lookups that a snapshot's selected stacks need, plus the keys for recognizing the
+/// workspace's own stacks in the answers.
 pub struct IndexQuestion {
-    /// The root of each open repository, by its name.
+    /// The root of each open repository, by its name in the index. The key is `None` for a
+    /// repository without a name.
     repositories: BTreeMap<Option<String>, PathBuf>,
-    /// The names of their Git remotes.
+    /// The repository names derived from the open repositories' Git remotes.
     remotes: Vec<String>,
     is_hidden: bool,
     subjects: BTreeMap<IndexKey, IndexSubject>,
-    /// The published stacks that are those of this workspace, and whether each has a state here.
+    /// The keys of the published stacks that correspond to the workspace's own, and whether we
+    /// already have state for each.
     own_stacks: BTreeMap<IndexKey, bool>,
-    /// The keys of the names that the stacks of this workspace have in the repository.
+    /// The keys derived from the names of the workspace's stacks.
     own_names: BTreeSet<IndexKey>,
-    /// The stacks with a state on this disk or a published one, by the key of its lineage.
+    /// The workspace's stacks that have local or published state, by lineage key.
     own_states: BTreeMap<IndexKey, Vec<OwnStackKeys>>,
-    /// The keys of the addresses at which the selected stacks store their states, each with the
-    /// key of the lineage.
+    /// Maps the backend address key of each selected stack to its lineage key, if known.
     own_backends: BTreeMap<IndexKey, Option<IndexKey>>,
     stateless_stacks: Vec<StatelessStack>,
-    /// The names that the stacks without a state have in the repository.
+    /// The repository-relative names of the stacks without state.
     stateless_names: BTreeSet<String>,
 }
 
-/// The inputs of the analysis that come from the index.
+/// The input that the organization index contributes to the analysis.
 #[derive(PartialEq, Default, Debug)]
 pub struct IndexFacts {
-    /// For the stacks of this workspace that have no state. Their keys need another question.
+    /// Published rows to use for the workspace's stacks that have no state. They introduce new
+    /// keys, which have to be looked up with another [`IndexQuestion`].
     pub own_rows: PublishedRows,
     pub(crate) others: Arc<OtherStacks>,
 }
 
 impl IndexFacts {
-    /// Gives them to the next update of the analyzer.
+    /// Hands the facts to the workspace and the analyzer, to be used in the next update.
     pub fn apply(&self, workspace: &mut Workspace, analyzer: &mut Analyzer) {
         workspace.set_published_rows(&self.own_rows);
         analyzer.set_other_stacks(workspace, &self.others);
@@ -74,7 +84,7 @@ impl IndexQuestion {
             subjects.map(|subject| (subject.key(), subject))
         });
         let mut subjects: Vec<_> = subjects.collect();
-        // Of two subjects with one key, the last one counts.
+        // If two subjects have the same key, the last one wins, so sort real IDs after hidden ones.
         subjects.sort_by_key(|(_, subject)| !has_hidden_id(subject));
         let mut question = Self {
             repositories: checkouts
@@ -146,7 +156,8 @@ impl IndexQuestion {
         }
     }
 
-    /// The keys that have no answer since `since`. An answer can lead to more keys.
+    /// Builds a query for the keys and stacks that haven't been answered since `since`. Its answers
+    /// may reveal more stacks to ask for.
     pub fn open_query(&self, answers: &IndexAnswers, since: SystemTime) -> IndexQuery {
         let keys = self.subjects.keys().copied();
         let stacks = self
@@ -164,9 +175,9 @@ impl IndexQuestion {
         }
     }
 
-    /// The stacks without a state that are selected, that share something with a selected one, or
-    /// whose published rows are known already. Each comes with the published stacks that may match
-    /// it.
+    /// Yields the stacks without state whose published rows we need, each with the keys of the
+    /// published stacks that may match it. A stack qualifies if it is selected, shares a subject
+    /// with a selected stack, or has had its rows fetched already.
     fn wanted_stacks<'a>(
         &'a self,
         answers: &'a IndexAnswers,
@@ -208,7 +219,7 @@ impl IndexQuestion {
         })
     }
 
-    /// The time of the oldest answer to this question.
+    /// Returns the time of the oldest answer for any of this question's subjects.
     pub fn answered_at(&self, answers: &IndexAnswers) -> Option<SystemTime> {
         let known = self
             .subjects
@@ -217,8 +228,8 @@ impl IndexQuestion {
         known.map(|answer| answer.answered_at).min()
     }
 
-    /// Turns the answers of the index into facts for the analysis. `outdated_by` is the age of the
-    /// answers in words, if the index no longer answers.
+    /// Turns the index's answers into facts for the analysis. If the index has stopped responding,
+    /// `outdated_by` is the age of the answers in words.
     pub fn facts(&self, answers: &IndexAnswers, outdated_by: Option<String>) -> IndexFacts {
         let own_rows = self
             .wanted_stacks(answers)
@@ -260,7 +271,8 @@ impl IndexQuestion {
         }
     }
 
-    /// Restores each hidden id that another stack of this workspace has, so that the two ids match.
+    /// Restores the hidden IDs in `rows` that another stack in the workspace knows, so that the two
+    /// can be matched.
     fn with_known_ids(&self, rows: &Arc<[IndexRow]>) -> Arc<[IndexRow]> {
         let is_hidden = |row: &IndexRow| row.object.as_ref().is_some_and(|it| it.is_hidden());
         if !rows.iter().any(is_hidden) {
@@ -281,7 +293,8 @@ impl IndexQuestion {
         restored.collect()
     }
 
-    /// The uses of each state that is not one of this workspace. No list is empty.
+    /// Groups the answered rows by state, leaving out the workspace's own states. Every list is
+    /// non-empty.
     fn uses_by_state(&self, answers: &IndexAnswers) -> BTreeMap<IndexKey, Vec<OtherUse>> {
         let mut states: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (subject, row) in self.answered_rows(answers) {
@@ -294,7 +307,8 @@ impl IndexQuestion {
             uses.iter()
                 .all(|it| self.compare(&it.row) != SameState::Same)
         });
-        // A renamed or mirrored repository has one state under two names. The latest one counts.
+        // A renamed or mirrored repository publishes one state under two names. Keep the most
+        // recent.
         for uses in states.values_mut() {
             let stacks = uses.iter().map(|used| &used.row.stack);
             let latest = stacks.map(|it| (it.published_at, it.stack_key)).max();
@@ -303,11 +317,12 @@ impl IndexQuestion {
         states
     }
 
-    /// Compares the state of a published row with those of this workspace. The index has only keys,
-    /// so there is no [`StateIdentity`] to compare yet.
+    /// Determines whether a published row comes from one of the workspace's own states. This
+    /// compares index keys, because no [`StateIdentity`] has been built for the row yet.
     fn compare(&self, row: &IndexRow) -> SameState {
         let stack = &row.stack;
-        // After a directory is moved or a repository renamed, only the backend is the same.
+        // After a directory is moved or a repository is renamed, the backend still matches even
+        // though the name doesn't.
         let has_own_backend = row
             .backend_key()
             .is_some_and(|it| self.own_backends.contains_key(&it));
@@ -321,14 +336,16 @@ impl IndexQuestion {
             || self.find_root(stack).is_some()
             || name.is_some_and(|name| self.stateless_names.contains(name))
         {
-            // A stack without a state may be the published one, in a fork or in another directory.
+            // The published stack may be one of ours that has no state here, published from a fork
+            // or a different directory.
             SameState::MayBeSame(SameStateReason::StateOnly)
         } else {
             SameState::Different
         }
     }
 
-    /// Whether a published stack has the lineage of a state here, and is not known to be a copy.
+    /// Whether a published stack has the same lineage as one of the workspace's states, and isn't
+    /// known to be a copy of it.
     fn has_own_lineage(&self, stack: &IndexStack) -> bool {
         self.own_states.get(&stack.state_key).is_some_and(|own| {
             own.iter()
@@ -337,7 +354,8 @@ impl IndexQuestion {
         })
     }
 
-    /// Whether a stack of this repository has lost its directory. Its state often moves with it.
+    /// Whether a stack published by this repository no longer has its directory. A moved stack
+    /// often takes its state along to a new backend address.
     fn has_moved(&self, stack: &IndexStack) -> bool {
         let (Some(root), Some(name)) = (self.find_root(stack), &stack.name) else {
             return false;
@@ -345,15 +363,15 @@ impl IndexQuestion {
         !root.join(label_directory(name)).exists()
     }
 
-    /// Finds the root of the open repository that has published the stack, if there is one.
+    /// Returns the root of the open repository that published `stack`, if any.
     fn find_root(&self, stack: &IndexStack) -> Option<&PathBuf> {
         self.repositories
             .get(&Some(stack.repository.as_deref()?.to_owned()))
     }
 }
 
-/// Chooses a free id for a stack of another repository. A hidden stack and its copy have one
-/// description and one lineage, but need two ids.
+/// Chooses an unused `StackId` for a stack in another repository. A hidden stack and its copy have
+/// the same description and lineage, but need distinct IDs.
 fn unused_id(stacks: &BTreeMap<StackId, OtherStack>, stack: &IndexStack) -> StackId {
     let name = stack.full_name();
     let mut number = stack.state_key.0.as_fields().0;

@@ -1,4 +1,9 @@
-//! Copies the backend of a stack, so that `init` can run in an empty directory.
+//! Copies a stack's backend configuration, so that `terraform init` and `state pull` can run in an
+//! empty temporary directory.
+//!
+//! This lets us fetch state without initializing the stack's own directory or installing its
+//! modules and providers. The copy keeps the `backend`, `cloud` and `encryption` blocks and the
+//! `-backend-config` options, with relative file paths made absolute.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -9,7 +14,7 @@ use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackInput;
 use gantrycd_language::syntax::{Body, Expression, ExpressionKind, NestedBlock, string_literal};
 
-/// A backend argument holds a file path if its name has one of these endings.
+/// Suffixes of the backend argument names that may hold a file path.
 const FILE_ARGUMENTS: &[&str] = &[
     "_file",
     "_files",
@@ -21,19 +26,22 @@ const FILE_ARGUMENTS: &[&str] = &[
     "encryption_key",
 ];
 
-/// The arguments of a `variable` block that decide its value. A `validation` can need the module.
+/// The arguments of a `variable` block that affect its value. `validation` blocks aren't copied,
+/// because they may refer to the rest of the module.
 const VARIABLE_ARGUMENTS: &[&str] = &["default", "nullable", "sensitive", "type"];
 
-/// A file for the empty directory.
+/// A file to write into the temporary directory.
 pub struct CopiedFile {
     pub name: String,
     pub text: String,
-    /// Whether `init` gets it with `-backend-config`.
+    /// Whether the file must be passed to `init` with `-backend-config`.
     pub(super) is_backend_file: bool,
 }
 
-/// The backend block, OpenTofu's `encryption` block with its variables, and the options for `init` of
-/// a stack. `None` if they work only in the stack's directory.
+/// Builds the files that reproduce a stack's backend: its `backend` or `cloud` block, OpenTofu's
+/// `encryption` block with the variables it uses, and the `-backend-config` options.
+///
+/// Returns `None` if the configuration would only work in the stack's own directory.
 pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<CopiedFile>> {
     let copier = |file| BlockCopier {
         file,
@@ -87,14 +95,16 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
     Some(files)
 }
 
-/// The end of the name for a part of a file. With the same name, the tool itself decides which files
-/// it reads, and which blocks override others.
+/// Returns the file name suffix for a block copied from `file`. Keeping the original name lets
+/// Terraform or OpenTofu apply its own rules for which files to read and which blocks override
+/// others.
 fn copied_name(file: &ConfigFile) -> Option<String> {
     let name = file.path.file_name()?.to_str()?;
     Some(format!("_{}", name.trim_end_matches(".json")))
 }
 
-/// Whether a variable has the same value without the variable files of the stack.
+/// Whether a variable would have the same value in the temporary directory, where the stack's
+/// variable files aren't available.
 fn needs_no_file(stack: &StackInput, name: &str) -> bool {
     let is_declared = stack.module().is_some_and(|it| it.variables.contains(name));
     let is_in_environment = std::env::var_os(format!("TF_VAR_{name}")).is_some();
@@ -103,7 +113,7 @@ fn needs_no_file(stack: &StackInput, name: &str) -> bool {
         && (is_in_environment || stack.input_variables.input(name).is_none())
 }
 
-/// The arguments of `backend_config` as a backend file. `None` if one is unknown.
+/// Renders the `backend_config` setting as a backend file. Returns `None` if any value is unknown.
 fn copy_arguments(stack: &StackInput) -> Option<String> {
     let lines = stack.backend_arguments.iter().map(|(name, value)| {
         let value = value.as_deref()?;
@@ -122,28 +132,30 @@ pub(super) fn takes_path(argument: &str) -> bool {
         .any(|ending| argument.ends_with(ending))
 }
 
-/// A literal of the absolute path, if the value of an argument names a file.
+/// If the argument's value names an existing file, returns its absolute path as a string literal.
 fn absolute_path(directory: &Path, name: &str, value: &str) -> Option<String> {
     let path = directory.join(value);
-    // Some of these arguments also accept the content of the file.
+    // Some of these arguments also accept the file's contents, so check that the path exists.
     (takes_path(name) && !value.is_empty() && path.exists())
         .then(|| string_literal(&path.to_string_lossy()))
 }
 
 struct BlockCopier<'a> {
     file: &'a ConfigFile,
-    /// The directory of the stack.
+    /// The stack's directory, against which relative paths are resolved.
     directory: &'a Path,
 }
 
 impl BlockCopier<'_> {
-    /// Copies the parts of a `terraform` block that `state pull` needs, and adds their `variables`.
+    /// Copies the parts of a `terraform` block that `state pull` needs, and adds the variables they
+    /// use to `variables`. Returns `None` if they can't be used outside the stack's directory.
     fn copy_settings(&self, body: &Body, variables: &mut BTreeSet<String>) -> Option<String> {
         let is_needed = |name: &str| matches!(name, "backend" | "cloud" | "encryption");
         let blocks = body.blocks.iter().filter(|it| is_needed(&it.keyword.text));
         for block in blocks.clone() {
             let used = find_variables(&block.body)?;
-            // For another address, the user's `init` may have got other values.
+            // The user's `init` may have been given different values for these variables, and so a
+            // different state address.
             if block.keyword.text != "encryption" && !used.is_empty() {
                 return None;
             }
@@ -211,7 +223,7 @@ impl BlockCopier<'_> {
         )
     }
 
-    /// The text of a span with replacements, which are in order.
+    /// Returns the source text of `span` with `replacements` applied. They must be in source order.
     fn copy_text(&self, span: Span, replacements: Vec<(Span, String)>) -> String {
         let mut text = self.file.source().slice(span).to_owned();
         for (old, new) in replacements.into_iter().rev() {
@@ -221,7 +233,8 @@ impl BlockCopier<'_> {
         text
     }
 
-    /// The literals in an argument that name a file, each with a literal of its absolute path.
+    /// Finds the string literals in an argument that name a file, and returns the span and absolute
+    /// replacement for each.
     fn absolute_paths(&self, name: &str, value: &Expression) -> Vec<(Span, String)> {
         match &value.kind {
             ExpressionKind::Tuple(elements) => elements
@@ -245,8 +258,8 @@ impl BlockCopier<'_> {
     }
 }
 
-/// The variables in a body. `None` if it needs anything else of the stack: a local, a file or a
-/// program.
+/// Returns the variables used in `body`. Returns `None` if it has syntax errors or may depend on
+/// anything else in the stack, such as a local value, a function call or an external `command`.
 fn find_variables(body: &Body) -> Option<Vec<String>> {
     if !body.errors.is_empty() || body.attribute("command").is_some() {
         return None;
@@ -261,7 +274,7 @@ fn find_variables(body: &Body) -> Option<Vec<String>> {
     Some(variables)
 }
 
-/// Like [`find_variables`], for one value.
+/// Like [`find_variables`], but for a single expression.
 fn find_used_variables(value: &Expression) -> Option<Vec<String>> {
     match &value.kind {
         ExpressionKind::Attribute(source, name)
@@ -272,7 +285,7 @@ fn find_used_variables(value: &Expression) -> Option<Vec<String>> {
         {
             Some(vec![name.text.to_string()])
         }
-        // These two refer to other parts of an `encryption` block.
+        // `key_provider` and `method` refer to other parts of the `encryption` block.
         ExpressionKind::Variable(name) => {
             matches!(&**name, "key_provider" | "method").then(Vec::new)
         }

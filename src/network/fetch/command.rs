@@ -1,5 +1,10 @@
-//! Runs one command of `tofu`, `terraform`, `terragrunt` or `az`, with a time limit, and ends all processes that
-//! it started.
+//! Runs the external programs that a fetch needs: `tofu`, `terraform`, `terragrunt`, `az` or an AWS
+//! `credential_process`.
+//!
+//! Each command runs without prompts, with a deadline, and without the environment variables that
+//! could alter it or log state. Its output is streamed to a parser as it arrives. When the command
+//! exits, times out or is canceled, we kill its whole process group so that no child process is
+//! left behind.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -19,25 +24,25 @@ use crate::organization_index::SECRET_VARIABLES;
 use super::CancelToken;
 use super::pull::FailureKind;
 
-/// All commands that are ever run. None of them changes an existing state. Only Terragrunt
+/// A command that [`run_tool`] can run. None of them modifies existing state, and only Terragrunt
 /// installs anything in the workspace.
 #[derive(Debug)]
 pub(super) enum ToolCommand {
-    /// Initialises the backend in a temporary directory, with these backend files.
+    /// Initializes the backend in a temporary directory, using the given backend files.
     Init(Vec<String>),
-    /// Downloads the modules of a temporary directory.
+    /// Downloads the modules called from a temporary directory.
     Get,
     /// Prints the state.
     State,
     /// Lists the Terraform workspaces.
     Workspaces,
-    /// Prints the schemas of the installed providers.
+    /// Prints the installed providers' schemas.
     Schemas,
-    /// Makes the Azure CLI print a token, with these options.
+    /// Asks the Azure CLI for an access token, using the given options.
     AzureToken(Vec<String>),
-    /// Makes the shell run the `credential_process` of the user's AWS profile.
+    /// Runs the `credential_process` from the user's AWS profile in a shell.
     AwsProcess(String),
-    /// Makes Terragrunt print its version, a state or the Terraform workspaces.
+    /// Runs Terragrunt to print its version, a unit's state or its Terraform workspaces.
     Terragrunt {
         arguments: &'static [&'static str],
         environment: Vec<(String, String)>,
@@ -47,7 +52,7 @@ pub(super) enum ToolCommand {
 impl ToolCommand {
     fn add_arguments(&self, command: &mut Command) {
         let arguments: &[&str] = match self {
-            // without `-plugin-dir`, it would download the providers that the state names
+            // Without `-plugin-dir`, `init` would download the providers named in the state.
             ToolCommand::Init(_) => &["init", "-input=false", "-plugin-dir=.", "-no-color"],
             ToolCommand::Get => &["get", "-no-color"],
             ToolCommand::State => &["state", "pull", "-no-color"],
@@ -58,7 +63,8 @@ impl ToolCommand {
             ToolCommand::AwsProcess(line) => &["-c", line],
             #[cfg(windows)]
             ToolCommand::AwsProcess(line) => {
-                // `cmd` does not know the escape `\"`. With `/S`, it removes only the outer quotes.
+                // `cmd` doesn't understand the `\"` escape. With `/S`, it only strips the outer
+                // quotes.
                 command.raw_arg(format!("/S /C \"{line}\""));
                 &[]
             }
@@ -71,7 +77,7 @@ impl ToolCommand {
             }
             ToolCommand::AzureToken(options) => _ = command.args(options),
             ToolCommand::Get => {
-                // No user could answer a prompt for a password.
+                // Nobody could answer a password prompt.
                 command.env("GIT_TERMINAL_PROMPT", "0");
                 for name in REPOSITORY_VARIABLES {
                     command.env_remove(name);
@@ -82,7 +88,8 @@ impl ToolCommand {
     }
 }
 
-/// Git sets these for its hooks. They would make each call of git work in the hook's repository.
+/// Environment variables that Git sets for its hooks. If inherited, they would make every `git`
+/// command operate on the hook's repository.
 pub(crate) const REPOSITORY_VARIABLES: [&str; 4] = [
     "GIT_COMMON_DIR",
     "GIT_DIR",
@@ -90,20 +97,21 @@ pub(crate) const REPOSITORY_VARIABLES: [&str; 4] = [
     "GIT_WORK_TREE",
 ];
 
-/// How many bytes are kept of standard error, both from its start and from its end.
+/// The number of bytes to keep from each end of standard error.
 const STDERR_LIMIT: usize = 16 * 1024;
 
-/// How long to read the rest of the output after the tool has ended.
+/// How long to wait for remaining output, and for killed processes, after the program has exited.
 const EXIT_GRACE: Duration = Duration::from_secs(5);
 
 const STDERR_GRACE: Duration = Duration::from_millis(200);
 
-/// Prefixes of environment variables that would change the command or log its output.
+/// Prefixes of the environment variables to unset, because they would alter the command or log its
+/// output.
 const REMOVED_VARIABLES: &[&str] = &["TF_CLI_ARGS", "TF_LOG", "TF_TEMP_LOG_PATH", "TF_WORKSPACE"];
 
-/// Environment variables that name the files of a step in GitHub Actions. A wrapper around the tool
-/// can copy a state into these files. If the variables were unset, the wrapper would print the
-/// state twice.
+/// Environment variables that name a GitHub Actions step's output files, into which a wrapper
+/// around Terraform may copy the state. They are pointed at the null device instead of being unset,
+/// which would make the wrapper print the state twice.
 const STEP_FILES: &[&str] = &[
     "GITHUB_ENV",
     "GITHUB_OUTPUT",
@@ -120,13 +128,13 @@ const NULL_DEVICE: &str = if cfg!(windows) {
 
 #[derive(Clone, Copy)]
 pub(super) struct ToolCall<'a> {
-    /// The tool's absolute path.
+    /// The absolute path of the program to run.
     pub(super) program: &'a Path,
-    /// The directory of the stack.
+    /// The stack's directory, which is the process's working directory.
     pub(super) directory: &'a Path,
-    /// The directory with a copy of the stack's backend, if the tool works there.
+    /// A temporary directory to pass to `-chdir`, such as one with a copy of the stack's backend.
     pub(super) temporary: Option<&'a Path>,
-    /// The Terraform workspace. `None` uses the one that is selected in the directory.
+    /// The Terraform workspace to use. `None` uses the one currently selected in the directory.
     pub(super) workspace: Option<&'a str>,
     pub(super) deadline: Instant,
     pub(super) cancel: &'a CancelToken,
@@ -140,7 +148,8 @@ pub(super) enum ToolExit {
 }
 
 impl ToolExit {
-    /// The kind and the message of a failure of the program `name`, without its own message.
+    /// Describes this exit as a failure of the program `name`. The message doesn't include the
+    /// program's own output.
     pub(super) fn describe_failure(&self, name: &str, limit: Duration) -> (FailureKind, String) {
         match self {
             Self::Exited(status) => (FailureKind::Failed, format!("`{name}` failed ({status})")),
@@ -160,13 +169,15 @@ impl ToolExit {
 
 pub(super) struct ToolOutput<T> {
     pub(super) exit: ToolExit,
-    /// The result of reading standard output. `None` if the tool did not start.
+    /// The result of parsing standard output. `None` if the program didn't start or the parser
+    /// panicked.
     pub(super) parsed: Option<T>,
-    /// The start and the end of standard error.
+    /// Standard error, with the middle dropped if it is long.
     pub(super) stderr: String,
 }
 
-/// Runs a command. `read` receives standard output while the tool writes it.
+/// Runs a command until it exits, times out or is canceled. `read` runs on a blocking thread and
+/// consumes standard output as it is written.
 pub(super) async fn run_tool<T: Send + 'static>(
     command: ToolCommand,
     call: ToolCall<'_>,
@@ -193,7 +204,7 @@ pub(super) async fn run_tool<T: Send + 'static>(
     let collecting = collect_stderr(process.child.stderr().take(), stderr.clone());
     let mut stderr_task = tokio::spawn(collecting);
     let exit = process.wait_for_exit(call, forwarding).await;
-    // a process that left the process group can hold the pipe open
+    // A process that left the process group may keep the pipe open.
     if timeout(STDERR_GRACE, &mut stderr_task).await.is_err() {
         stderr_task.abort();
     }
@@ -205,14 +216,14 @@ pub(super) async fn run_tool<T: Send + 'static>(
     }
 }
 
-/// A running tool. When this is dropped, the tool and all processes that it started are killed.
+/// A running program. Dropping this value kills the program and its child processes.
 struct ToolProcess {
     child: Box<dyn ChildWrapper>,
 }
 
 impl Drop for ToolProcess {
     fn drop(&mut self) {
-        // fails if they have ended
+        // This fails if the processes have already exited.
         _ = self.child.start_kill();
     }
 }
@@ -220,7 +231,8 @@ impl Drop for ToolProcess {
 impl ToolProcess {
     fn start(tool_command: ToolCommand, call: ToolCall) -> io::Result<Self> {
         let mut command = CommandWrap::with_new(call.program, |command| {
-            // the tool starts in the stack's directory, where version managers look for their files
+            // Start in the stack's directory and use `-chdir`, so that version managers find their
+            // configuration files.
             if let Some(temporary) = call.temporary {
                 command
                     .arg(format!("-chdir={}", temporary.display()))
@@ -264,7 +276,8 @@ impl ToolProcess {
         Ok(Self { child })
     }
 
-    /// Forwards standard output until the tool ends, or kills it at the deadline.
+    /// Drives `forwarding` until the program exits, or kills the program on timeout or
+    /// cancellation.
     async fn wait_for_exit(
         &mut self,
         call: ToolCall<'_>,
@@ -285,10 +298,10 @@ impl ToolProcess {
                 () = &mut forwarding, if !is_forwarded => is_forwarded = true,
             }
         };
-        // other processes that the tool started
+        // Kill whatever is still running, including child processes.
         _ = self.child.start_kill();
         if matches!(exit, ToolExit::Exited(_)) && !is_forwarded {
-            // the pipe can still contain output
+            // The pipe may still contain unread output.
             let latest = call.deadline.min(Instant::now() + EXIT_GRACE);
             tokio::select! {
                 () = forwarding => {}
@@ -301,8 +314,8 @@ impl ToolProcess {
     }
 }
 
-/// Continues to read if the receiver is closed, because the tool would otherwise block on a full
-/// pipe.
+/// Sends the pipe's contents to `sender` in chunks. Reading continues even if the receiver is
+/// closed, because the program would otherwise block on a full pipe.
 async fn forward_stdout(pipe: Option<impl AsyncRead + Unpin>, sender: mpsc::Sender<Vec<u8>>) {
     let Some(mut pipe) = pipe else {
         return;
@@ -314,7 +327,7 @@ async fn forward_stdout(pipe: Option<impl AsyncRead + Unpin>, sender: mpsc::Send
     }
 }
 
-/// Reads standard output while the tool writes it.
+/// A blocking reader for a running program's standard output.
 pub(super) struct StdoutReader {
     chunks: mpsc::Receiver<Vec<u8>>,
     chunk: io::Cursor<Vec<u8>>,
@@ -334,7 +347,7 @@ impl Read for StdoutReader {
     }
 }
 
-/// The start and the end of a text of any length.
+/// The first and last `STDERR_LIMIT` bytes of standard error.
 #[derive(Default)]
 struct StderrExcerpt {
     first: Vec<u8>,

@@ -1,5 +1,8 @@
-//! A pipeline can create and delete a Terraform workspace for each pull request. The stored state of a
-//! deleted one must stop counting, because a fresh clone does not have it either.
+//! Retires the cached state of Terraform workspaces that have been deleted from their backend.
+//!
+//! Some pipelines create a workspace for each pull request and delete it afterward. Its cached
+//! state would otherwise keep producing findings that a fresh clone doesn't have. We only retire it
+//! if reading the backend directly confirms that the workspace is gone.
 
 use std::path::Path;
 
@@ -10,7 +13,7 @@ use super::pull::{FailureKind, FetchContext, FetchOutcome, StackResult};
 use super::targets::FetchTarget;
 use super::{direct, store};
 
-/// Replaces the failure of a workspace that turns out to be deleted.
+/// Changes a "no such workspace" failure to `FetchOutcome::Deleted` if the deletion is confirmed.
 pub(super) async fn accept_deletion(
     context: &FetchContext,
     target: &FetchTarget,
@@ -24,7 +27,8 @@ pub(super) async fn accept_deletion(
     }
 }
 
-/// Renames the stored state of a deleted workspace, so that no command reads it. Returns whether it did.
+/// If the target's workspace has been deleted, renames its cached state so that no command reads
+/// it. Returns whether the file was renamed.
 pub(super) async fn retire_if_deleted(
     context: &FetchContext,
     target: &FetchTarget,
@@ -36,7 +40,7 @@ pub(super) async fn retire_if_deleted(
     if context.force || !is_deleted(context, target, &path).await {
         return false;
     }
-    // After a failure, the caller reports the state as outdated.
+    // If renaming fails, the caller reports the state as outdated.
     if store::retire_inventory(root, &path).is_err() {
         return false;
     }
@@ -52,16 +56,19 @@ async fn is_deleted(context: &FetchContext, target: &FetchTarget, inventory: &Pa
         return false;
     };
     let stack = context.snapshot.stacks.lazy(id);
-    // The user expects a declared workspace, and the list says nothing about a former address.
+    // The user expects a declared workspace to exist, and the backend's list says nothing about
+    // state cached from a former address.
     if stack.is_declared || stack.former_address().is_some() {
         return false;
     }
-    // Only a direct read stores a version. An imported state need not be a workspace of this backend.
+    // Only a direct read records a version. Without one, the state may have been imported and never
+    // have been in this backend.
     let bytes = files::read(inventory).unwrap_or_default();
     if InventoryHeader::read(&bytes).is_none_or(|header| header.source_version.is_none()) {
         return false;
     }
-    // The list of a tool proves nothing, because it hides a denial.
+    // Don't use `terraform workspace list`, which hides permission errors and so can't prove that a
+    // workspace is gone.
     let names = direct::list_workspaces(context, target).await;
     names.is_ok_and(|names| names.iter().all(|name| **name != *target.workspace))
 }

@@ -1,12 +1,15 @@
-//! Reads states from S3, Cloud Storage, Azure Blob Storage and HCP Terraform without the tool.
+//! Reads state directly from S3, Google Cloud Storage, Azure Blob Storage and HCP Terraform,
+//! without running Terraform or OpenTofu ("the tool").
 //!
-//! The tool is slow, and with most of these backends it creates a missing state or workspace. This
-//! module only sends `GET` to them. It finds the login in the same places and in the same order as
-//! the tool. If it cannot do what the tool would do, it returns [`DirectError::NeedsTool`].
+//! The tool is slow, and with most of these backends it creates a state or workspace that is
+//! missing. This module only sends them `GET` requests. It looks for credentials in the same places
+//! and order as the tool. Where it can't match the tool's behavior, it returns
+//! [`DirectError::NeedsTool`] so that the caller can fall back to running it.
 //!
-//! The library `object_store` would replace only a list and a download for each cloud, and has many
-//! dependencies. It lacks HCP Terraform, Google's workload identity federation and impersonation,
-//! and the lookup of an Azure account key. reqsign has far fewer dependencies than the SDK of AWS.
+//! We don't use the `object_store` crate, because it has many dependencies and would only replace
+//! one list and one download request per cloud. It also lacks HCP Terraform, Google's workload
+//! identity federation and impersonation, and Azure account key lookup. For AWS, reqsign has far
+//! fewer dependencies than the official SDK.
 
 mod arguments;
 mod aws;
@@ -49,43 +52,47 @@ pub(super) use self::client::ServiceClient;
 pub(super) use self::download::BodyBuffers;
 pub use self::logins::Logins;
 
-/// Each download has a thread, a connection and an open file.
+/// The maximum number of concurrent downloads. Each one uses a thread, a connection and an open
+/// file.
 pub(super) const MAX_DOWNLOADS: usize = 64;
 
-/// How often a download is repeated after it was cut off.
+/// How many times an interrupted download is retried.
 const DOWNLOAD_RETRIES: usize = 2;
 
 const DENIAL_LIFETIME: Duration = Duration::from_secs(10 * 60);
 
-/// The longest list that is read, in pages.
+/// The maximum number of pages to read from a listing.
 const MAX_PAGES: usize = 1000;
 
-/// Why a state or a list was not read directly.
+/// Why a state or workspace list couldn't be read directly. The variant determines whether to fall
+/// back to Terraform or OpenTofu ("the tool").
 #[derive(Clone, Debug)]
 pub(super) enum DirectError {
-    /// Only the tool can read this type of backend.
+    /// Only the tool can handle this backend.
     OtherBackend,
-    /// The tool may succeed, because it knows more arguments and logins.
+    /// The tool may succeed, because it supports more arguments and kinds of credentials.
     NeedsTool(FetchFailure),
     /// The state exists, but only the tool can decrypt it.
     Encrypted,
-    /// S3 failed. The tool gets a try, because it only reads, and a wrapper or a hook may log in.
+    /// Reading from S3 failed. The tool is still worth trying, because it creates nothing with this
+    /// backend and a wrapper or hook may supply credentials.
     Refused(FetchFailure),
-    /// The token of AWS SSO is missing or has expired. The tool can renew it.
+    /// The AWS SSO token is missing or has expired. The tool can renew it.
     ExpiredToken(FetchFailure),
-    /// The tool would fail too.
+    /// A failure that the tool would run into too.
     Failed(FetchFailure),
     Cancelled,
 }
 
 pub(super) type DirectResult<T> = Result<T, DirectError>;
 
-/// Why only a fetch of the user can read a state.
+/// Why a stack's state can't be polled in the background, and has to be fetched explicitly by the
+/// user.
 #[derive(Clone, Debug)]
 pub struct Obstacle {
-    /// A clause about the stack, such as "its state is encrypted".
+    /// A clause that describes the stack, such as "its state is encrypted".
     pub reason: String,
-    /// Whether it shows only after a request to the backend.
+    /// Whether discovering the obstacle takes a request to the backend.
     pub costs_request: bool,
 }
 
@@ -98,8 +105,10 @@ impl DirectError {
         Self::NeedsTool(FetchFailure::new(FailureKind::NoCredentials, reason))
     }
 
-    /// Creates the error for an argument that could redirect the user's login. The tool has no such
-    /// guard, so the message must not sound like a protection. `effect` says what the tool does.
+    /// Creates the error for a backend argument that could misdirect the user's credentials.
+    ///
+    /// Terraform and OpenTofu have no such guard and may run instead, so the message must not
+    /// suggest that the user is protected. `effect` describes what they would do.
     fn untrusted(kind: FailureKind, subject: &str, effect: &str, variable: &str) -> Self {
         let message = format!(
             "{subject} comes from the repository, not from your environment. If Terraform or \
@@ -118,7 +127,7 @@ impl DirectError {
         Self::failed(FailureKind::Unreadable, message)
     }
 
-    /// The failure, if S3 has refused the login.
+    /// Returns the failure if reading from S3 failed because the credentials were rejected.
     pub(super) fn denial(&self) -> Option<&FetchFailure> {
         match self {
             Self::Refused(failure) if failure.kind == FailureKind::NoCredentials => Some(failure),
@@ -126,7 +135,8 @@ impl DirectError {
         }
     }
 
-    /// The outcome for the stack, unless the tool gets a try.
+    /// Returns the outcome of the stack's fetch, or `None` if Terraform or OpenTofu should be tried
+    /// next.
     pub(super) fn final_outcome(&self) -> Option<FetchOutcome> {
         match self {
             Self::Failed(failure) => Some(failure.clone().into()),
@@ -135,8 +145,8 @@ impl DirectError {
         }
     }
 
-    /// Converts the error to the reason why only the tool can read the state. Returns `None` if the
-    /// tool would not help.
+    /// Converts the error to the reason why only Terraform or OpenTofu can read the state. Returns
+    /// `None` if running them wouldn't help.
     pub(super) fn to_obstacle(&self) -> Option<Obstacle> {
         let reason = match self {
             Self::OtherBackend => "only Terraform or OpenTofu can read its backend",
@@ -151,8 +161,11 @@ impl DirectError {
         })
     }
 
-    /// Explains why the tool ran. Returns a note, or corrects the outcome: if the tool cannot run
-    /// either, the user needs a login and not `init`.
+    /// Returns a note that explains why we fell back to Terraform or OpenTofu.
+    ///
+    /// If the fallback couldn't run either, and the real cause is missing credentials or an S3
+    /// failure, this rewrites `outcome` to say so instead. Telling the user to run `init` would be
+    /// misleading.
     pub(super) fn explain(&self, outcome: &mut FetchOutcome) -> Option<String> {
         use FailureKind::{NoCredentials, NotInitialised, ToolMissing};
         let reason = match (self, outcome) {
@@ -183,7 +196,8 @@ impl DirectError {
     }
 }
 
-/// The states of one stack in a service.
+/// An authenticated connection to the service that stores a stack's state, for all of its
+/// workspaces.
 enum StateService<'a> {
     Aws(S3Bucket<'a>),
     Google(StorageBucket<'a>),
@@ -192,7 +206,8 @@ enum StateService<'a> {
 }
 
 impl<'a> StateService<'a> {
-    /// Finds the location and logs in. The client reuses tokens, so only the first call is slow.
+    /// Resolves the backend's location and authenticates. The client caches tokens, so only the
+    /// first call is slow.
     async fn connect(context: &'a FetchContext, target: &FetchTarget) -> DirectResult<Self> {
         let client = &context.client;
         let backend = target.stack.backend.as_deref();
@@ -224,14 +239,15 @@ impl<'a> StateService<'a> {
         })
     }
 
-    /// Lists the Terraform workspaces of the target's backend. One list serves all workspaces of a
-    /// directory.
+    /// Lists the Terraform workspaces in the target's backend. The result is cached and shared by
+    /// all workspaces of a directory.
     async fn list_workspaces(
         &self,
         context: &FetchContext,
         target: &FetchTarget,
     ) -> DirectResult<Vec<String>> {
-        // This needs no request, and the answer can depend on the workspace of the target.
+        // Skip the cache: no request is needed, and the result may depend on the target's
+        // workspace.
         if !target.scheme.has_list() {
             return self.read_workspaces().await;
         }
@@ -256,7 +272,8 @@ impl<'a> StateService<'a> {
         Ok(names)
     }
 
-    /// Stands for the server and the names in it. A version counts only at the same location.
+    /// Returns a digest of the server and the state's location on it. A cached version is only
+    /// meaningful for the same location.
     fn location(&self) -> Digest {
         match self {
             Self::Aws(bucket) => bucket.location(),
@@ -266,8 +283,8 @@ impl<'a> StateService<'a> {
         }
     }
 
-    /// Starts to download the state of a Terraform workspace, unless it is unchanged. `known` is
-    /// the version of the stored copy.
+    /// Starts downloading a Terraform workspace's state, unless it still has the version `known`
+    /// from the cached copy.
     async fn download(&self, workspace: &str, known: Option<&str>) -> DirectResult<StateDownload> {
         match self {
             Self::Aws(bucket) => bucket.download(workspace, known).await,
@@ -277,7 +294,8 @@ impl<'a> StateService<'a> {
         }
     }
 
-    /// Whether a list has shown the state of a target. In HCP Terraform, a workspace can lack one.
+    /// Whether a listing has shown that the target's state exists. This is never the case for HCP
+    /// Terraform, where a listed workspace may have no state.
     async fn has_listed_state(&self, context: &FetchContext, target: &FetchTarget) -> bool {
         match self {
             Self::Aws(_) => !target.is_default_workspace(),
@@ -325,14 +343,15 @@ impl<'a> StateService<'a> {
     }
 }
 
-/// The state of a stack in its backend.
+/// The result of reading a stack's state from its backend.
 pub(super) enum DirectRead {
     Missing,
     Unchanged(Box<ReusableCopy>),
     New(Box<State>, Option<SourceVersion>),
 }
 
-/// The sorted workspaces of a stack. Except for S3, it lists `default` only if that exists.
+/// Lists a stack's Terraform workspaces in sorted order. `default` is always included for S3, and
+/// otherwise only if it exists.
 pub(super) async fn list_workspaces(
     context: &FetchContext,
     target: &FetchTarget,
@@ -344,8 +363,9 @@ pub(super) async fn list_workspaces(
     run_limited(context, target, list).await
 }
 
-/// Like [`list_workspaces`], for each round. A login can have the permission to read a state, but not to
-/// list. A cloud logs each refusal, so the refusal is kept with the logins for a while.
+/// Like [`list_workspaces`], but for background polling. Credentials may allow reading state but
+/// not listing it, and clouds log every denied request, so a denial is cached alongside the
+/// credentials for `DENIAL_LIFETIME`.
 pub(super) async fn list_unless_denied(
     context: &FetchContext,
     target: &FetchTarget,
@@ -368,6 +388,8 @@ pub(super) async fn list_unless_denied(
     listed
 }
 
+/// Reads a target's state from its backend, skipping the download if the cached copy is current. A
+/// named workspace is first looked up in the workspace list, unless it is already known to exist.
 pub(super) async fn read_state(
     context: &FetchContext,
     target: &FetchTarget,
@@ -385,8 +407,9 @@ pub(super) async fn read_state(
                         return Err(DirectError::Failed(failure));
                     }
                 }
-                // A login can have the permission to read a state, but not to list. In HCP
-                // Terraform, only the list shows that a workspace belongs to the stack.
+                // Credentials may allow reading state but not listing it, so try the read anyway.
+                // HCP Terraform is the exception, because only the list shows that a workspace
+                // belongs to the stack.
                 Err(DirectError::Failed(failure))
                     if failure.kind == FailureKind::NoCredentials
                         && !matches!(service, StateService::Hcp(_)) =>
@@ -412,7 +435,8 @@ pub(super) async fn read_state(
     run_limited(context, target, read).await
 }
 
-/// Drops the work after the time limit, or if the user cancels the run.
+/// Runs `work`, abandoning it on timeout or cancellation. Fails immediately if the target's server
+/// is already known to be unresponsive.
 async fn run_limited<T>(
     context: &FetchContext,
     target: &FetchTarget,
@@ -421,13 +445,14 @@ async fn run_limited<T>(
     if let Some(failure) = context.unresponsive_servers.find_failure(target) {
         return Err(DirectError::Failed(failure));
     }
-    // HCP Terraform allows few requests in a second.
+    // Limit concurrency, because HCP Terraform has a low rate limit.
     let _turn = match &target.stack.backend {
         Some(backend) if backend.is_cloud() => context.tool_turns.acquire().await.ok(),
         _ => None,
     };
     let finished = tokio::select! {
-        // The cancellation frees the list for which this stack waits. It must not then request it.
+        // Check for cancellation first. It releases any shared list request that this stack is
+        // waiting for, and the stack must not then send that request itself.
         biased;
         () = context.cancel.cancelled() => return Err(DirectError::Cancelled),
         finished = timeout(context.timeout, Box::pin(work)) => finished,
@@ -439,7 +464,8 @@ async fn run_limited<T>(
         Err(DirectError::failed(FailureKind::TimedOut, message))
     });
     match result {
-        // If S3 has given its answer, the tool would get the same, or take it for a missing state.
+        // Let Terraform or OpenTofu retry S3 failures, unless S3 gave a definite answer. They would
+        // get the same answer, or mistake it for missing state.
         Err(DirectError::Failed(failure))
             if target.has_backend("s3") && !failure.contradicts_copy =>
         {

@@ -1,4 +1,9 @@
-//! Recognises the files that can change a stack, although its configuration does not name them.
+//! Recognizes files that can affect a stack even though its configuration doesn't refer to them,
+//! such as a `prod.tfvars` that a pipeline passes with `-var-file`.
+//!
+//! If such a file changes and no stack is known to use it, we can't tell what the change affects.
+//! `affected` and the list of unchecked edits use the file's kind to warn about that and suggest a
+//! fix.
 
 use std::path::Path;
 
@@ -9,7 +14,7 @@ use super::file_pattern::words;
 use super::generators::StackGenerator;
 use super::repository::ValueFile;
 
-/// The endings of HCL files that belong to other tools than Terragrunt.
+/// Suffixes of HCL files that don't belong to Terragrunt. Other HCL files are assumed to.
 const OTHER_HCL_FILES: &[&str] = &[
     ".nomad.hcl",
     ".pkr.hcl",
@@ -22,10 +27,11 @@ const OTHER_HCL_FILES: &[&str] = &[
     WORKSPACE_FILE,
 ];
 
-/// The extensions that users give backend files, besides `tfbackend`.
+/// Extensions commonly used for backend files, in addition to `tfbackend`.
 const BACKEND_EXTENSIONS: &[&str] = &["backend", "cfg", "conf", "config", "hcl", "tfvars"];
 
-/// A kind of file that reaches stacks from outside of their configuration.
+/// A kind of file that affects stacks from outside their configuration: a `-var-file`, a
+/// `-backend-config` file, a Terragrunt file, or an input of the named stack generator.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OutsideFile {
     Variables,
@@ -35,7 +41,8 @@ pub enum OutsideFile {
 }
 
 impl OutsideFile {
-    /// The kind of a file, which may have been deleted.
+    /// Classifies the file at `path`, which may have been deleted. Returns `None` if it isn't one
+    /// of these kinds.
     pub fn recognise(snapshot: &Snapshot, path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_str()?;
         let relative = snapshot.relative(path).to_lowercase();
@@ -65,12 +72,13 @@ impl OutsideFile {
         }
     }
 
-    /// Whether `init` looks for such files.
+    /// Whether files of this kind are passed to Terraform on the command line. These are the kinds
+    /// that `gantrycd-ls init` looks for.
     pub fn is_passed(self) -> bool {
         matches!(self, Self::Variables | Self::Backend)
     }
 
-    /// What the user can do if no stack is known to use such a file.
+    /// Returns the advice to show when no stack is known to use a file of this kind.
     pub fn advice(self) -> String {
         let list = |option, key| {
             format!("If you pass it with `{option}`, add it to `{key}` in {WORKSPACE_FILE}")

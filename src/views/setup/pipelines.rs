@@ -1,4 +1,9 @@
-//! The files and arguments that Atlantis and the workflows of GitHub pass to each directory.
+//! Finds the backend files, backend arguments and variable files that Atlantis and GitHub Actions
+//! workflows pass to each directory.
+//!
+//! Options such as `terraform init -backend-config=key=prod.tfstate` decide which state a stack
+//! uses, but don't appear in its `.tf` files. `gantrycd-ls init` reads them from the pipelines so
+//! that it can propose matching settings for `gantrycd.hcl`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -14,31 +19,37 @@ use gantrycd_inputs::settings::{PassedArguments, Tool};
 use super::repository::ValueFile;
 use super::{Proposal, atlantis};
 
-/// The arguments that decide the address of a state. Those for the login of a pipeline would not
-/// work on another machine.
+/// The backend arguments that determine where state is stored. Credential arguments are left out,
+/// because a pipeline's values wouldn't work on another machine.
 const ADDRESS_ARGUMENTS: &str = "address bucket config_context config_context_cluster conn_str \
                                  container_name datacenter domain endpoint endpoints environment \
                                  host hostname key metadata_host namespace organization path \
                                  prefix schema_name secret_suffix storage_account_name \
                                  storage_custom_endpoint table_name workspace_key_prefix";
 
-/// `refresh` needs these to reach a state. An unknown one is left out.
+/// Backend arguments that `refresh` needs to reach the state, but that don't identify it. They are
+/// dropped if their value is unknown.
 const ACCESS_ARGUMENTS: &str = "region resource_group_name subscription_id use_azuread_auth";
 
-/// One way in which a pipeline applies a directory. Paths are absolute.
+/// One combination of directory, Terraform workspace and options that a pipeline applies. All paths
+/// are absolute.
 pub(super) struct PipelineRun {
-    /// The file that describes the pipeline.
+    /// The file that defines the pipeline.
     pub(super) source: PathBuf,
     pub(super) directory: PathBuf,
     pub(super) workspace: String,
     pub(super) backend_files: Vec<PathBuf>,
-    /// The backend arguments for `gantrycd.hcl`. A secret counts as unknown.
+    /// The backend arguments to copy into `gantrycd.hcl`. Secret values are treated as unknown.
     pub(super) arguments: PassedArguments,
     pub(super) var_files: Vec<PathBuf>,
     pub(super) tool: Option<Tool>,
 }
 
-/// The runs by directory. A run with a file that the workspace lacks proves nothing, and is left out.
+/// Collects all pipeline runs, grouped by directory, and records the pipeline files they came from
+/// in `proposal`.
+///
+/// A run is skipped if it passes a file that doesn't exist in the workspace, since it is then no
+/// reliable evidence.
 pub(super) fn find_runs(
     snapshot: &Snapshot,
     proposal: &mut Proposal,
@@ -75,7 +86,8 @@ fn workflow_runs(snapshot: &Snapshot) -> Vec<PipelineRun> {
     runs
 }
 
-/// The runs of one step. `root` is that of its repository.
+/// Returns a run for each directory that a workflow step may apply. `root` is the root of the
+/// workflow's repository.
 fn step_runs(
     snapshot: &Snapshot,
     root: &Path,
@@ -95,7 +107,8 @@ fn step_runs(
         vec![(absolute(&apply.directory), String::new())]
     };
     let runs = directories.into_iter().map(|(directory, steps)| {
-        // After `cd`, the step has a second directory, in which it probably does not run.
+        // A step that uses `cd` has more than one candidate directory. Only use its arguments for
+        // the likely one, which is where it runs if every `cd` takes effect.
         let expected = options.directory.as_ref().map(|it| absolute(Path::new(it)));
         let is_certain = apply.is_directory_known || apply.may_be_below;
         let arguments = (is_certain || expected.as_ref() == Some(&directory))
@@ -117,8 +130,11 @@ fn step_runs(
     runs.collect()
 }
 
-/// The directories that a step with a computed directory may apply, each with the computed steps.
-/// These steps must be in the argument that tells states apart, and the block must lack it.
+/// Finds the stack directories that match a step's computed directory, such as
+/// `live/${{ matrix.stack }}`. Each is returned with the text that the computed part stands for.
+///
+/// A directory only matches if the step also uses the computed part in the backend's most specific
+/// argument, such as `key`, and the `backend` block leaves that argument unset or empty.
 fn find_computed_directories(
     snapshot: &Snapshot,
     root: &Path,
@@ -155,8 +171,9 @@ fn find_computed_directories(
         .collect()
 }
 
-/// The arguments of a call that belong into the settings. `steps` are the computed steps of its
-/// directory.
+/// Selects the `-backend-config=NAME=VALUE` arguments that belong in `gantrycd.hcl`, skipping any
+/// that a later backend file overrides. `steps` is the text to substitute for the computed part of
+/// the directory.
 pub(super) fn select_arguments(
     snapshot: &Snapshot,
     directory: &Path,

@@ -1,5 +1,9 @@
-//! Chooses the one step that compares the most further resources. `init`, `status` and `check` end
-//! with it.
+//! Chooses the "Next step" that `init`, `status` and `check` print at the end of their output.
+//!
+//! Resources can't be compared across stacks while something is missing, such as their state, a
+//! module or an account ID. Each reason is a gap in the coverage and has its own remedy. Instead of
+//! leaving users to pick one, we recommend the remedy that adds the most resources to the
+//! comparison.
 
 use std::cmp::Reverse;
 use std::fmt;
@@ -15,24 +19,28 @@ use super::scope_blocks::propose_scope_blocks;
 use super::variable_block::propose_variable_block;
 use super::{Advisor, environment_advice};
 
-/// The best step. If it needs credentials, the best one without them follows.
+/// The most useful setup step, plus an alternative that works without credentials if that step
+/// needs them.
 ///
-/// If nothing could be compared at all, there is only one step, and it avoids credentials if it can.
+/// If no resource could be compared yet, only one step is shown, preferably one that needs no
+/// credentials.
 pub struct Recommendation {
     best: SetupStep,
     without_credentials: Option<SetupStep>,
 }
 
 struct SetupStep {
-    /// A clause in the imperative.
+    /// What to do, as an imperative clause.
     advice: String,
-    /// The gap that it closes, if the advice needs that context. Shown instead of the gain.
+    /// A description of the gap, for advice that makes no sense without it. It is printed instead
+    /// of `gain`.
     reason: Option<String>,
-    /// The kind of the remedy that it repeats.
+    /// The kind of remedy that `advice` came from, so that the coverage report can avoid repeating
+    /// it.
     remedy: Option<Discriminant<GapRemedy>>,
     /// The lines to paste into `gantrycd.hcl`.
     blocks: Vec<String>,
-    /// An estimate of the resources that it adds to the compared ones.
+    /// The estimated number of resources that this step adds to the comparison.
     gain: usize,
     needs_credentials: bool,
 }
@@ -45,10 +53,11 @@ impl Recommendation {
             .any(|step| step.remedy == Some(remedy))
     }
 
-    /// Finds the step of the set-up that adds the most compared resources. Returns `None` if only a
-    /// plan can close a gap.
+    /// Finds the setup step that adds the most resources to the comparison. Returns `None` if no
+    /// gap can be closed by setup, for example because the remaining ones need a saved plan.
     pub(super) fn find(advisor: &Advisor, coverage: &Coverage) -> Option<Self> {
-        // `init` changes which stacks exist, so all other numbers change with it.
+        // `init` comes first, because it changes which stacks exist and with them every other
+        // estimate.
         if let Some(proposal) = &advisor.proposal {
             return Some(Self::only(SetupStep::new(&proposal.remedy(), 0)));
         }
@@ -58,7 +67,7 @@ impl Recommendation {
             .collect();
         let is_first_step = coverage.compared == 0;
         let last_resort = Some(discriminant(&GapRemedy::ImportIfDeployed));
-        // Of two equal steps, the states come first, because only they show what exists.
+        // On a tie, prefer fetching state, because only state shows which objects really exist.
         steps.sort_by_key(|step| {
             Reverse((
                 step.gain,
@@ -72,10 +81,12 @@ impl Recommendation {
         let download = Some(discriminant(&GapRemedy::RefreshModules));
         let is_download = |step: &SetupStep| step.remedy == download;
         if best.needs_credentials && steps.as_slice().iter().any(is_download) {
-            // Without a state, the resources of a missing module cannot be counted, so its gain says nothing.
+            // Without state, the resources in a missing module can't be counted, so offer the
+            // download regardless of its estimated gain.
             without_credentials = steps.find(is_download);
         } else if best.needs_credentials {
-            // Scopes and variables of a unit often come from its environment, so that goes first.
+            // A Terragrunt unit often takes its scopes and variables from environment variables, so
+            // suggest setting those first.
             let stacks = advisor
                 .snapshot
                 .stacks
@@ -110,11 +121,13 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
     let remedy = advice.largest();
     Some(match remedy {
         GapRemedy::Plan => return None,
-        // There is probably no state to import, so any other step comes first.
+        // There is probably no state to import, so rank this below every other step.
         GapRemedy::ImportIfDeployed => SetupStep::new(remedy, 0),
-        // A further stack without a state compares nothing, and neither does a deleted one.
+        // The gain is zero: neither adding a stack without state nor dropping a deleted one
+        // compares more resources.
         GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => SetupStep {
-            // The remedy says "it" or "them", and the summary may leave out the line of its gap.
+            // The remedy refers back to the gap's stacks or directories, but the summary may omit
+            // the line that describes them.
             advice: format!("{}: {remedy}", describe_extent(gap)),
             ..SetupStep::new(remedy, 0)
         },
@@ -127,7 +140,8 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
         },
         GapRemedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
             Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
-            // A weaker block cannot override the one that the stack has.
+            // Pasting a block wouldn't help, for example because an existing block takes
+            // precedence.
             None => SetupStep::new(&GapRemedy::SetScopeInProvider, 0),
         },
         GapRemedy::SetVariables => match propose_variable_block(advisor.snapshot, gap) {
@@ -152,8 +166,9 @@ const PASTE_SCOPES: &str = "add this to gantrycd.hcl, filling in your account ID
 const PASTE_VARIABLES: &str = "in gantrycd.hcl, set the variables that your pipeline passes to \
     each stack, either with `var_files` or with a block like the one below";
 
-/// Counts the resources that would be compared after a fetch of the states in a gap. A state also
-/// has the ids that the configuration of its stack does not show.
+/// Estimates how many more resources would be compared after fetching state for the stacks in the
+/// gap `states`. If the stacks have no state yet, this includes resources whose IDs can't be
+/// derived from the configuration.
 fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usize {
     if states.reason != GapReason::NoState {
         return states.extent.resources;
@@ -208,7 +223,7 @@ impl SetupStep {
     }
 }
 
-/// Whole lines.
+/// Writes complete lines, including the final newline.
 impl fmt::Display for Recommendation {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.best.write(out, "Next step")?;

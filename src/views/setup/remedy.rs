@@ -1,4 +1,9 @@
-//! The steps that close gaps in the coverage.
+//! The wording of the advice for each coverage gap, meaning a reason why some resources couldn't be
+//! compared across stacks.
+//!
+//! For example, the remedy for missing state is usually to run `gantrycd-ls refresh --all`. Besides
+//! its message, a [`GapRemedy`] may provide a command to copy and a refresh that the editor can
+//! run. The `gap_remedies` module decides which remedy fits a gap.
 
 use std::cmp::Reverse;
 use std::fmt;
@@ -14,9 +19,10 @@ use serde_json::{Value, json};
 
 use super::backend_example::BackendExample;
 
-/// One step, as a clause in the imperative.
+/// An action that closes a coverage gap, displayed as an imperative clause.
 ///
-/// `tests/it/refresh/remedies.rs` reads these texts, and fails unless one of its cases follows each.
+/// `tests/it/refresh/remedies.rs` extracts the messages from this file, and fails unless each one
+/// is followed by a test case.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum GapRemedy {
     #[error("run `gantrycd-ls refresh --all`")]
@@ -27,7 +33,8 @@ pub enum GapRemedy {
     RefreshChanged,
     #[error("run `gantrycd-ls refresh --modules`")]
     RefreshModules,
-    /// Holds the kind of the options, and the number of directories.
+    /// Contains the kind of options to add, such as "backend files", and a count such as "3
+    /// directories".
     #[error("run `gantrycd-ls init` to add the {0} for {1}")]
     AddBackendOptions(&'static str, String),
     #[error("copy each stack's `-backend-config` options into gantrycd.hcl: {0}")]
@@ -36,7 +43,7 @@ pub enum GapRemedy {
         "import each stack's state with `gantrycd-ls import-state`, or check a plan with `--plan`"
     )]
     Import,
-    /// Holds the tool that generates the backends.
+    /// Contains the name of the tool that generates the backend configuration.
     #[error(
         "{0} files aren't supported, so import each stack's state with `gantrycd-ls \
          import-state`, or check a plan with `--plan`"
@@ -62,7 +69,8 @@ pub enum GapRemedy {
     RevealName,
     #[error("check out the older revision and fetch the stack's state with `gantrycd-ls refresh`")]
     FetchOlderState,
-    /// Holds the name of the tool. It can read the path before it has installed the module there.
+    /// Contains `terraform` or `tofu`. The command may have to run twice, because it can look for
+    /// the path before it has downloaded the module that contains it.
     #[error(
         "run `{0} get` in each stack's directory, and run it again if it can't find the module's \
          path"
@@ -74,7 +82,7 @@ pub enum GapRemedy {
     CorrectFiles,
     #[error("run `gantrycd-ls init` to add them as stacks, or list them in `exclude`")]
     AddStacks,
-    /// Holds one directory, in quotes.
+    /// Contains one of the directories, quoted.
     #[error(
         "if you apply one of these directories, add it to gantrycd.hcl, as in `stack {0} {{}}`. \
          If it's a module, list it in `exclude`"
@@ -91,13 +99,13 @@ pub enum GapRemedy {
     InitSubmodules,
     #[error("run `git sparse-checkout disable`")]
     DisableSparseCheckout,
-    /// Holds entries such as `NAME = "VALUE"`.
+    /// Contains entries such as `NAME = "VALUE"`.
     #[error(
         "in gantrycd.hcl, set the environment variables that the units read, using one \
          environment's values: `environment = {{ {0} }}`"
     )]
     SetEnvironment(String),
-    /// Holds the label of one hook, in quotes.
+    /// Contains the label of one of the hooks, quoted.
     #[error(
         "if a hook doesn't write any files, list it in gantrycd.hcl, as in `harmless_hooks = \
          [{0}]`, or check a plan with `--plan`"
@@ -122,14 +130,14 @@ pub enum GapRemedy {
     SetScopeInProvider,
     #[error("set the server's address in a provider block in the root module")]
     SetEndpointInProvider,
-    /// Holds `region` or `zone`.
+    /// Contains the argument name: `region` or `zone`.
     #[error("set the `{0}` that you deploy to in the provider block")]
     SetPlacement(&'static str),
     #[error("set `var_files` or `variables` in gantrycd.hcl, or check a plan with `--plan`")]
     SetVariables,
     #[error("run `gantrycd-ls init` to add `var_files` to gantrycd.hcl")]
     AddVariableFiles,
-    /// Holds the path of a missing file.
+    /// Contains the path of a missing file.
     #[error(
         "create {0}, or fix `var_files` in gantrycd.hcl, where `*` stands for the part of the \
          stack's name after `@`"
@@ -142,7 +150,7 @@ pub enum GapRemedy {
     ListWorkspaces,
 }
 
-/// The states or modules that close a gap when they are fetched. A later one fetches more states.
+/// What a refresh has to fetch to close a gap. Later variants fetch state for more stacks.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RefreshScope {
     Modules,
@@ -151,7 +159,9 @@ pub enum RefreshScope {
     AllWorkspaces,
 }
 
-/// A `stack` block to paste. A top-level `scopes` would put all environments into one account.
+/// An example `stack` block that sets a scope (an account, project or subscription). We don't
+/// suggest the top-level `scopes` setting, because it would put every environment in the same
+/// account.
 #[derive(Clone, Debug)]
 pub struct ScopeExample {
     label: String,
@@ -159,12 +169,12 @@ pub struct ScopeExample {
     placeholder: &'static str,
 }
 
-/// The remedies for one gap, each with the number of stacks that need it. It has at least one.
+/// The remedies for one gap, each with the number of stacks that need it. The list is never empty.
 pub(super) struct Advice(Vec<(GapRemedy, usize)>);
 
 impl GapRemedy {
-    /// Returns the command that closes the gap, if there is one. The user replaces its upper-case
-    /// words.
+    /// Returns the shell command that closes the gap, if there is one. Uppercase words such as
+    /// `STACK` are placeholders for the user to fill in.
     pub(super) fn command(&self) -> Option<String> {
         let command = match self {
             Self::RefreshAll => "gantrycd-ls refresh --all",
@@ -219,7 +229,7 @@ impl GapRemedy {
         }
     }
 
-    /// Returns the scope of the `refresh`, if an editor can run the command.
+    /// Returns what to refresh if the remedy is a `refresh` that the editor can run for the user.
     pub(super) fn refresh_scope(&self) -> Option<RefreshScope> {
         match self {
             Self::RefreshAll => Some(RefreshScope::All),
@@ -232,7 +242,8 @@ impl GapRemedy {
 }
 
 impl RefreshScope {
-    /// The argument of the editor's command `gantrycd.refresh`, which always fetches modules.
+    /// Returns the argument for the `gantrycd.refresh` editor command. That command always
+    /// downloads modules too.
     pub fn editor_argument(self) -> Value {
         match self {
             Self::All => json!({ "stacks": "all" }),
@@ -245,7 +256,7 @@ impl RefreshScope {
 
 impl ScopeExample {
     pub(super) fn new(stack: &StackDefinition, key: &str, placeholder: &'static str) -> Self {
-        // The name of a directory does not reach its other Terraform workspaces.
+        // A label that is just the directory name wouldn't match its other Terraform workspaces.
         let label = if stack.siblings == SiblingStacks::OtherWorkspaces {
             format!("{{{0},{0}@*}}", globset::escape(stack.base_name()))
         } else {
@@ -302,7 +313,7 @@ impl Advice {
         &self.0[0].0
     }
 
-    /// The first remedy that most stacks need.
+    /// Returns the remedy that the most stacks need, or the first one on a tie.
     pub(super) fn largest(&self) -> &GapRemedy {
         let largest = self.0.iter().min_by_key(|(_, count)| Reverse(*count));
         largest.map_or(self.first(), |(remedy, _)| remedy)

@@ -1,4 +1,10 @@
-//! The directories with stacks, and the files that users may pass to them.
+//! Takes stock of the repository for `gantrycd-ls init`: which directories contain stacks, and
+//! which variable files and backend files might be passed to them.
+//!
+//! Files are grouped by their *home*, the nearest enclosing directory that has a stack in or below
+//! it. For example, with stacks in `live/api` and `live/web`, the home of `live/config/prod.tfvars`
+//! is `live`. A stack finds its candidate files by looking at its own directory and each one above
+//! it.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -22,45 +28,49 @@ use super::home_files::{FileUse, HomeFiles};
 use super::next_step::names_workspace;
 use super::pipelines::{PipelineRun, find_runs};
 
-/// A backend file has a few arguments, and at most a certificate. Larger files are not read.
+/// Files larger than this aren't considered as backend files, which contain just a few arguments
+/// and at most a certificate.
 const MAX_BACKEND_FILE_SIZE: u64 = 16 * 1024;
 
-/// A file with one of these words in its name is only a model for the real file.
+/// Words in a file name that mark the file as a template or backup, as in `backend.example.hcl`.
 const TEMPLATE_WORDS: &[&str] = &[
     "bak", "dist", "example", "j2", "orig", "sample", "template", "tftpl", "tmpl", "tpl",
 ];
 
-/// The facts from which a proposal is made.
+/// The stack directories and candidate files from which `init` derives its proposed settings.
 pub(super) struct Repository<'a> {
     pub(super) snapshot: &'a Snapshot,
-    /// Sorted by path.
+    /// The stack directories, sorted by path. Terragrunt units aren't included.
     pub(super) directories: Vec<StackDirectory<'a>>,
-    /// The files by their home: the nearest directory above that has a stack in it or below it.
+    /// The variable and backend files, grouped by home: the nearest enclosing directory with a
+    /// stack in or below it.
     files: BTreeMap<PathBuf, HomeFiles>,
     pub(super) matcher: PatternMatcher<'a>,
-    /// See [`Self::all_matches`]. The keys are absolute patterns.
+    /// The cache for [`Self::all_matches`], keyed by absolute pattern.
     matches: RefCell<BTreeMap<PathBuf, Rc<HashSet<PathBuf>>>>,
-    /// The directories with stacks and several backend files, by their parent.
+    /// The stack directories that are home to more than one backend file, grouped by parent
+    /// directory.
     pub(super) with_environments: BTreeMap<&'a Path, Vec<&'a Path>>,
-    /// The names of the directories on the way to any stack.
+    /// Every path component of every stack directory, such as `live` and `api` for `live/api`.
     pub(super) directory_names: HashSet<String>,
-    /// The names of the directories with stacks.
+    /// The last path component of every stack directory.
     pub(super) own_names: HashSet<String>,
-    /// The Terraform workspaces that scripts select, by their home. Read when first needed.
+    /// The Terraform workspaces that scripts select, grouped by the script's home. Read on first
+    /// use.
     pub(super) selections: OnceCell<BTreeMap<PathBuf, BTreeSet<String>>>,
 }
 
-/// A directory with the configuration of one or more stacks.
+/// A root module's directory, which may be applied as several stacks.
 pub(super) struct StackDirectory<'a> {
     pub(super) path: &'a Path,
-    /// Relative to the root.
+    /// The path relative to the workspace root.
     pub(super) name: String,
     pub(super) module: &'a Module,
-    /// The first of `stacks`.
+    /// The first entry of `stacks`.
     pub(super) stack: &'a StackInput,
     pub(super) stacks: Vec<&'a StackInput>,
     pub(super) runs: Vec<PipelineRun>,
-    /// Whether its code has `terraform.workspace`.
+    /// Whether the configuration refers to `terraform.workspace` or `tofu.workspace`.
     pub(super) names_workspace: bool,
 }
 
@@ -68,7 +78,7 @@ pub(super) struct StackDirectory<'a> {
 pub(super) struct ValueFile {
     pub(super) path: PathBuf,
     pub(super) names: BTreeSet<Box<str>>,
-    /// The types of backends for which it is a backend file.
+    /// The backend types for which this would be a valid backend file.
     pub(super) backends: Vec<&'static str>,
 }
 
@@ -82,7 +92,7 @@ impl<'a> Repository<'a> {
                 .iter_lazy()
                 .filter(|it| it.tree.is_some() || it.unit.is_some())
         };
-        // Terragrunt gives its units their backends and variables by itself.
+        // Skip Terragrunt units, because Terragrunt supplies their backends and variables itself.
         for stack in with_configuration().filter(|it| it.unit.is_none()) {
             stacks.entry(&stack.directory).or_default().push(stack);
         }
@@ -140,8 +150,9 @@ impl<'a> Repository<'a> {
         }
     }
 
-    /// The files of a home that a directory may get. Leaves out most of those that name only other
-    /// stacks. `names` are its own names.
+    /// Returns the files in `home` that may be meant for `directory`, leaving out most files whose
+    /// paths only name other stacks. `names` are the names that may identify the directory in a
+    /// file's path.
     pub(super) fn files_for<'n>(
         &self,
         home: &Path,
@@ -158,7 +169,7 @@ impl<'a> Repository<'a> {
         }
     }
 
-    /// The files that have the same home as a path.
+    /// Returns the files of the nearest home at or above `path` that has any.
     pub(super) fn home_of(&self, path: &Path) -> Option<&HomeFiles> {
         path.ancestors().find_map(|home| self.files.get(home))
     }
@@ -170,7 +181,8 @@ impl<'a> Repository<'a> {
             .filter(|file| file.path == path)
     }
 
-    /// The files that match a pattern. Directories whose patterns lead to the same files share the set.
+    /// Returns the files that match `pattern`, which is relative to `directory`. The result is
+    /// cached and shared between directories whose patterns resolve to the same absolute pattern.
     pub(super) fn all_matches(&self, directory: &Path, pattern: &str) -> Rc<HashSet<PathBuf>> {
         let find = || {
             Rc::new(
@@ -187,7 +199,7 @@ impl<'a> Repository<'a> {
             .clone()
     }
 
-    /// The directories with stacks at or below a path.
+    /// Returns the stack directories at or below `parent`.
     pub(super) fn directories_in(&self, parent: &Path) -> &[StackDirectory<'a>] {
         let rest = &self.directories[self.directories.partition_point(|it| it.path < parent)..];
         &rest[..rest.partition_point(|it| it.path.starts_with(parent))]
@@ -201,19 +213,20 @@ impl<'a> Repository<'a> {
 }
 
 impl StackDirectory<'_> {
-    /// The `stack` block that the settings have for the directory.
+    /// Returns the `stack` block in `gantrycd.hcl` that applies to this directory.
     pub(super) fn block<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a StackSettings> {
         snapshot.settings().stack.find(&[&self.name])
     }
 
-    /// Whether the settings have `backend_config` for the directory.
+    /// Whether `gantrycd.hcl` sets `backend_config` for any stack in this directory.
     pub(super) fn has_backend_arguments(&self) -> bool {
         self.stacks
             .iter()
             .any(|it| !it.backend_arguments.is_empty())
     }
 
-    /// The runs that pass arguments to a backend that accepts them.
+    /// Returns the pipeline runs that pass backend arguments, provided that the directory's backend
+    /// can be completed with `-backend-config`.
     pub(super) fn runs_with_arguments(&self) -> impl Iterator<Item = &PipelineRun> {
         let is_accepted = self
             .stack
@@ -225,24 +238,24 @@ impl StackDirectory<'_> {
             .filter(move |run| is_accepted && !run.arguments.is_empty())
     }
 
-    /// The last step of its path.
+    /// Returns the last component of the directory's path.
     pub(super) fn own_name(&self) -> &str {
         self.name.rsplit('/').next().unwrap_or_default()
     }
 
-    /// The directory and those above it in the workspace.
+    /// Iterates over the directory and its ancestors, up to the workspace root.
     pub(super) fn ancestors(&self) -> impl Iterator<Item = &Path> {
         self.path
             .ancestors()
             .take_while(|it| it.starts_with(&self.stack.root))
     }
 
-    /// Whether a directory on its path has this name, such as that of an environment.
+    /// Whether `name` is a component of the directory's path, as `prod` is of `prod/api`.
     pub(super) fn is_in(&self, name: &str) -> bool {
         self.name.split('/').any(|step| step == name)
     }
 
-    /// The number of names in a file that are variables of the root module.
+    /// Counts the names assigned in `file` that the root module declares as variables.
     pub(super) fn count_declared(&self, file: &ValueFile) -> usize {
         file.names
             .iter()
@@ -266,7 +279,7 @@ fn is_template(path: &Path) -> bool {
 }
 
 impl ValueFile {
-    /// Reads a variable file or a backend file. Returns `None` for a file of any other kind.
+    /// Reads a variable file or backend file. Returns `None` for any other kind of file.
     pub(super) fn read(snapshot: &Snapshot, path: &Path) -> Option<Self> {
         if is_module_file(path) {
             return None;
@@ -308,7 +321,8 @@ impl ValueFile {
         }
     }
 
-    /// Whether it has the most specific argument of a type of backend, such as `key`.
+    /// Whether the file sets the most specific argument of the backend type `kind`, such as `key`
+    /// for S3, and therefore identifies a single state.
     pub(super) fn names_one_state(&self, kind: &str) -> bool {
         locating_arguments(kind)
             .last()

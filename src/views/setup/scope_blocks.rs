@@ -1,7 +1,10 @@
-//! Writes `stack` blocks with placeholders for the scopes that no file shows, and tries them.
+//! Suggests `stack` blocks for stacks whose scope (account, project or subscription) can't be
+//! inferred, since their new resources can't be compared by name without it.
 //!
-//! The stacks with one bucket for their states and one environment get one placeholder. Only the user
-//! knows whether they have one account.
+//! Stacks that have the same state bucket and environment probably share an account, so each such
+//! group is given one placeholder, such as `ID_OF_STATES_PROD`. Only the user can confirm that, so
+//! the blocks are printed for pasting or offered as a quick fix. Before printing a group's blocks,
+//! we plan one of its stacks with them to check that they help.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,22 +23,23 @@ use gantrycd_plan::{GapExtent, GapReason, LazyStack, ScopeKey};
 use super::labels::LabelIndex;
 use super::scopes::environment_words;
 
-/// One step asks for at most this many groups. The next run proposes further ones.
+/// The maximum number of groups in one recommendation. The rest are proposed on later runs.
 const MAX_GROUPS: usize = 6;
 
 const STORE_ARGUMENTS: [&str; 3] = ["bucket", "storage_account_name", "organization"];
 
-/// Stacks that probably share their scopes.
+/// The key for grouping stacks that probably share their scopes: the environment words in their
+/// names (such as `prod`), their `@NAME` suffix and their state storage.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Environment<'a> {
     words: BTreeSet<&'a str>,
     suffix: Option<&'a str>,
-    /// The bucket, the storage account or the organization with their states.
+    /// The bucket, storage account or organization that stores the stacks' state.
     store: Option<&'a str>,
 }
 
-/// The blocks for the largest parts of a gap, and the resources that they add to the compared ones.
-/// `None` if no block makes the gap smaller.
+/// Proposes blocks for the groups of stacks with the most resources in `gap`, and estimates how
+/// many resources they add to the comparison. Returns `None` if no block shrinks the gap.
 pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Vec<String>, usize)> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for stack in gap.stacks.iter().map(|id| &**snapshot.stacks.lazy(*id)) {
@@ -50,7 +54,7 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
     let mut gain = 0;
     for (environment, stacks) in groups.iter().take(MAX_GROUPS) {
         let blocks = write_blocks(snapshot, environment, stacks);
-        // All stacks would take too long.
+        // Planning every stack again would take too long, so try the largest one and extrapolate.
         let old = stacks.iter().max_by_key(|it| count_resources(&[it]))?;
         let new = &snapshot.plan_with_scopes(old, &add_blocks(snapshot, &blocks));
         let open = count_resources(&[old]);
@@ -65,7 +69,8 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
     (!texts.is_empty()).then_some((texts, gain))
 }
 
-/// One fix for each unknown scope of a stack, which gives its whole group one label.
+/// Returns a quick fix for each of a stack's unknown scopes. The fix assigns one placeholder to all
+/// stacks in the same group that select their credentials in the same way.
 pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
     let own = snapshot.stacks.lazy(id);
     let environment = Environment::new(own);
@@ -84,7 +89,7 @@ pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
         });
         let ids = stacks.filter_map(|it| repository.stack_id(&snapshot.name_in_repository(it)));
         let stacks: Vec<_> = ids.map(|id| &**repository.stacks.lazy(id)).collect();
-        // The finding has its own fix for two stacks.
+        // The finding already offers a fix for a pair of stacks.
         if stacks.len() < 3 {
             return None;
         }
@@ -137,7 +142,8 @@ fn write_blocks(
     blocks
 }
 
-/// Labels that select these stacks and no others, and that have no `scopes` yet.
+/// Finds block labels that match exactly the given stacks, avoiding labels that already have
+/// `scopes`.
 fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack]) -> Vec<String> {
     let ending = suffix.map_or(String::new(), |suffix| format!("@{suffix}"));
     let names = snapshot.stacks.ids().map(StackId::name);
@@ -150,7 +156,7 @@ fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack])
     for (directories, _) in index.cover(&wanted.collect(), |_| false, |_| false) {
         let label = directories + &ending;
         if blocks.has_scopes_for(&label) {
-            // One label cannot have `scopes` twice, so this one gets another spelling.
+            // A label can't have `scopes` twice, so use an equivalent glob in braces.
             labels.push(format!("{{{label}}}"));
         } else {
             labels.push(label);
@@ -159,7 +165,7 @@ fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack])
     labels
 }
 
-/// The settings after the user has pasted the blocks.
+/// Returns the settings as they would be after appending `blocks` to `gantrycd.hcl`.
 fn add_blocks(snapshot: &Snapshot, blocks: &[String]) -> Settings {
     let old = snapshot
         .workspace_file()
@@ -194,8 +200,8 @@ impl<'a> Environment<'a> {
         }
     }
 
-    /// Writes the placeholder for a scope, such as `ID_OF_STATES_PROD`. An alias often has another
-    /// account, so it gets its own.
+    /// Builds the placeholder for a scope, such as `ID_OF_STATES_PROD`. A provider alias often
+    /// points to a different account, so it gets a separate placeholder.
     fn write_placeholder(&self, key: &str) -> String {
         let mut parts: Vec<_> = self.store.into_iter().collect();
         parts.extend(self.words.iter().filter(|word| self.suffix != Some(word)));

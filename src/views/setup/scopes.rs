@@ -1,7 +1,13 @@
-//! Proposes `scopes` for the stacks whose new resources lack one.
+//! Guesses the `scopes` setting for `gantrycd-ls init`. A scope is the account, project or
+//! subscription that a provider configuration deploys to, and new resources can't be compared by
+//! name without it.
 //!
-//! The evidence, from the strongest: the role of a workflow, the states of stacks with the same
-//! login, and the name of a profile.
+//! From strongest to weakest, a guess is based on:
+//!
+//! - the AWS role that a GitHub workflow assumes to apply the stack
+//! - the state of other stacks with the same *login*, meaning the provider arguments that select
+//!   credentials
+//! - the name of the provider's profile, which is used as a label instead of an ID
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,14 +25,17 @@ use super::file_pattern::words;
 use super::labels::LabelIndex;
 use super::{Advisor, Proposal, SettingsEdit};
 
-/// The input of `aws-actions/configure-aws-credentials`, and the provider that it logs in.
+/// The input of `aws-actions/configure-aws-credentials` that names the role, and the provider it
+/// authenticates.
 const ROLE_INPUT: (&str, &str) = ("role-to-assume:", "aws");
 
-/// The logins of a stack need its configuration, which a cached `check` does not parse. So a summary
-/// asks only this many stacks, and otherwise shows a block to paste.
+/// The maximum number of stacks whose credentials are examined for a coverage summary. This
+/// requires parsing their configuration, which a cached `check` otherwise avoids. If no guess is
+/// found within the limit, the summary shows a block to paste instead of recommending `init`.
 const MAX_LOGINS: usize = 64;
 
-/// Stacks whose names differ in these words often have different scopes.
+/// Words that typically name an environment. Stacks whose names differ in these words often deploy
+/// to different scopes.
 const ENVIRONMENT_WORDS: &[&str] = &[
     "acc",
     "acceptance",
@@ -50,7 +59,7 @@ const ENVIRONMENT_WORDS: &[&str] = &[
     "uat",
 ];
 
-/// A scope, and the reason for it.
+/// A proposed `scopes` entry, with a description of the evidence for it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct ScopeGuess<'a> {
     key: &'a ScopeKey,
@@ -58,20 +67,25 @@ struct ScopeGuess<'a> {
     evidence: &'static str,
 }
 
-/// The provider and the login of a configuration.
+/// A provider name, and a digest of the arguments that select its credentials.
 type LoginKey<'a> = (&'a str, Digest);
 
 pub(super) struct ScopeEvidence<'a> {
     snapshot: &'a Snapshot,
-    /// The account of the workflows that apply a directory. `None` if it is not certain.
+    /// For each directory, the AWS account of the role that workflows apply it with. `None` if the
+    /// role is computed or the accounts differ.
     roles: BTreeMap<PathBuf, Option<&'a str>>,
-    /// The scopes that blocks and states show, each with its stack.
+    /// The known scopes of stacks that have state, grouped by credentials. Each is paired with its
+    /// stack.
     shown: BTreeMap<LoginKey<'a>, Vec<(&'a str, &'a LazyStack)>>,
 }
 
 impl Proposal {
-    /// The edit that adds scopes. It needs the snapshot with all other new settings, because these
-    /// decide which stacks exist.
+    /// Returns the edit that adds the guessed scopes to `gantrycd.hcl`, if any, and records a
+    /// question for those that can't be guessed.
+    ///
+    /// `snapshot` must already include the other proposed settings, because they determine which
+    /// stacks exist.
     pub fn add_scopes(&mut self, snapshot: &Snapshot) -> Option<SettingsEdit> {
         let evidence = ScopeEvidence::new(snapshot, usize::MAX);
         let mut guesses: BTreeMap<ScopeGuess, BTreeSet<&str>> = BTreeMap::new();
@@ -105,7 +119,7 @@ impl Proposal {
     }
 }
 
-/// The keys of `scopes` that the coverage of a stack asks for.
+/// Returns the `scopes` keys whose missing values cause coverage gaps in `stack`.
 fn find_keys_in_gaps(stack: &LazyStack) -> impl Iterator<Item = &ScopeKey> {
     let gaps = [GapReason::UnknownScope, GapReason::UnknownEndpoint]
         .iter()
@@ -117,7 +131,7 @@ fn find_keys_in_gaps(stack: &LazyStack) -> impl Iterator<Item = &ScopeKey> {
 }
 
 impl Advisor<'_> {
-    /// Whether `init` certainly adds a scope that closes a part of this gap.
+    /// Whether `init` is certain to add a scope that closes part of `gap`.
     pub(super) fn would_propose_scope(&self, gap: &Gap) -> bool {
         let Some(evidence) = &self.scope_evidence else {
             return false;
@@ -183,8 +197,9 @@ fn write_guesses(
 }
 
 impl<'a> ScopeEvidence<'a> {
-    /// Collects the scopes that states and the roles of workflows show. With more than `max_states`
-    /// states, none of them counts, because the others may disagree.
+    /// Collects the scopes revealed by state and by workflow roles. If more than `max_states`
+    /// stacks have state, all of them are ignored, because a sample could miss a stack that
+    /// disagrees.
     fn new(snapshot: &'a Snapshot, max_states: usize) -> Self {
         let mut shown: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let applied: Vec<_> = snapshot
@@ -209,7 +224,7 @@ impl<'a> ScopeEvidence<'a> {
     }
 
     fn guess(&self, stack: &'a LazyStack, key: &'a ScopeKey) -> Option<ScopeGuess<'a>> {
-        // A scope marks its stack as deployed, which a guess must not do.
+        // Setting a scope marks a stack as deployed, and a guess must not have that effect.
         if !stack.completeness.is_deployed() {
             return None;
         }
@@ -234,8 +249,9 @@ impl<'a> ScopeEvidence<'a> {
         })
     }
 
-    /// The profile, unless a script may give it another account for each environment. That is usual
-    /// for `default`, and for one that the environments of a directory share.
+    /// Returns the provider's profile name, unless a script might point that profile at a different
+    /// account for each environment. This is common for `default`, and for a profile shared by
+    /// several stacks in one directory.
     fn own_profile<'l>(&self, stack: &LazyStack, login: &'l ProviderLogin) -> Option<&'l str> {
         let profile = login.profile.as_deref().filter(|it| *it != "default")?;
         let mut siblings = (self.snapshot.stacks.iter_lazy())
@@ -249,8 +265,9 @@ impl<'a> ScopeEvidence<'a> {
         (!is_shared).then_some(profile)
     }
 
-    /// Finds the account of the role with which a workflow applies a stack. A stack with `@NAME`
-    /// gets none, because a workflow may give each environment of a directory another role.
+    /// Returns the account of the role that a workflow uses to apply `stack`. Stacks named
+    /// `DIRECTORY@NAME` are skipped, because a workflow may use a different role for each
+    /// environment of a directory.
     fn role_account(&self, stack: &LazyStack, login: &ProviderLogin) -> Option<&'a str> {
         let applies = login.is_inherited
             && login.key.provider() == ROLE_INPUT.1
@@ -261,8 +278,9 @@ impl<'a> ScopeEvidence<'a> {
         *self.roles.get(&*stack.directory)?
     }
 
-    /// The only scope of the stacks with this login. Without a login in the block, one of them must
-    /// also be in the same environment.
+    /// Returns the scope of the stacks that have state and the same credentials, if they all agree.
+    /// Unless `own_profile` finds a profile, at least one of them must also be in the same
+    /// environment as `stack`.
     fn recorded_id(&self, stack: &LazyStack, login: &ProviderLogin) -> Option<&'a str> {
         let shown = self.shown.get(&(login.key.provider(), login.digest))?;
         let (first, _) = shown.first()?;
@@ -303,7 +321,7 @@ fn find_roles(snapshot: &Snapshot) -> BTreeMap<PathBuf, Option<&str>> {
     roles
 }
 
-/// The account of each role in a workflow. `None` for one that an expression computes.
+/// Yields the account ID of each role that a workflow assumes, or `None` if the ID isn't a literal.
 fn role_accounts(workflow: &str) -> impl Iterator<Item = Option<&str>> {
     let lines = workflow
         .lines()

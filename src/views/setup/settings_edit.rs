@@ -1,6 +1,10 @@
-//! Adds a proposal to the text of `gantrycd.hcl`. Nothing that the file has is lost.
+//! Merges the settings proposed by `gantrycd-ls init` into the text of `gantrycd.hcl`, preserving
+//! everything the file already contains.
 //!
-//! A stack uses only one block. So new keys go into the block that it has, or into a copy of it.
+//! For most keys, a stack only uses its best-matching `stack` block, so a new block would hide the
+//! existing one. New keys therefore go into the existing block or, if that also covers stacks that
+//! don't need them, into a copy of it. Directories that need the same settings share a block with a
+//! glob label such as `live/*`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -19,18 +23,19 @@ use super::{NewSettings, Proposal, StackSelector};
 const FIRST_LINE: &str = "# gantrycd-ls settings. Paths are relative to a stack's directory; `*` \
     stands for its environment.\n";
 
-/// The new text of `gantrycd.hcl`.
+/// The updated text of `gantrycd.hcl`, with a summary of what changed.
 pub struct SettingsEdit {
     pub text: String,
-    /// The new and the changed blocks, each after a comment with the number of its directories.
+    /// The new and changed blocks for display, each preceded by a comment that says how many
+    /// directories or stacks it covers.
     pub blocks: Vec<String>,
 }
 
-/// Directories with equal values of this can share a block.
+/// The key for grouping directories: those with an equal `BlockContent` can share a block.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct BlockContent<'a> {
     suffix: &'a str,
-    /// The label of the block that the stacks use now.
+    /// The label of the block that currently applies to the stacks.
     old_label: Option<&'a str>,
     settings: &'a NewSettings,
 }
@@ -38,14 +43,16 @@ struct BlockContent<'a> {
 type BlockGroup<'a> = (BlockContent<'a>, BTreeSet<&'a str>);
 
 impl Proposal {
-    /// Leaves directories to the user if a new block would hide one of the user's blocks.
+    /// Withdraws a directory's proposed settings if its new block would override an existing one
+    /// such as `live/*@prod`, and asks the user to add them manually.
     pub(super) fn keep_environment_blocks(&mut self, snapshot: &Snapshot) {
         let blocks = &snapshot.settings().stack;
         let hides_block = |selector: &&StackSelector| {
             let mut labels = blocks
                 .for_directory(&selector.directory)
                 .map(|it| &it.label);
-            // For a Terraform workspace, a label with `@` wins.
+            // Terraform workspaces aren't at risk, because for them a label with `@` takes
+            // precedence.
             self.settings[*selector].workspaces.is_empty()
                 && selector.suffix.is_empty()
                 && labels.any(|it| it.contains('@') && !is_literal(it))
@@ -73,7 +80,8 @@ impl Proposal {
         }
     }
 
-    /// The edit that adds the settings. It has no blocks if there is nothing to add.
+    /// Builds the edit that adds the proposed settings. Its `blocks` are empty if there is nothing
+    /// to add.
     pub fn edit(&self, snapshot: &Snapshot) -> SettingsEdit {
         let editor = BlockEditor {
             snapshot,
@@ -88,7 +96,7 @@ impl Proposal {
             .group(snapshot)
             .into_iter()
             .partition(|it| editor.fits_old_block(it));
-        // The last matching glob counts, so the exceptions follow the large groups.
+        // The last matching glob wins, so put the large groups first and the exceptions after them.
         added.sort_by_key(|(content, directories)| {
             (!content.suffix.is_empty(), Reverse(directories.len()))
         });
@@ -112,7 +120,7 @@ impl Proposal {
             let block = edit.note_block(&label, &body, count);
             let has_scopes = snapshot.settings().stack.has_scopes_for(&label);
             match editor.find_block(&label) {
-                // A block with only `scopes` has the label already.
+                // A block that only sets `scopes` already has this label, so merge the two.
                 Some(old) if has_scopes => {
                     let scopes = with_unix_line_ends(old.text.trim());
                     let body = format!("{}\n  {scopes}\n}}", body.trim_end_matches('}'));
@@ -144,7 +152,7 @@ impl Proposal {
         for (selector, settings) in &self.settings {
             let blocks = &snapshot.settings().stack;
             let label = selector.label();
-            // An environment also uses the block of its directory.
+            // A `DIRECTORY@NAME` environment falls back to its directory's block.
             let old = if settings.backend_config.is_empty() {
                 blocks.find(&[&label])
             } else {
@@ -165,7 +173,7 @@ impl Proposal {
 }
 
 impl SettingsEdit {
-    /// Returns the text of the block.
+    /// Adds a block to the summary in `blocks`, and returns the block's text.
     fn note_block(&mut self, label: &str, body: &str, directories: usize) -> String {
         let block = format!("stack {} {body}\n", string_literal(label));
         self.blocks.push(format!(
@@ -179,13 +187,13 @@ impl SettingsEdit {
 struct BlockEditor<'a> {
     snapshot: &'a Snapshot,
     file: Option<&'a ConfigFile>,
-    /// The directories that get new settings.
+    /// The directories for which new settings are proposed.
     changed: HashSet<&'a str>,
 }
 
-/// A `stack` block in the file.
+/// A `stack` block that already exists in `gantrycd.hcl`.
 struct OldBlock<'a> {
-    /// With its braces.
+    /// The span of the block's body, including the braces.
     body: Span,
     /// The text between the braces.
     text: &'a str,
@@ -193,7 +201,9 @@ struct OldBlock<'a> {
 }
 
 impl BlockEditor<'_> {
-    /// Whether all stacks that use the old block need the same keys.
+    /// Whether a group's keys can be added to the existing block in place. This requires that the
+    /// block's label names one of the group's directories exactly, or that all stacks using the
+    /// block are in the group.
     fn fits_old_block(&self, (content, directories): &BlockGroup) -> bool {
         let Some(label) = content.old_label else {
             return false;
@@ -238,7 +248,8 @@ impl BlockEditor<'_> {
         })
     }
 
-    /// The braces with the old content and the new keys.
+    /// Renders a block body, including its braces: the existing block's content, if any, followed
+    /// by the new keys.
     fn body(&self, content: &BlockContent) -> String {
         let old = self.old_block(content);
         let (text, keys) = old
@@ -258,7 +269,8 @@ impl BlockEditor<'_> {
         format!("{{{body}}}")
     }
 
-    /// The label, the body and the number of directories of each block.
+    /// Builds the blocks to append for `groups`, each as its label, its body and the number of
+    /// directories it covers.
     fn new_blocks(&self, groups: &[BlockGroup]) -> Vec<(String, String, usize)> {
         let unused = self.unused_modules();
         let with_stacks: BTreeSet<_> = self
@@ -286,7 +298,8 @@ impl BlockEditor<'_> {
         for (content, wanted) in groups {
             later.retain(|it| !wanted.contains(it));
             let is_harmless = |directory: &str| {
-                // A later block hides an earlier one, except for the arguments and environments.
+                // A glob may also match a directory that a later block overrides, unless it sets
+                // keys that are merged across blocks.
                 later.contains(directory) && !content.settings.has_merged_keys()
                     || incomplete.contains(directory) && self.has_no_effect(content, directory)
                     || content.settings.completes_backend() && unused.contains(directory)
@@ -296,7 +309,8 @@ impl BlockEditor<'_> {
                 let blocks = &self.snapshot.settings().stack;
                 taken.contains(&label(glob)) || blocks.has_scopes_for(&label(glob))
             };
-            // A directory's exact label takes precedence over a glob such as `live/*@dev`.
+            // A directory's exact label takes precedence over a glob such as `live/*@dev`, so its
+            // environments need exact labels too.
             let (exact, joined): (BTreeSet<_>, BTreeSet<_>) = wanted.iter().partition(|it| {
                 !content.suffix.is_empty() && is_literal(content.suffix) && taken.contains(**it)
             });
@@ -310,7 +324,8 @@ impl BlockEditor<'_> {
         blocks
     }
 
-    /// The directories that lack both a part of their backend and a block.
+    /// Returns the directories with an incomplete backend that have neither a `stack` block nor
+    /// proposed settings.
     fn incomplete_directories(&self) -> HashSet<&str> {
         let stacks = self.snapshot.stacks.plan_all();
         let incomplete =
@@ -322,7 +337,8 @@ impl BlockEditor<'_> {
             .collect()
     }
 
-    /// Whether a block has only patterns of backend files, and they match nothing in a directory.
+    /// Whether a new block would have no effect on `directory`, because it only contains
+    /// `backend_files` patterns that match nothing there.
     fn has_no_effect(&self, content: &BlockContent, directory: &str) -> bool {
         let root = &self.snapshot.root;
         let settings = content.settings;
@@ -341,7 +357,8 @@ impl BlockEditor<'_> {
             && settings.backend_files.iter().all(is_unused)
     }
 
-    /// The modules that no stack uses. A block that completes no backend would turn them into stacks.
+    /// Returns the module directories that no stack uses. A block whose label matches one would
+    /// turn it into a stack, unless the block completes a backend.
     fn unused_modules(&self) -> BTreeSet<Box<str>> {
         let snapshot = self.snapshot;
         let paths = snapshot
@@ -356,14 +373,16 @@ impl BlockEditor<'_> {
 }
 
 impl NewSettings {
-    /// Whether it has keys that count from all blocks that match a stack.
+    /// Whether any of the new keys is merged from all blocks that match a stack, instead of being
+    /// read from the best match alone.
     fn has_merged_keys(&self) -> bool {
         !self.backend_config.is_empty()
             || !self.backend_environments.is_empty()
             || !self.workspaces.is_empty()
     }
 
-    /// A line for each key that the block does not have yet, aligned as by `fmt`.
+    /// Renders the keys that aren't in `old_keys`, aligned the way `terraform fmt` would align
+    /// them.
     fn lines(&self, old_keys: &BTreeSet<Box<str>>) -> Vec<String> {
         let list = |paths: &[String]| {
             let paths: Vec<_> = paths.iter().map(|it| string_literal(it)).collect();

@@ -1,4 +1,9 @@
-//! Describes the edits of a change that weren't checked, with one line for each cause.
+//! Formats the "Not checked" lines of a report, which list the edits whose impact couldn't be
+//! determined. Without them, a report with no findings would look like proof that the change is
+//! safe.
+//!
+//! Edits are grouped by cause, and each cause produces one line with its remedy, such as "Not
+//! checked (no state): `module.cdn` in stack `web`. Run `gantrycd-ls refresh --all`."
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +16,7 @@ use gantrycd_plan::GapReason;
 use super::remedy::{Advice, GapRemedy};
 use super::{Advisor, OutsideFile};
 
-/// A line names at most this many edits or stacks, unless details are requested.
+/// The maximum number of edits or stacks to name in a line, unless the full list is requested.
 const MAX_NAMES: usize = 3;
 
 const UNUSED_FILE: &str = "no stack is known to use the file";
@@ -19,14 +24,15 @@ const UNUSED_FILE: &str = "no stack is known to use the file";
 #[derive(Default)]
 pub struct UncheckedLines {
     pub lines: Vec<String>,
-    /// The number of unchecked blocks and files. A block that several stacks share counts once.
+    /// The number of unchecked blocks and files. A block shared by several stacks is counted once.
     pub edit_count: usize,
 }
 
-/// The edits that have the same cause.
+/// The edits that went unchecked for the same reason.
 #[derive(Default)]
 struct Group {
-    /// The stacks of each edited block. A file has none.
+    /// The edited blocks and files by name, each with the stacks it was edited in. The set is empty
+    /// for a file.
     subjects: BTreeMap<String, BTreeSet<StackId>>,
     /// The stacks to which the remedy applies.
     stacks: BTreeSet<StackId>,
@@ -104,7 +110,7 @@ fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Gr
     groups
 }
 
-/// Drops the instance key from a resource address, so that its block is named only once.
+/// Drops the instance key from a resource address, so that its block is listed only once.
 fn name_block(subject: &str) -> String {
     match Address::parse(subject) {
         Some(address) if address.key.is_some() => Address {
@@ -139,13 +145,14 @@ impl Group {
                 )
             }
             Some(remedy) => remedy.to_string(),
-            // Only the base had a resource that needs the scope, and the state shows that too.
+            // The resource that needed the scope only exists in the base revision. Its state
+            // reveals the scope too, so advise fetching that.
             None if reason == GapReason::UnknownScope => self.advise(advisor, GapReason::NoState),
             None => "review the plan yourself".to_owned(),
         }
     }
 
-    /// Such as "`module.cdn` and `module.dns` in stack `web`".
+    /// Lists the group's edits, as in "`module.cdn` and `module.dns` in stack `web`".
     fn name_edits(&self, names_all: bool) -> String {
         let count = self.subjects.len();
         let shown = if names_all { usize::MAX } else { MAX_NAMES };
@@ -170,7 +177,7 @@ fn locate(stacks: &BTreeSet<StackId>, shown: usize) -> String {
 }
 
 impl Cause {
-    /// Returns the reason and the remedy.
+    /// Returns the reason and the remedy to print for the edits in `group`.
     fn explain(self, advisor: &Advisor, review: &Snapshot, group: &Group) -> (String, String) {
         let advise = |reason| group.advise(advisor, reason);
         let (reason, remedy) = match self {
@@ -178,7 +185,8 @@ impl Cause {
                 (UNUSED_FILE, GapRemedy::AddVariableFiles.to_string())
             }
             Self::File(kind) => (UNUSED_FILE, kind.advice()),
-            // The base may call another version of the module.
+            // The base revision may use a different version of the module, which `--since`
+            // downloads too.
             Self::Gap(gap @ GapReason::ModuleNotInstalled) => {
                 let base = group.stacks.first().and_then(|it| review.base_of(*it));
                 let since = shell_word(base.unwrap_or("HEAD"));

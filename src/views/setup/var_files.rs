@@ -1,7 +1,13 @@
-//! Chooses the variable files of each directory, and pairs them with its environments.
+//! Chooses the `var_files` that `gantrycd-ls init` proposes for each directory, meaning the files
+//! that its stacks are applied with through `-var-file`.
 //!
-//! With `var_files`, the analysis trusts the values. So a directory gets the setting only if each
-//! variable file that may reach it has a clear role.
+//! Files that a pipeline passes are used as they are. Otherwise we go by file names: for
+//! environments `dev` and `prod`, `vars/dev.tfvars` and `vars/prod.tfvars` become the pattern
+//! `vars/*.tfvars`. The search covers each *home*, which is the stack's directory or an ancestor
+//! along with the files grouped under it.
+//!
+//! The analysis trusts the values in `var_files`, so the setting is only proposed if every
+//! candidate file has a clear role. If not, the user is asked instead.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -20,18 +26,20 @@ use super::home_files::FileUse;
 use super::repository::{Repository, StackDirectory, ValueFile};
 use super::scopes::environment_words;
 
-/// A variable file with one of these names is for all environments.
+/// Names that mark a variable file as shared by all environments, as in `common.tfvars`.
 pub(super) const COMMON_NAMES: &[&str] = &[
     "all", "base", "common", "defaults", "global", "globals", "shared",
 ];
 
-/// A variable file with one of these words in its path may never be applied.
+/// Words in a path that suggest the variable file is a sample and may never be applied.
 const SAMPLE_WORDS: &[&str] = &["example", "examples", "sample", "template", "test", "tests"];
 
-/// The value for `var_files`, by the end of the label: empty, `@NAME` or `@*`.
+/// The `var_files` lists for a directory, keyed by the suffix of the block label: empty, `@NAME` or
+/// `@*`.
 type VarFileLists = BTreeMap<String, Vec<String>>;
 
-/// The lists of a directory, or the question that remains.
+/// Chooses the `var_files` lists for a directory, or returns the question that the user has to
+/// answer.
 pub(super) fn choose(
     repository: &Repository,
     directory: &StackDirectory,
@@ -54,7 +62,8 @@ pub(super) fn choose(
     }
 }
 
-/// The variable files that seem to be made for a directory, if it has at most these Terraform workspaces.
+/// Lists the variable files that appear to be meant for `directory`, assuming that it has no
+/// Terraform workspaces other than `workspaces`.
 pub(super) fn list_reaching<'a>(
     repository: &'a Repository,
     directory: &'a StackDirectory,
@@ -77,17 +86,20 @@ pub(super) fn list_reaching<'a>(
     paths
 }
 
-/// Whether a directory without options for `init` is a stack whose pipeline is not known.
+/// Whether a directory without backend files or environments may still be passed variable files: it
+/// has a backend or state, but we don't know the pipeline that applies it.
 fn may_get_files(directory: &StackDirectory) -> bool {
     let stack = directory.stack;
     directory.runs.is_empty() && (stack.backend.is_some() || stack.state.is_some())
 }
 
-/// The role of a variable file. Later roles win over earlier ones at the same home.
+/// The role of a variable file. Among files with the same home, later variants are listed later and
+/// so override earlier ones.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum FileRole {
     Common,
-    /// Its path has a step of the path of the directory.
+    /// The file's path contains a component of the stack directory's path, as in
+    /// `vars/network.tfvars` for `live/network`.
     Directory,
     Environment,
 }
@@ -123,7 +135,8 @@ impl VariableSearch<'_> {
                 .collect::<Vec<_>>()
         };
         let patterns: BTreeSet<_> = by_name.iter().map(generalise).collect();
-        // The block of the directory serves its workspaces, unless `default` needs it.
+        // Put the list in the directory's own block, which also applies to its workspaces, unless
+        // `default` needs that block for itself.
         let is_shared = self.backend.has_named_environments()
             || lists.is_empty()
                 && !self.backend.workspaces.is_empty()
@@ -142,14 +155,18 @@ impl VariableSearch<'_> {
         Ok(lists)
     }
 
+    /// Infers the `var_files` list from file names and locations, ordered so that more specific
+    /// files override more general ones. Fails if the role of a candidate file is unclear.
     fn find_by_name(&self) -> Result<Vec<String>, FileQuestion> {
         let mut chosen = BTreeSet::new();
         let mut unclear = BTreeSet::new();
         let mut of_other_environments = Vec::new();
         let mut only_matches = Vec::new();
-        // `*/common.tfvars` matches files with a common name that are not for all environments.
+        // The matches of patterns such as `*/common.tfvars`. Despite its name, each of these files
+        // belongs to a single environment.
         let mut in_environment_folders = Vec::new();
-        // `network/prod.tfvars` shows that `network/lab.tfvars` is for another environment.
+        // The matches of patterns with `*` in the file name. Having picked `network/prod.tfvars`,
+        // we can tell that `network/lab.tfvars` is for a different environment.
         let mut by_file_name = Vec::new();
         for home in self.directory.ancestors() {
             let depth = home.components().count();
@@ -173,7 +190,8 @@ impl VariableSearch<'_> {
                     only_matches
                         .extend((alike.len() == 1 && used == pattern).then_some(&file.path));
                     of_other_environments.push(alike);
-                    // `network/common.tfvars` must not override `network/*.tfvars`.
+                    // Sort literal paths first, so that `network/common.tfvars` doesn't override
+                    // `network/*.tfvars`.
                     chosen.insert((
                         depth,
                         if is_literal(&used) {
@@ -217,7 +235,8 @@ impl VariableSearch<'_> {
         });
         unclear.retain(|it| !self.has_nearer_file_with_name(it));
         if !self.backend.workspaces.is_empty() {
-            // Terraform loads such a file for the configuration beside it.
+            // An automatically loaded file in an unrelated directory belongs to the configuration
+            // next to it.
             unclear.retain(|it| {
                 !is_loaded_automatically(it)
                     || it.parent().is_some_and(|folder| {
@@ -226,7 +245,8 @@ impl VariableSearch<'_> {
                     })
             });
         }
-        // `non-prod.tfvars` is not a second file of the workspace `prod`.
+        // With several patterns, distrust any that matches a single file: `non-prod.tfvars` isn't a
+        // second file for the workspace `prod`.
         let has_several = chosen
             .iter()
             .filter(|it| it.1 == FileRole::Environment)
@@ -253,7 +273,8 @@ impl VariableSearch<'_> {
             .collect())
     }
 
-    /// Whether a lone file such as `prod.tfvars` belongs to the directory's only state.
+    /// Whether a lone file such as `prod.tfvars` can be taken to belong to the directory's only
+    /// state.
     fn is_only_environment(&self, path: &Path) -> bool {
         let (home, name) = (self.directory.path, self.path_to(path));
         path.starts_with(home)
@@ -267,8 +288,8 @@ impl VariableSearch<'_> {
                 .is_some_and(|it| !self.may_be_for_one_environment(it, home))
     }
 
-    /// Whether a file of another directory has the name of a file beside each backend file. That one
-    /// is meant.
+    /// Whether `file`, which lies outside the stack's directory, is superseded by files of the same
+    /// name next to each environment's backend file.
     fn has_nearer_file_with_name(&self, file: &Path) -> bool {
         let has_sibling_with_name = |(name, backend): (&str, &Path)| {
             let sibling = backend.with_file_name(file_name(file));
@@ -281,9 +302,10 @@ impl VariableSearch<'_> {
             && self.backend_files().all(has_sibling_with_name)
     }
 
-    /// Whether a directory without named environments may still have several, of which only one
-    /// gets a file. Its Terraform workspaces show that, or folders such as `values/dev` and
-    /// `values/prod` that its path does not name.
+    /// Whether `file` may apply to just one of several environments, even though we found no
+    /// environment names. This is the case if the directory may have more than one state, or if the
+    /// file is in one of several folders such as `values/dev` and `values/prod` and the stack's
+    /// path doesn't name that folder.
     fn may_be_for_one_environment(&self, file: &ValueFile, home: &Path) -> bool {
         if self.backend.names().next().is_some() {
             return false;
@@ -302,7 +324,7 @@ impl VariableSearch<'_> {
         !has_one_state || has_alternative && !self.directory.is_in(file_name(folder))
     }
 
-    /// Whether a file seems to be made for this directory, and needs `-var-file` to reach it.
+    /// Whether `file` appears to be meant for this directory and has to be passed with `-var-file`.
     fn may_reach(&self, file: &ValueFile, home: &Path) -> bool {
         let is_automatic = is_loaded_automatically(&file.path)
             && file
@@ -310,8 +332,9 @@ impl VariableSearch<'_> {
                 .parent()
                 .is_some_and(|it| self.repository.has_stack(it));
         let declared = self.directory.count_declared(file);
-        // A file outside of the directory counts if the stack declares at least half of its names.
-        // The file of a workspace often serves several directories, so a quarter is enough.
+        // A file outside the directory qualifies if the stack declares at least half of its
+        // variables. A workspace's file is often shared by several directories, so a quarter is
+        // enough if the stack uses `terraform.workspace`.
         let share = if self.directory.names_workspace { 4 } else { 2 };
         let may_be_shared = || {
             share * declared >= file.names.len()
@@ -324,8 +347,8 @@ impl VariableSearch<'_> {
         file.is_variables_file() && fits && !is_automatic && !is_backend_file
     }
 
-    /// Whether a file such as `values/dns/dev.tfvars` is for another directory, because this one has
-    /// `values/network/dev.tfvars`.
+    /// Whether a file such as `values/dns/dev.tfvars` must be for a different stack, because this
+    /// directory has its own counterpart, `values/network/dev.tfvars`.
     fn is_beside_own_folder(&self, file: &Path, home: &Path) -> bool {
         let Some(folder) = file.parent().filter(|it| *it != home) else {
             return false;
@@ -338,12 +361,13 @@ impl VariableSearch<'_> {
             && self.repository.file(&own.join(file_name(file))).is_some()
     }
 
-    /// The steps of its path, and the names of its environments.
+    /// Returns the components of the directory's path and the names of its environments.
     fn own_names(&self) -> impl Iterator<Item = &str> {
         self.directory.name.split('/').chain(self.backend.names())
     }
 
-    /// Whether a path has the name of another stack's directory, and not that of this one.
+    /// Whether `path` contains the name of another stack's directory. Names that this directory
+    /// shares, and common names such as `shared`, are ignored.
     fn names_neighbour(&self, path: &str) -> bool {
         let is_own = |step: &str| self.own_names().any(|name| name == step);
         steps(path).any(|step| {
@@ -353,12 +377,16 @@ impl VariableSearch<'_> {
         })
     }
 
-    /// The pattern of a file that names an environment, and the path for the setting. The path of
-    /// the directory can name the environment of a shared file.
+    /// Looks for an environment name in `path`. Returns the pattern with that name replaced by `*`,
+    /// and the entry to put in `var_files`.
+    ///
+    /// For a file outside the directory, a component of the directory's own path can act as the
+    /// name, like `prod` in `prod/api`. The entry is then the literal path instead of the pattern.
     fn find_environment(&self, path: &str, home: &Path) -> Option<(String, String)> {
         let names = self.backend.names();
         let patterns = names.filter_map(|name| with_wildcard(path, name));
-        // The longest name counts: `pre-prod`, not `prod`.
+        // The longest name wins, such as `pre-prod` over `prod`, and it leaves the shortest
+        // pattern.
         if let Some(pattern) = patterns.min_by_key(String::len) {
             return Some((pattern.clone(), pattern));
         }
@@ -368,14 +396,16 @@ impl VariableSearch<'_> {
             .split('/')
             .filter(|_| home != self.directory.path);
         let pattern = own_steps.find_map(|step| with_wildcard(path, step))?;
-        // `network/dev.tfvars` is not for all stacks of `network`.
+        // Reject a file that names another environment: `network/dev.tfvars` isn't for every
+        // `network` stack.
         let is_for_all =
             environment_words(&pattern).is_subset(&environment_words(&self.directory.name));
         is_for_all.then(|| (pattern, path.to_owned()))
     }
 
-    /// Whether all environments get a file: by its name, or because it belongs to the only backend
-    /// file.
+    /// Whether a variable file applies to all of the directory's environments, either because of a
+    /// name such as `common` or because it accompanies the backend file of the directory's only
+    /// stack.
     fn is_common(&self, path: &Path) -> bool {
         let folder = self.repository.home_of(path).zip(path.parent());
         let files = folder
@@ -403,7 +433,8 @@ impl VariableSearch<'_> {
             .flat_map(|(name, files)| files.iter().map(move |it| (name.as_str(), &**it)))
     }
 
-    /// The backend files that are variable files too: the module declares all their names.
+    /// Returns `var_files` entries for the backend files that double as variable files, because the
+    /// module declares every name they set.
     fn backend_patterns(&self) -> impl Iterator<Item = String> {
         self.backend_files().filter_map(|(name, path)| {
             let file = self
@@ -422,7 +453,7 @@ impl VariableSearch<'_> {
     }
 }
 
-/// The name of a file up to its first dot.
+/// Returns the file name up to its first dot.
 fn stem(path: &Path) -> Option<&str> {
     path.file_name()?.to_str()?.split('.').next()
 }

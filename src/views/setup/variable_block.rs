@@ -1,4 +1,8 @@
-//! Writes a `stack` block with placeholders for the variables that one stack lacks.
+//! Builds an example `stack` block for a stack whose resources can't be compared because input
+//! variables have no known value.
+//!
+//! The "Next step" recommendation prints the block for the user to paste into `gantrycd.hcl` and
+//! complete, as in `variables = { env = "VALUE" }`. Variables that look like secrets are left out.
 
 use gantrycd_analysis::{Gap, Snapshot};
 use gantrycd_base::text::secrets::is_secret_name;
@@ -6,15 +10,19 @@ use gantrycd_language::syntax::string_literal;
 
 const MAX_VARIABLES: usize = 5;
 
-/// The block for the largest stack of the gap. A glob would give all environments one value. `None`
-/// if the user must extend an existing block.
+/// Returns a block for the stack with the most resources in `gap`. It names only that stack,
+/// because a glob would give every environment the same values.
+///
+/// Returns `None` if there are no variables to list, or if the user has to extend an existing block
+/// instead.
 pub(super) fn propose_variable_block(snapshot: &Snapshot, gap: &Gap) -> Option<String> {
     let stack = snapshot.stacks.lazy(*gap.main_stacks.first()?);
     let mut repeated = String::new();
     if let Some(block) = stack.origin.find_block(&snapshot.settings().stack) {
         let is_hidden = block.label != *stack.name;
         let variables = snapshot.settings().file_variables.for_label(&block.label);
-        // The block of an environment hides only values, and that of a directory all keys.
+        // The new block overrides the existing one. For an environment, that only affects the
+        // variable values, but for a plain directory it would hide every key.
         if !variables.is_empty()
             || is_hidden
                 && !stack

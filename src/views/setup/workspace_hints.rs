@@ -1,4 +1,9 @@
-//! Finds the names of Terraform workspaces in the configuration and in scripts.
+//! Finds likely Terraform workspace names in a root module and in scripts, so that
+//! `gantrycd-ls init` can propose them without contacting the backend.
+//!
+//! For example, `local.sizes[terraform.workspace]` suggests that the keys of `sizes` are
+//! workspaces, and a script may run `terraform workspace select prod`. The search is a heuristic
+//! based on regular expressions, and the `workspaces` module decides which hints to use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,7 +21,7 @@ use super::environment_files::names_environment;
 use super::repository::{Repository, StackDirectory};
 use super::var_files::COMMON_NAMES;
 
-/// `local.sizes[KEY]` or `lookup(var.sizes, KEY)`.
+/// Matches `local.sizes[KEY]` or `lookup(var.sizes, KEY)`.
 static MAP_ACCESS: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(concat!(
         r"(lookup\(\s*)?\b(local|var)\.([\w.-]+)\s*([\[,])\s*",
@@ -25,26 +30,30 @@ static MAP_ACCESS: LazyLock<Regex> = LazyLock::new(|| {
     .unwrap()
 });
 
-/// `file("config/${KEY}.yaml")`, or such a path in a local.
+/// Matches the path of a JSON or YAML file with an interpolated name, such as
+/// `"config/${KEY}.yaml"`.
 static FILE_PATH: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#""(?:\$\{path\.\w+\}/)?([\w./-]*)\$\{([\w.-]+)\}([\w./-]*\.(?:json|ya?ml))""#)
         .unwrap()
 });
 
-/// A reference, also with another spelling: `lower(replace(local.env, "_", "-"))`.
+/// Matches a reference, optionally wrapped in calls that only change its spelling, as in
+/// `lower(replace(local.env, "_", "-"))`.
 static ALIAS: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"^(?:"\$\{)?(?:lower\(|replace\()*([\w.-]+)(?:, *"."|\))*(?:\}")?$"#).unwrap()
 });
 
-/// The number of locals that may stand between a key and `terraform.workspace`.
+/// The maximum number of local values to follow from a key to `terraform.workspace`.
 const MAX_ALIASES: usize = 3;
 
-/// A use of the key `default` in place of a missing one.
+/// Matches a use of the key `default` as a fallback for missing keys, which means that it probably
+/// isn't a workspace name.
 static FALLBACK: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"[\[:,]\s*"default"|\b(local|var)\.[\w.-]+\.default\b"#).unwrap()
 });
 
-/// A command that selects a workspace. The group is its name, which can be computed.
+/// Matches a command or `TF_WORKSPACE` assignment that selects a workspace, and captures the name,
+/// which may be computed.
 static SELECTION: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(
         r#"(?:workspace +(?:select|new)(?: +-\S+)* +|TF_WORKSPACE *[:=] *)["']?([^\s"'`;)]+)"#,
@@ -52,7 +61,7 @@ static SELECTION: LazyLock<Regex> = LazyLock::new(|| {
     .unwrap()
 });
 
-/// The ends of the names of scripts, pipelines and instructions, in lower case.
+/// Lowercase file name suffixes of scripts, pipelines and documentation.
 const SCRIPT_ENDINGS: &[&str] = &[
     ".md",
     ".mk",
@@ -65,7 +74,7 @@ const SCRIPT_ENDINGS: &[&str] = &[
     "makefile",
 ];
 
-/// The keys of the maps, and the names of the files, among which a root module chooses by its workspace.
+/// Collects the map keys and file names that a root module selects with `terraform.workspace`.
 pub(super) fn find_keys(repository: &Repository, directory: &StackDirectory) -> BTreeSet<String> {
     let module = directory.module;
     let code: String = module
@@ -97,7 +106,8 @@ pub(super) fn find_keys(repository: &Repository, directory: &StackDirectory) -> 
     names
 }
 
-/// Whether a reference is `terraform.workspace`, or a local with that value.
+/// Whether `reference` is `terraform.workspace`, or a local value that resolves to it, possibly in
+/// just one branch of a conditional.
 fn is_workspace(module: &Module, reference: &str, depth: usize) -> bool {
     let local = reference
         .strip_prefix("local.")
@@ -115,7 +125,7 @@ fn is_workspace(module: &Module, reference: &str, depth: usize) -> bool {
     aliases.any(|it| is_workspace(module, &it[1], depth + 1))
 }
 
-/// The keys of `local.PATH` or `var.PATH`.
+/// Lists the keys of the map at `local.PATH` or `var.PATH`. `root` is `local` or `var`.
 fn list_keys(directory: &StackDirectory, root: &str, path: &str) -> Option<Vec<String>> {
     let mut steps = path.split('.');
     let name = steps.next()?;
@@ -132,8 +142,9 @@ fn list_keys(directory: &StackDirectory, root: &str, path: &str) -> Option<Vec<S
     Some(keys.map(|(key, _)| key.to_owned()).collect())
 }
 
-/// The literal names that scripts select, by the nearest directory with a stack in it or below it.
-/// A script that computes the name gives an empty set.
+/// Collects the literal workspace names that scripts select, grouped by the nearest directory above
+/// the script that has a stack in or below it. A script that computes the name still creates an
+/// entry, but adds no names.
 pub(super) fn read_selections(repository: &Repository) -> BTreeMap<PathBuf, BTreeSet<String>> {
     let paths = repository.snapshot.list_all_files();
     let scripts = paths
@@ -151,8 +162,8 @@ pub(super) fn read_selections(repository: &Repository) -> BTreeMap<PathBuf, BTre
     by_home
 }
 
-/// Reads the names of the Terraform workspaces that a script selects. Returns `None` unless the
-/// file is a script that selects a workspace.
+/// Reads the names of the Terraform workspaces that a script selects. Returns `None` if the file
+/// isn't a script or doesn't select a workspace.
 fn read_selected(path: &Path) -> Option<Vec<String>> {
     let name = file_name(path).to_lowercase();
     if !SCRIPT_ENDINGS.iter().any(|it| name.ends_with(it))
@@ -162,7 +173,8 @@ fn read_selected(path: &Path) -> Option<Vec<String>> {
     }
     let text = read_text(path).ok().filter(|it| SELECTION.is_match(it))?;
     let names = SELECTION.captures_iter(&text).map(|it| it[1].to_owned());
-    // Scripts select `default` to delete another workspace. Instructions have names such as `NAME`.
+    // Scripts select `default` in order to delete another workspace, and Markdown files use
+    // placeholders such as `NAME`.
     let is_real = |found: &String| {
         is_environment_name(found)
             && found != DEFAULT_WORKSPACE

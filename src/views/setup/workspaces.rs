@@ -1,7 +1,8 @@
-//! Chooses the Terraform workspaces of a directory.
+//! Chooses the Terraform workspaces that `gantrycd-ls init` proposes for a directory. Each
+//! workspace has its own state, so each becomes a separate stack, such as `app@prod`.
 //!
-//! The names that a pipeline selects are certain. All others are guesses: from variable files, from
-//! the maps that `terraform.workspace` indexes, and from scripts.
+//! Names that a pipeline selects are certain. The rest are guessed from variable files, from maps
+//! indexed by `terraform.workspace` and from scripts, and the user is asked to confirm them.
 
 use std::collections::BTreeSet;
 
@@ -18,9 +19,10 @@ use super::{FileQuestion, var_files};
 
 #[derive(Default)]
 pub(super) struct WorkspaceChoice {
-    /// Empty if the directory seems to use only `default`.
+    /// The workspace names. Empty if the directory appears to use only `default`.
     pub(super) names: BTreeSet<String>,
-    /// Whether the configuration has the values of each workspace, so that it gets no variable file.
+    /// Whether the configuration itself contains each workspace's values and no variable file was
+    /// found, in which case `var_files = []` is proposed.
     pub(super) needs_no_file: bool,
     pub(super) question: Option<FileQuestion>,
 }
@@ -44,7 +46,8 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Wor
     }
     let selected = find_selected(repository, directory);
     choice.names.clone_from(&selected);
-    // If `default` is applied, it may be one of the environments that the files show.
+    // Don't guess if `default` has been applied, because it may be one of the environments that the
+    // files suggest.
     let is_default_applied =
         directory.stack.origin.suffix().is_none() && directory.stack.record_count() > 0;
     if is_default_applied || stacks.iter().any(|it| it.is_declared) {
@@ -65,8 +68,9 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Wor
     choice
 }
 
-/// Whether other directories select their workspaces through a `cloud` block too. Those names are
-/// unique across the organization, so guessing `prod` for each would give them all one state.
+/// Whether this directory and another one both select workspaces through a `cloud` block. Such
+/// names are unique across the organization, so guessing `prod` for both would point them at the
+/// same state.
 fn shares_workspace_names(repository: &Repository, directory: &StackDirectory) -> bool {
     let selects_by_tags = |stack: &StackInput| {
         let backend = stack.backend.as_ref();
@@ -80,8 +84,9 @@ fn shares_workspace_names(repository: &Repository, directory: &StackDirectory) -
 impl WorkspaceChoice {
     fn add_guesses(&mut self, repository: &Repository, directory: &StackDirectory) {
         let is_certain = !self.names.is_empty() || needs_workspaces(directory);
-        // An incomplete backend may get another key for each environment. A path such as `prod/api`
-        // has already chosen one.
+        // Nothing proves that workspaces are used, so rule out other explanations. An incomplete
+        // backend may be passed a different key per environment, and a path such as `prod/api`
+        // already names its environment.
         if !is_certain
             && (directory.stack.address_gap().is_some()
                 || names_environment(&directory.name)
@@ -115,7 +120,8 @@ impl WorkspaceChoice {
         self.needs_no_file = !keys.is_empty()
             && !directory.module.variables.is_empty()
             && var_files::list_reaching(repository, directory, &keys).is_empty();
-        // Names that differ from all better ones are other words for the same environments.
+        // Go from stronger to weaker evidence. A set that shares no name with those found so far
+        // probably just spells the same environments differently.
         for names in [keys, in_files] {
             if self.names.is_empty() || !self.names.is_disjoint(&names) {
                 self.names.extend(names);
@@ -124,7 +130,8 @@ impl WorkspaceChoice {
         if let Some((home, names)) = nearest
             && self.names.is_empty()
         {
-            // One name is an example. In a shared script, `shop-dev` may be for another directory.
+            // A single name is probably just an example. In a shared script, a specific name such
+            // as `shop-dev` may be meant for another directory.
             let is_shared = home != directory.path && repository.directories_in(home).len() > 1;
             let is_general = |name: &String| environment_words(name).contains(name.as_str());
             let is_for_all = names.iter().all(is_general) && !names_environment(&directory.name);
@@ -135,13 +142,15 @@ impl WorkspaceChoice {
     }
 }
 
-/// The workspaces that have a variable file.
+/// Infers workspace names from the directory's variable files. `hints` are the names suggested by
+/// other evidence.
 fn find_in_files(
     repository: &Repository,
     directory: &StackDirectory,
     mut hints: BTreeSet<String>,
 ) -> BTreeSet<String> {
-    // `dev.tfvars` is not only for a stack in a folder `dev`.
+    // Even if some stack's directory is named `dev`, `dev.tfvars` may be meant for other stacks
+    // too.
     hints.extend(
         repository
             .own_names
@@ -150,14 +159,14 @@ fn find_in_files(
             .cloned(),
     );
     let mut names = find_names(repository, directory, &hints);
-    // A path such as `prod/api` has already chosen among the files.
+    // A path such as `prod/api` already determines which of the files applies.
     if names.iter().any(|name| directory.is_in(name)) {
         names.retain(|name| directory.is_in(name));
     }
     names
 }
 
-/// Whether its configuration or its states show that the directory is applied in workspaces.
+/// Whether the directory's configuration or state shows that it is applied in Terraform workspaces.
 fn needs_workspaces(directory: &StackDirectory) -> bool {
     directory.names_workspace
         || directory.stack.is_missing_default()
@@ -167,7 +176,8 @@ fn needs_workspaces(directory: &StackDirectory) -> bool {
             .any(|it| it.origin.suffix().is_some())
 }
 
-/// The workspaces in which Atlantis and the workflows apply a directory, unless that is only `default`.
+/// Returns the workspaces in which Atlantis and GitHub workflows apply a directory. The set is
+/// empty if they only use `default`.
 fn find_selected(repository: &Repository, directory: &StackDirectory) -> BTreeSet<String> {
     let mut names: BTreeSet<_> = directory
         .runs

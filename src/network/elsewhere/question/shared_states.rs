@@ -1,4 +1,9 @@
-//! Finds the stacks of other repositories that write the state of a stack of this workspace.
+//! Finds stacks in other repositories that store their state at the same backend address as one of
+//! ours, typically because a `backend` block was copied without changing its `key`.
+//!
+//! Applying either stack would then destroy the other's resources. The evidence comes from the rows
+//! (records) in the organization index, and we have to rule out that they were published by this
+//! same repository or one that it was forked from.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +16,14 @@ use crate::organization_index::IndexAnswers;
 use super::IndexQuestion;
 
 impl IndexQuestion {
-    /// Returns the address of the state and the rows of each writer: the backend, then the objects.
+    /// Returns the shared state address and the rows of each stack that writes to one of our
+    /// states. The row for its backend comes first, followed by those for the objects it manages.
     pub(super) fn find_other_writers(
         &self,
         answers: &IndexAnswers,
     ) -> Vec<(StateAddress, Vec<OtherUse>)> {
-        // The answers for keys leave out a stack whose rows stand in for a state.
+        // Lookups by key omit a stack whose rows substitute for our missing state, so search the
+        // per-stack answers too.
         let whole_stacks = answers.by_stack.values().flat_map(|answer| &*answer.rows);
         let whole_stacks = whole_stacks.filter_map(|row| Some((self.subjects.get(&row.key)?, row)));
         let rows: Vec<_> = self.answered_rows(answers).chain(whole_stacks).collect();
@@ -45,8 +52,8 @@ impl IndexQuestion {
         writers.into_values().collect()
     }
 
-    /// Whether a published stack certainly belongs neither to this repository nor to the origin of
-    /// this fork.
+    /// Whether a published stack definitely belongs to neither this repository nor one of its Git
+    /// remotes, such as a fork's upstream.
     fn is_foreign(&self, stack: &IndexStack) -> bool {
         let has_other_name = match stack.repository.as_deref() {
             Some(name) => {
@@ -60,9 +67,11 @@ impl IndexQuestion {
     }
 }
 
-/// Whether a published stack may have the state `own_state`, which different lineages rule out. A
-/// pipeline often sets the address of an instance, so only the lineage proves that an instance has
-/// this state.
+/// Whether a published stack may use the state with the lineage key `own_state`. Different lineages
+/// rule this out.
+///
+/// For a stack published with `--instance`, the lineages must match, because its pipeline often
+/// overrides the backend address.
 fn may_have_state(stack: &IndexStack, own_state: Option<IndexKey>) -> bool {
     let has_instance = stack.instance.as_deref().is_some_and(|it| !it.is_empty());
     own_state == Some(stack.state_key)

@@ -1,7 +1,11 @@
-//! The arguments of a backend, with their defaults from environment variables.
+//! Resolves a backend's arguments for reading state directly, the way Terraform or OpenTofu would.
+//! Values come from the stack's backend configuration, from what the last `terraform init`
+//! recorded, and from environment variables.
 //!
-//! The repository controls the arguments, and the user controls the environment. An address in an
-//! argument therefore never gets the user's login, unless it belongs to the service.
+//! The repository controls the arguments, whereas the user controls the environment. The user's
+//! credentials must therefore not be sent to an address that only an argument names, unless it
+//! belongs to the cloud service itself. [`BackendArguments::is_from_repository`] lets callers check
+//! for this.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -19,16 +23,18 @@ use super::{DirectError, DirectResult};
 
 const DIRECT_BACKENDS: [&str; 5] = ["s3", "gcs", "azurerm", "cloud", "remote"];
 
-/// It has no `Debug`, because arguments can be credentials.
+/// The resolved arguments of a stack's backend. This type doesn't implement `Debug`, because
+/// arguments may contain credentials.
 pub(super) struct BackendArguments {
     backend: BackendConfig,
-    /// Relative paths start here.
+    /// The stack's directory, against which relative paths are resolved.
     directory: Arc<Path>,
 }
 
 impl BackendArguments {
-    /// The arguments with which the tool would run for a stack. An argument that is not `known`
-    /// could change the location or the login, so it is an error.
+    /// Collects the arguments that Terraform or OpenTofu would use for `stack`. Fails if an
+    /// argument outside `known` is set, because it could affect the state's location or the
+    /// credentials.
     pub(super) fn for_stack(
         backend: &BackendConfig,
         stack: &StackInput,
@@ -50,7 +56,8 @@ impl BackendArguments {
         &self.backend.kind
     }
 
-    /// The value of an argument. `None` if neither the files nor `init` have it.
+    /// Returns an argument's value, or `None` if neither the configuration nor the last `init` has
+    /// it. Fails if the value is unknown.
     pub(super) fn value(&self, name: &str) -> DirectResult<Option<&Json>> {
         let computed =
             || DirectError::unsupported(format!("the value of `{name}` in its backend is unknown"));
@@ -58,7 +65,8 @@ impl BackendArguments {
         value.map(|it| it.as_ref().ok_or_else(computed)).transpose()
     }
 
-    /// The text of an argument, or else of the first of these variables that is set.
+    /// Returns an argument as a string. If it is unset or empty, falls back to the first non-empty
+    /// environment variable in `variables`.
     pub(super) fn text(&self, name: &str, variables: &[&str]) -> DirectResult<Option<String>> {
         let written = match self.value(name)? {
             None | Some(Json::Null) => None,
@@ -68,11 +76,11 @@ impl BackendArguments {
         Ok(written.or_else(|| variable(variables)))
     }
 
-    /// The texts of an argument that takes a list or one text.
+    /// Returns the strings in an argument that accepts either a list or a single string.
     pub(super) fn texts(&self, name: &str) -> DirectResult<Vec<String>> {
         let Some(Json::Array(elements)) = self.value(name)? else {
             return match self.text(name, &[])? {
-                // `-backend-config` can pass a list as text.
+                // `-backend-config` can pass a list as a string, which we don't parse.
                 Some(text) if text.trim_start().starts_with('[') => Err(unsupported_argument(name)),
                 text => Ok(text.into_iter().collect()),
             };
@@ -94,12 +102,13 @@ impl BackendArguments {
         Ok(text.map(|text| matches!(&*text.to_ascii_lowercase(), "true" | "t" | "1")))
     }
 
-    /// Whether the repository gives an argument a value that the user has not chosen too.
+    /// Whether the repository sets an argument to something other than the value of the user's
+    /// environment `variables`.
     pub(super) fn is_from_repository(&self, name: &str, variables: &[&str]) -> DirectResult<bool> {
         Ok(self.text(name, variables)? != variable(variables))
     }
 
-    /// Resolves `~` and relative paths as the tool does.
+    /// Resolves `~` and relative paths the way Terraform and OpenTofu do.
     pub(super) fn path(&self, path: &str) -> PathBuf {
         match (path.strip_prefix("~/"), std::env::home_dir()) {
             (Some(below), Some(home)) => home.join(below),
@@ -107,12 +116,14 @@ impl BackendArguments {
         }
     }
 
-    /// The content of the file that a text names. Any other text is the content itself.
+    /// Returns the contents of the file that `text` names, or `text` itself if there is no such
+    /// readable file.
     pub(super) fn path_or_content(&self, text: String) -> String {
         gantrycd_base::files::read_text(&self.path(&text)).unwrap_or(text)
     }
 
-    /// The trimmed content of a file. `name` is the setting that has the path.
+    /// Reads a file and trims its contents. `name` is the setting that contained the path, for use
+    /// in the error message.
     pub(super) fn read_file(&self, name: &str, path: &str) -> DirectResult<String> {
         match gantrycd_base::files::read_text(&self.path(path)) {
             Ok(text) => Ok(text.trim().to_owned()),
@@ -123,13 +134,14 @@ impl BackendArguments {
     }
 }
 
-/// The value of the first of these environment variables that is not empty.
+/// Returns the first non-empty value among the given environment variables.
 pub(super) fn variable(names: &[&str]) -> Option<String> {
     let mut values = names.iter().filter_map(|name| std::env::var(name).ok());
     values.find(|value| !value.is_empty())
 }
 
-/// The directory below which programs keep the user's settings: `%APPDATA%` or the home directory.
+/// Returns the directory under which programs store user settings: `%APPDATA%` on Windows, and the
+/// home directory elsewhere.
 pub(super) fn user_directory() -> Option<PathBuf> {
     if cfg!(windows) {
         variable(&["APPDATA"]).map(PathBuf::from)
@@ -148,8 +160,8 @@ pub(super) fn unsupported_argument(name: &str) -> DirectError {
     ))
 }
 
-/// Stands for the address of a stack's states, and for each argument that chooses a login. It fails if
-/// only the tool can read them.
+/// Returns a digest of the backend's type and arguments, which covers both the state's location and
+/// the choice of credentials. Fails if the backend can't be read directly.
 pub(in crate::fetch) fn digest_direct_backend(stack: &StackInput) -> DirectResult<String> {
     let mut backend = match stack.backend.as_deref() {
         Some(backend) if DIRECT_BACKENDS.contains(&&*backend.kind) => {
@@ -157,14 +169,14 @@ pub(in crate::fetch) fn digest_direct_backend(stack: &StackInput) -> DirectResul
         }
         _ => return Err(DirectError::OtherBackend),
     };
-    // `init` records each argument that is not set as null.
+    // `init` records unset arguments as null, which must not change the digest.
     (backend.arguments).retain(|_, value| *value != Some(Json::Null));
     let text = serde_json::to_vec(&(&backend.kind, &backend.arguments));
     let text = text.map_err(|_| DirectError::OtherBackend)?;
     Ok(BASE64_STANDARD.encode(Sha256::digest(text)))
 }
 
-/// A backend with the arguments of the last `init`.
+/// Returns `backend` completed with the arguments recorded by the last `terraform init`.
 fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult<BackendConfig> {
     if !backend.is_complete {
         return Err(DirectError::unsupported(
@@ -172,7 +184,8 @@ fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult
         ));
     }
     let mut backend = backend.clone();
-    // With options for `init`, the directory may be initialised for another stack.
+    // If the stack has its own `-backend-config` options, the directory may have been initialized
+    // for a different stack.
     if !stack.has_backend_options()
         && let Some(record) = recorded_backend(&stack.directory)
         && record["type"] == *backend.kind
@@ -182,7 +195,8 @@ fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult
     Ok(backend)
 }
 
-/// Adds the arguments that the user passed to `init`.
+/// Adds the arguments that the user passed to `terraform init`. Fails if one contradicts the
+/// configuration.
 fn add_recorded(
     arguments: &mut BTreeMap<Box<str>, Option<Json>>,
     recorded: &Json,
@@ -191,7 +205,8 @@ fn add_recorded(
         let written = arguments.entry((**name).into());
         match written.or_insert_with(|| Some(recorded.clone())) {
             Some(placeholder) if *placeholder == "" => placeholder.clone_from(recorded),
-            // Only the tool can tell `-backend-config` from an edit after `init`.
+            // Only Terraform or OpenTofu can tell a `-backend-config` override from an edit made
+            // after `init`.
             Some(written) if !is_same_value(recorded, written) => {
                 let reason = format!("the last `init` used a different `{name}`");
                 return Err(DirectError::unsupported(reason));

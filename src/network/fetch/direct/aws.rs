@@ -1,7 +1,9 @@
-//! The `s3` backend, and the logins of AWS.
+//! Reads state from the `s3` backend without running Terraform or OpenTofu, including finding the
+//! user's AWS credentials.
 //!
-//! The library reqsign signs requests, and gets keys from STS and SSO. Its own choice of a login
-//! differs from that of the tools, so [`login`] makes that choice.
+//! The reqsign crate signs requests and obtains temporary keys from STS and SSO. Its default
+//! credential chain differs from Terraform's and OpenTofu's, so [`login`] chooses the credential
+//! source instead.
 
 mod bucket;
 mod endpoints;
@@ -14,6 +16,8 @@ mod session;
 pub(super) use bucket::S3Bucket;
 pub(in crate::fetch) use listing::SharedBuckets;
 
+/// The `s3` backend arguments that we recognize. If any other is set, Terraform or OpenTofu has to
+/// read the state.
 pub(super) const ARGUMENTS: &[&str] = &[
     "access_key",
     "allowed_account_ids",
@@ -43,7 +47,7 @@ pub(super) const ARGUMENTS: &[&str] = &[
     "use_fips_endpoint",
     "use_path_style",
     "workspace_key_prefix",
-    // These change neither the location nor the login.
+    // The rest affect neither the state's location nor the credentials.
     "acl",
     "dynamodb_endpoint",
     "dynamodb_table",

@@ -1,5 +1,8 @@
-//! The `azurerm` backend. The state of `default` is the blob `KEY`, and that of another workspace is
-//! `KEYenv:WORKSPACE`.
+//! Lists and downloads the state in an `azurerm` backend, without running Terraform or OpenTofu.
+//!
+//! The `default` workspace's state is the blob `KEY`, and any other workspace's is
+//! `KEYenv:WORKSPACE`. Requests are authorized with the storage account key, a shared access
+//! signature or an Entra ID token. ETags let us skip downloading state that hasn't changed.
 
 use std::time::SystemTime;
 
@@ -17,6 +20,8 @@ use super::client::{ServiceClient, ServiceRequest, escape, query};
 use super::download::{ListedVersions, StateDownload};
 use super::{DirectError, DirectResult, MAX_PAGES};
 
+/// The `azurerm` backend arguments that we recognize. If any other is set, Terraform or OpenTofu
+/// has to read the state.
 pub(super) const ARGUMENTS: &[&str] = &[
     "access_key",
     "ado_pipeline_service_connection_id",
@@ -54,7 +59,7 @@ pub(super) const ARGUMENTS: &[&str] = &[
     "use_oidc",
 ];
 
-/// The newest version that Azure Stack Hub has too.
+/// The newest Blob Storage API version that Azure Stack Hub also supports.
 const API_VERSION: &str = "2019-07-07";
 
 const WORKSPACE_SEPARATOR: &str = "env:";
@@ -69,11 +74,11 @@ pub(super) struct BlobContainer<'a> {
 }
 
 enum BlobAccess {
-    /// The key of the storage account. It signs each request.
+    /// The storage account key, used to sign each request.
     SharedKey(hmac::Key),
-    /// The query of a shared access signature.
+    /// The query string of a shared access signature (SAS).
     Signature(String),
-    /// A token of Entra ID.
+    /// An Entra ID access token.
     Token(String),
 }
 
@@ -113,7 +118,7 @@ impl<'a> BlobContainer<'a> {
         let account = arguments.required("storage_account_name", &[])?;
         let container = arguments.required("container_name", &[])?;
         let key = arguments.required("key", &[])?;
-        // The name becomes a part of the host.
+        // The account name becomes part of the host name.
         if !account.chars().all(|c| c.is_ascii_alphanumeric()) {
             let reason = "`storage_account_name` is not valid";
             return Err(DirectError::unsupported(reason));
@@ -147,7 +152,7 @@ impl<'a> BlobContainer<'a> {
         Ok(names)
     }
 
-    /// The workspaces with the versions of their states.
+    /// Lists the workspaces, each with the ETag of its state.
     async fn read_list(&self) -> DirectResult<ListedVersions> {
         let mut names = ListedVersions::default();
         let mut marker = String::new();
@@ -204,7 +209,8 @@ impl<'a> BlobContainer<'a> {
         Some(name.to_owned())
     }
 
-    /// A `GET` of the container or of a blob. The signature needs `fields` sorted by name.
+    /// Builds a `GET` request for a blob, or for the container if `blob` is `None`. The query
+    /// `fields` must be sorted by name for the signature to be valid.
     fn request(
         &self,
         blob: Option<&str>,
@@ -234,7 +240,7 @@ impl<'a> BlobContainer<'a> {
         }
     }
 
-    /// Signs a `GET` with the key of the storage account. See
+    /// Builds the `Authorization` header for a `GET` request from the storage account key. See
     /// <https://learn.microsoft.com/rest/api/storageservices/authorize-with-shared-key>.
     fn sign(
         &self,
@@ -245,8 +251,8 @@ impl<'a> BlobContainer<'a> {
         etag: Option<&str>,
     ) -> String {
         let account = &self.account;
-        // Eleven standard headers, from `Content-Encoding` to `Range`, have a line each.
-        // The ninth is `If-None-Match`.
+        // The string to sign has a line for each of eleven standard headers, from
+        // `Content-Encoding` to `Range`. We only use the ninth, `If-None-Match`.
         let condition = etag.map(|etag| format!("\"{etag}\"")).unwrap_or_default();
         let standard = format!("{}{condition}\n\n\n", "\n".repeat(8));
         let mut text = format!(

@@ -1,6 +1,10 @@
-//! Gets tokens of Entra ID, and the key of a storage account, from the user's login.
+//! Authenticates with Azure in order to read state from an `azurerm` backend directly, by obtaining
+//! an Entra ID token or looking up the storage account key.
 //!
-//! The metadata service of a virtual machine is never asked.
+//! Client secrets, OIDC and the Azure CLI are supported. Certificates and managed identities are
+//! left to Terraform or OpenTofu, so we never contact a virtual machine's metadata service.
+//! Arguments that could leak the user's credentials or files, such as `metadata_host`, are only
+//! accepted if the user's environment sets the same value.
 
 use serde_json::{Value as Json, json};
 
@@ -13,7 +17,7 @@ use super::client::{ServiceClient, ServiceRequest, escape};
 use super::logins::Login;
 use super::{DirectError, DirectResult};
 
-/// The audience of tokens for Blob Storage, in all clouds.
+/// The token audience for Blob Storage, which is the same in every Azure cloud.
 const STORAGE_AUDIENCE: &str = "https://storage.azure.com";
 
 const METADATA_VARIABLES: &[&str] = &["ARM_METADATA_HOSTNAME", "ARM_METADATA_HOST"];
@@ -23,7 +27,8 @@ const REQUEST_URL_VARIABLES: &[&str] = &["ARM_OIDC_REQUEST_URL", "ACTIONS_ID_TOK
 const REQUEST_TOKEN_VARIABLES: &[&str] =
     &["ARM_OIDC_REQUEST_TOKEN", "ACTIONS_ID_TOKEN_REQUEST_TOKEN"];
 
-/// The arguments and variables that select a login which only the tool supports.
+/// The arguments, with their environment variables, that select an authentication method we leave
+/// to Terraform or OpenTofu.
 #[rustfmt::skip]
 const OTHER_LOGINS: &[(&str, &[&str])] = &[
     ("client_certificate", &["ARM_CLIENT_CERTIFICATE"]),
@@ -35,13 +40,13 @@ const OTHER_LOGINS: &[(&str, &[&str])] = &[
     ]),
 ];
 
-/// The addresses of one of Azure's clouds.
+/// The endpoints of an Azure cloud, such as the public cloud or Azure Government.
 pub(super) struct AzureCloud {
     pub(super) storage_suffix: String,
     login_url: String,
     manager_url: String,
     manager_audience: String,
-    /// The audience of an OIDC token that Entra ID accepts.
+    /// The audience that an OIDC token must have for Entra ID to accept it.
     exchange_audience: &'static str,
 }
 
@@ -55,7 +60,7 @@ impl AzureCloud {
             let cloud = Self::from_name(name.as_deref().unwrap_or("public"));
             return cloud.ok_or_else(|| unsupported_argument("environment"));
         };
-        // That host names the servers that get the login.
+        // The metadata host determines which servers receive the user's credentials.
         if arguments.is_from_repository("metadata_host", METADATA_VARIABLES)? {
             return Err(DirectError::untrusted(
                 FailureKind::NoCredentials,
@@ -119,11 +124,11 @@ impl AzureCloud {
     }
 }
 
-/// The way in which the user logs in.
+/// How the user authenticates with Entra ID.
 enum EntraCredential {
     ClientSecret(String),
     OidcToken(String),
-    /// The pipeline issues an OIDC token on request, as GitHub Actions does.
+    /// An endpoint that issues OIDC tokens on request, like the one in GitHub Actions.
     OidcRequest {
         url: String,
         token: String,
@@ -160,7 +165,8 @@ impl<'a> AzureLogin<'a> {
         self.token(STORAGE_AUDIENCE).await
     }
 
-    /// Asks the Resource Manager for the key, as the tool does. That `POST` changes nothing.
+    /// Looks up the storage account key through Azure Resource Manager, as Terraform does. The
+    /// request is a `POST`, but it modifies nothing.
     pub(super) async fn account_key(&self, group: &str, account: &str) -> DirectResult<String> {
         let audience = &self.cloud.manager_audience;
         let subscription = match (&self.subscription, &self.credential) {
@@ -179,7 +185,8 @@ impl<'a> AzureLogin<'a> {
         let request = ServiceRequest::post_json(&url, &json!({})).bearer(&token);
         let ask = async {
             let key = self.client.token(request, "/keys/0/value").await?;
-            // The key has no expiry, but each new token asks for it again.
+            // The key doesn't expire, but it is cached per token, so a new token triggers a new
+            // lookup.
             Ok(Login::lasting(key.value))
         };
         self.client.log_in(format!("{url} {token}"), ask).await
@@ -232,10 +239,11 @@ impl<'a> AzureLogin<'a> {
         self.client.log_in(format!("{url} {token}"), issued).await
     }
 
-    /// One field of the answer of `az account get-access-token`.
+    /// Returns one field from the output of `az account get-access-token`.
     async fn ask_cli(&self, audience: &str, field: &str) -> DirectResult<String> {
         let mut options = vec![format!("--scope={audience}/.default")];
-        // `az` accepts only one of the two. It would read a value with `@` from that file.
+        // `az` accepts a subscription or a tenant, but not both. The value is validated because
+        // `az` treats `@` as a request to read a file.
         let account = [
             ("subscription", &self.subscription),
             ("tenant", &self.tenant),
@@ -321,14 +329,15 @@ impl EntraCredential {
     }
 }
 
-/// The value of an argument, or the content of the file in `NAME_file_path`.
+/// Returns the value of the argument `name`, or else the contents of the file in `NAME_file_path`.
+/// Both fall back to their `ARM_*` environment variables.
 fn text_or_file(arguments: &BackendArguments, name: &str) -> DirectResult<Option<String>> {
     if let Some(text) = arguments.text(name, &[&variable_name(name)])? {
         return Ok(Some(text));
     }
     let name = format!("{name}_file_path");
     let variables = [&*variable_name(&name)];
-    // The repository could name any file of the user.
+    // The repository could point this at any of the user's files.
     if arguments.is_from_repository(&name, &variables)? {
         return Err(DirectError::untrusted(
             FailureKind::Failed,

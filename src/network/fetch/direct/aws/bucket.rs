@@ -1,5 +1,8 @@
-//! The states in a bucket. That of `default` is the object `KEY`, and that of another workspace is
-//! `PREFIX/WORKSPACE/KEY`.
+//! Lists and downloads the state in an S3 bucket, without running Terraform or OpenTofu.
+//!
+//! The `default` workspace's state is the object `KEY`, and any other workspace's is
+//! `PREFIX/WORKSPACE/KEY`. To avoid downloading unchanged state, we compare the cached copy's ETag
+//! with a listing that many stacks can share, or else send a conditional request.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -32,10 +35,11 @@ pub(in crate::fetch::direct) struct S3Bucket<'a> {
     client: ServiceClient,
     shared: &'a SharedBuckets,
     address: BucketAddress,
-    /// All stacks of the bucket share it, so that only the first requests are redirected.
+    /// The bucket's region. It is shared between the stacks that use the bucket, so that only the
+    /// first requests are redirected.
     region: Arc<Mutex<String>>,
     key: String,
-    /// Empty, or with a final slash.
+    /// The `workspace_key_prefix` with a trailing slash, or an empty string.
     workspace_prefix: String,
     keys: AwsKeys,
     customer_key: Option<Vec<u8>>,
@@ -44,7 +48,7 @@ pub(in crate::fetch::direct) struct S3Bucket<'a> {
 #[derive(Hash)]
 struct BucketAddress {
     name: String,
-    /// `None` for AWS.
+    /// A custom endpoint URL, or `None` for AWS itself.
     endpoint: Option<String>,
     has_path_style: bool,
 }
@@ -83,7 +87,7 @@ impl<'a> S3Bucket<'a> {
     ) -> DirectResult<Self> {
         let (Some(name), Some(key)) = (arguments.text("bucket", &[])?, arguments.text("key", &[])?)
         else {
-            // The tool's failure explains how to complete the backend.
+            // Fall back to Terraform or OpenTofu, whose error explains how to complete the backend.
             return Err(DirectError::OtherBackend);
         };
         let workspace_prefix = match arguments
@@ -141,8 +145,8 @@ impl<'a> S3Bucket<'a> {
         Digest::new((&self.address, &self.workspace_prefix, &self.key))
     }
 
-    /// Lists the Terraform workspaces that have a state in the bucket. Like the tool, it always
-    /// lists `default`. One list serves all stacks of the bucket.
+    /// Lists the Terraform workspaces that have state in the bucket. Like Terraform, this always
+    /// includes `default`. Stacks with the same bucket, prefix and credentials share one listing.
     pub(crate) async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
         let list = self.list(&self.workspace_prefix, MAX_PAGES).await?;
         if !list.is_complete {
@@ -170,7 +174,8 @@ impl<'a> S3Bucket<'a> {
                 Some((&*self.workspace_prefix, MAX_PAGES)),
             ),
         };
-        // A login can have the permission to read a state, but not to list.
+        // Ignore a failed listing, because the credentials may allow reading state but not listing
+        // it.
         if let Some((prefix, pages)) = list
             && known.is_some()
             && let Ok(list) = self.list(prefix, pages).await
@@ -240,8 +245,8 @@ impl<'a> S3Bucket<'a> {
         self.client.cached(key.to_hex(), read).await
     }
 
-    /// Sends a request, and repeats it if S3 names another region. `request` gets the address of
-    /// the bucket. A redirect can change only the region in it.
+    /// Sends a request, and retries it if S3 reports that the bucket is in a different region.
+    /// `request` builds it from the bucket's URL, in which a redirect can only change the region.
     async fn send(
         &self,
         request: impl Fn(&str) -> ServiceRequest,
@@ -293,8 +298,8 @@ impl BucketAddress {
     }
 }
 
-/// Refuses a bucket or a key that only the tool can read. Access points and directory buckets have
-/// their own hosts. The tools differ in how they clean a path.
+/// Rejects bucket names and keys that we leave to Terraform or OpenTofu. Access points and
+/// directory buckets use different hosts, and the two programs differ in how they normalize a path.
 fn check_names(bucket: &str, path: &str) -> DirectResult<()> {
     let is_plain = bucket
         .chars()
@@ -315,7 +320,7 @@ fn check_names(bucket: &str, path: &str) -> DirectResult<()> {
     Ok(())
 }
 
-/// Reads and decodes `sse_customer_key`. The tools ignore the key without `encrypt`.
+/// Reads and decodes `sse_customer_key`. Terraform and OpenTofu ignore it unless `encrypt` is set.
 fn read_customer_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8>>> {
     if arguments.flag("encrypt", &[])? != Some(true) {
         return Ok(None);

@@ -1,4 +1,10 @@
-//! The addresses of S3, STS and SSO.
+//! Determines the S3, STS and SSO endpoints to use when reading state from an `s3` backend
+//! directly.
+//!
+//! A custom endpoint can come from the user's environment or profile, or from the backend
+//! configuration. The latter is controlled by the repository, which could use it to capture the
+//! user's credentials. We only contact such an endpoint if the user has configured the same one, or
+//! if the secrets come from the repository too.
 
 use serde_json::Value as Json;
 
@@ -9,18 +15,19 @@ use crate::fetch::pull::FailureKind;
 
 use super::profiles::AwsProfile;
 
-/// The tools read these, and they can change a server or the profiles.
+/// Environment variables that we don't support, but that can change which endpoints or profiles
+/// Terraform and OpenTofu use.
 const UNSUPPORTED_VARIABLES: [&str; 2] = [
     "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
     "AWS_SHARED_CONFIG_FILE",
 ];
 
 pub(super) struct AwsService {
-    /// Its key in `endpoints`.
+    /// The service's key in the backend's `endpoints` argument.
     name: &'static str,
-    /// The start of its host at AWS.
+    /// The prefix of the service's AWS host name.
     host: &'static str,
-    /// The argument of older tools.
+    /// The backend argument that set this endpoint in older Terraform versions.
     old_argument: Option<&'static str>,
     variables: &'static [&'static str],
 }
@@ -47,8 +54,8 @@ pub(super) const SSO: AwsService = AwsService {
 };
 
 impl AwsService {
-    /// Its address at AWS. The region becomes a part of the host, and customers control some hosts
-    /// below `amazonaws.com`. So only the form of a real region is accepted.
+    /// Returns the service's standard AWS URL. `region` must look like a real region, because it
+    /// becomes part of the host name and customers control some hosts under `amazonaws.com`.
     pub(super) fn default_url(&self, region: &str) -> DirectResult<String> {
         let is_word = |text: &str| text.bytes().all(|byte| byte.is_ascii_lowercase());
         match region.split('-').collect::<Vec<_>>()[..] {
@@ -71,10 +78,11 @@ impl AwsService {
     }
 }
 
-/// The settings that choose the servers of one stack.
+/// The settings that determine which AWS endpoints a stack uses.
 pub(super) struct AwsEndpoints<'a> {
     arguments: &'a BackendArguments,
-    /// The user's address for all services.
+    /// The user's endpoint for all services, from `AWS_ENDPOINT_URL` or the profile's
+    /// `endpoint_url`.
     general_url: Option<String>,
     pub(super) region: String,
 }
@@ -101,8 +109,11 @@ impl<'a> AwsEndpoints<'a> {
         })
     }
 
-    /// The address of a service without a final slash, unless it is that of AWS. A server that only
-    /// the repository names gets only secrets that the repository contains too.
+    /// Returns a service's custom endpoint without a trailing slash, or `None` to use the standard
+    /// AWS one.
+    ///
+    /// Fails if only the repository names the endpoint, unless the secrets that it would receive
+    /// come from the repository too.
     pub(super) fn custom_url(&self, service: &AwsService) -> DirectResult<Option<String>> {
         let trim = |url: String| url.trim_end_matches('/').to_owned();
         let chosen = variable(service.variables)
@@ -131,9 +142,10 @@ impl<'a> AwsEndpoints<'a> {
         ))
     }
 
-    /// Refuses a login if only the address for all services names its server. While the tools log
-    /// in with a profile or a web identity, they can ignore the address for all services. That
-    /// server must not get a token that the tool would send to AWS.
+    /// Fails if `general_url` is the only setting that overrides the endpoint for `service`.
+    ///
+    /// Terraform and OpenTofu may ignore that setting while authenticating with a profile or web
+    /// identity, and the custom server must not receive a token that they would send to AWS.
     pub(super) fn refuse_general_url(&self, service: &AwsService) -> DirectResult<()> {
         if self.general_url.is_some()
             && variable(service.variables).is_none()
@@ -150,7 +162,7 @@ impl<'a> AwsEndpoints<'a> {
 
     fn written_url(&self, service: &AwsService) -> DirectResult<Option<String>> {
         let endpoints = self.arguments.value("endpoints")?.unwrap_or(&Json::Null);
-        // `-backend-config` can pass the object as text.
+        // `-backend-config` can pass the object as a string, which we don't parse.
         if !endpoints.is_object() && !endpoints.is_null() {
             return Err(unsupported_argument("endpoints"));
         }

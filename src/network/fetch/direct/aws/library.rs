@@ -1,6 +1,8 @@
-//! Connects reqsign to our client, our files and ring.
+//! Adapts the reqsign crate, which signs AWS requests and obtains temporary keys from STS and SSO,
+//! to our HTTP client, file access and cryptography.
 //!
-//! The errors of reqsign can quote a response, so they are never shown.
+//! reqsign's errors may quote a response that contains secrets, so we never show them.
+//! [`LoginTransport`] records our own error instead, and restricts which URLs reqsign can contact.
 
 use std::fmt;
 use std::path::Path;
@@ -39,7 +41,7 @@ pub(super) fn signer(keys: &AwsKeys, service: &str, region: &str) -> Signer<Cred
     )
 }
 
-/// Signs a request without a body.
+/// Signs a request that has no body.
 pub(super) async fn sign(
     request: ServiceRequest,
     keys: &AwsKeys,
@@ -54,11 +56,11 @@ pub(super) async fn sign(
     Ok(ServiceRequest::from_parts(&head, b""))
 }
 
-/// Sends the requests of one login to one service.
+/// The HTTP transport that reqsign uses for one attempt to obtain credentials from one service.
 #[derive(Clone)]
 pub(super) struct LoginTransport {
     client: ServiceClient,
-    /// The start of all addresses that may get a request.
+    /// The prefix that every request URL must start with.
     allowed: String,
     error: Arc<OnceLock<DirectError>>,
 }
@@ -72,8 +74,9 @@ impl LoginTransport {
         }
     }
 
-    /// Gets keys from a credential provider of the library. The provider sees no environment
-    /// variable of the user. `problem` starts the error message. Only SSO has a `config_path`.
+    /// Obtains keys from a reqsign credential provider, which sees none of the user's environment
+    /// variables. `problem` is the start of the error message, and `config_path` is only passed for
+    /// SSO.
     pub(super) async fn run(
         self,
         provider: impl ProvideCredential<Credential = Credential>,
@@ -103,9 +106,10 @@ impl LoginTransport {
             Some(DirectError::Failed(cause)) if cause.kind == FailureKind::NoCredentials => {
                 format!("{problem}: {cause}")
             }
-            // A new login does not help against a lost network or a broken server.
+            // New credentials wouldn't fix a network or server failure, so pass the error on
+            // unchanged.
             Some(error) => return Err(error.clone()),
-            // Without a valid token on disk, the provider sends no request.
+            // The SSO provider sends no request unless there is a valid token on disk.
             None if config_path.is_some() => {
                 let failure = FetchFailure::new(FailureKind::NoCredentials, problem);
                 return Err(DirectError::ExpiredToken(failure));
@@ -131,13 +135,13 @@ impl HttpSend for LoginTransport {
         let request = ServiceRequest::from_parts(&head, &body);
         let answer = async {
             let response = self.client.send(request).await?;
-            // STS refuses a token with this status.
+            // STS uses this status to reject a token.
             if response.status() == StatusCode::BAD_REQUEST {
                 return Err(response.into_error(FailureKind::NoCredentials).await);
             }
             let malformed = response.malformed();
             let text = response.text().await?;
-            // This counts only if the provider finds no keys in the text.
+            // This error is only reported if the provider finds no keys in the response.
             _ = self.error.set(malformed);
             Ok(text)
         };

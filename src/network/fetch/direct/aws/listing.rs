@@ -1,4 +1,7 @@
-//! Decides when one list of a bucket is cheaper than a request for each state.
+//! Decides when listing an S3 bucket is cheaper than checking each stack's state separately.
+//!
+//! A listing includes every object's ETag, so one request can confirm that many cached states are
+//! still current. That only pays off if enough of the stacks being fetched share the bucket.
 
 use std::collections::HashMap;
 
@@ -6,13 +9,15 @@ use gantrycd_inputs::project::DEFAULT_WORKSPACE;
 
 use crate::fetch::targets::FetchTarget;
 
-/// A page of a list costs about as much as this number of requests for single objects.
+/// One page of a listing costs about as much as this many single-object requests.
 const STATES_PER_PAGE: usize = 12;
 
-/// Pages arrive one after another, and a bucket can have many objects besides states.
+/// The maximum number of pages to list. Pages have to be requested sequentially, and a bucket may
+/// contain many objects other than state.
 const MAX_VERSION_PAGES: usize = 5;
 
-/// For each bucket of a run: the common start of the keys in `default`, and their number.
+/// Maps each bucket in a fetch to the common prefix and the number of its state keys. Only the
+/// `default` workspace is considered.
 pub(in crate::fetch) struct SharedBuckets(HashMap<String, (String, usize)>);
 
 impl SharedBuckets {
@@ -37,7 +42,8 @@ impl SharedBuckets {
         Self(buckets)
     }
 
-    /// The prefix to list, and the number of pages that are worth reading.
+    /// Returns the prefix to list and the number of pages worth reading, or `None` if too few
+    /// stacks share the bucket.
     pub(super) fn find(&self, bucket: &str) -> Option<(&str, usize)> {
         let (prefix, count) = self.0.get(bucket)?;
         let pages = (count / STATES_PER_PAGE).min(MAX_VERSION_PAGES);

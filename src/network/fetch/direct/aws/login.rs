@@ -1,5 +1,10 @@
-//! Chooses the login that the tool would choose. If the tools or their versions could differ, the
-//! tool must run.
+//! Chooses the AWS credentials that Terraform or OpenTofu would use for an `s3` backend, so that we
+//! can read its state directly.
+//!
+//! We look at the backend's arguments first, then environment variables, then the user's profile,
+//! and finally apply the backend's `assume_role`. The result is an [`AwsLogin`], which the
+//! `session` module turns into keys. If the two programs or their versions might choose
+//! differently, we return an error so that the user's own program runs instead.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,16 +18,16 @@ use crate::fetch::pull::FailureKind;
 use super::endpoints::{AwsEndpoints, SSO, STS, StsServer};
 use super::profiles::{AwsProfile, AwsProfiles};
 
-/// The longest chain of `source_profile`. It also ends a cycle.
+/// The maximum length of a `source_profile` chain, which also guards against cycles.
 const MAX_SOURCE_PROFILES: usize = 8;
 
 const TOKEN_FILE_VARIABLE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
-/// The way to get keys. Stacks with equal logins share their keys.
+/// Describes how to obtain AWS keys. Stacks with equal values share their keys.
 #[derive(Hash)]
 pub(super) enum AwsLogin {
     Keys(AwsKeys),
-    /// The command of `credential_process`.
+    /// The command line of a `credential_process`.
     Process(String),
     Sso {
         profile: String,
@@ -41,7 +46,7 @@ pub(super) enum AwsLogin {
     },
 }
 
-/// The fields have the names that a `credential_process` prints.
+/// An AWS access key. The field names match the JSON that a `credential_process` prints.
 #[derive(Clone, Hash, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(super) struct AwsKeys {
@@ -64,7 +69,8 @@ impl AwsKeys {
     }
 }
 
-/// The fields have the names of `assume_role` and `assume_role_with_web_identity`.
+/// A role to assume. The field names match the backend's `assume_role` and
+/// `assume_role_with_web_identity` arguments.
 #[derive(Default, Hash, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct AwsRole {
@@ -104,7 +110,7 @@ impl LoginSearch<'_> {
         }
     }
 
-    /// The login before the backend's `assume_role`.
+    /// Finds the base credentials, before the backend's `assume_role` is applied.
     fn find_source(&self) -> DirectResult<AwsLogin> {
         let text = |name| self.arguments.text(name, &[]);
         let keys = AwsKeys::from_parts([text("access_key")?, text("secret_key")?, text("token")?])?;
@@ -115,7 +121,7 @@ impl LoginSearch<'_> {
             (None, None) => {}
         }
         match self.find_in_environment()? {
-            // Older tools prefer the environment, newer ones the profile.
+            // Older Terraform versions prefer the environment, and newer ones prefer the profile.
             Some(_) if text("profile")?.is_some() => Err(ambiguous(
                 "`profile` and the credentials in your environment",
             )),
@@ -138,7 +144,7 @@ impl LoginSearch<'_> {
     }
 
     fn find_written_web_identity(&self, role: AwsRole) -> DirectResult<AwsLogin> {
-        // Here OpenTofu reads the variable, and Terraform does not.
+        // OpenTofu reads the variable in this case, but Terraform doesn't.
         if role.session_name.is_none() && variable(&["AWS_ROLE_SESSION_NAME"]).is_some() {
             return Err(ambiguous("AWS_ROLE_SESSION_NAME and a new session name"));
         }
@@ -195,7 +201,8 @@ impl LoginSearch<'_> {
         }
     }
 
-    /// The logins of a profile that need no role.
+    /// Lists the credential sources in a profile that don't involve a role: static keys,
+    /// `credential_process` and SSO.
     fn list_own_logins(&self, name: &str, profile: &AwsProfile) -> DirectResult<Vec<AwsLogin>> {
         let keys = [
             "aws_access_key_id",
@@ -254,7 +261,7 @@ impl LoginSearch<'_> {
         };
         let unsupported = || unsupported_argument(name);
         let mut fields = value.as_object().ok_or_else(unsupported)?.clone();
-        // The shortest session is long enough.
+        // Ignore `duration`, because the shortest session is long enough for us.
         fields.retain(|key, value| !value.is_null() && key != "duration");
         let role = serde_json::from_value(fields.into());
         role.map(Some).map_err(|_| {
@@ -265,7 +272,7 @@ impl LoginSearch<'_> {
     }
 }
 
-/// Completes the role of a web identity from the environment.
+/// Fills in a web identity role's missing fields from environment variables.
 fn with_variables(mut role: AwsRole) -> AwsRole {
     if role.role_arn.is_empty() {
         role.role_arn = variable(&["AWS_ROLE_ARN"]).unwrap_or_default();

@@ -1,4 +1,9 @@
-//! The profiles in the user's `~/.aws/config` and `~/.aws/credentials`.
+//! Reads the AWS profiles in the user's `~/.aws/config` and `~/.aws/credentials`, for reading state
+//! from an `s3` backend directly.
+//!
+//! We have to end up with the same settings as Terraform or OpenTofu, so anything that parsers
+//! might disagree on, such as a quoted value or a duplicate profile, is left to them. So are
+//! alternative files that only the repository's backend configuration points to.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -18,7 +23,8 @@ const CREDENTIALS_VARIABLE: &str = "AWS_SHARED_CREDENTIALS_FILE";
 
 const DEFAULT_PROFILE: &str = "default";
 
-/// It has no `Debug`, because it contains credentials.
+/// The settings of one profile. This type doesn't implement `Debug`, because it contains
+/// credentials.
 #[derive(Default)]
 pub(super) struct AwsProfile(BTreeMap<String, String>);
 
@@ -27,7 +33,8 @@ impl AwsProfile {
         self.0.get(name).filter(|value| !value.is_empty()).cloned()
     }
 
-    /// Fails if the profile has one of these settings.
+    /// Fails if the profile sets any of the unsupported settings in `names` to something other than
+    /// `false`.
     pub(super) fn refuse(&self, names: &[&str]) -> DirectResult<()> {
         let is_set = |name: &&&str| self.get(name).is_some_and(|value| value != "false");
         let name = names.iter().find(is_set);
@@ -42,8 +49,10 @@ pub(super) struct AwsProfiles {
 }
 
 impl AwsProfiles {
-    /// Reads the files once for all stacks. A profile can name a program and a server, so a file
-    /// that only the repository has chosen is left to the tool.
+    /// Reads both files, caching the result for all stacks.
+    ///
+    /// Fails if the backend names different files than the user's own, because a profile can run a
+    /// program or redirect requests to another server.
     pub(super) async fn read(
         client: &ServiceClient,
         arguments: &BackendArguments,
@@ -86,14 +95,14 @@ impl AwsProfiles {
         client.cached("AWS profiles".to_owned(), read).await
     }
 
-    /// The name of the profile that the tool selects.
+    /// Returns the name of the profile that Terraform or OpenTofu would select.
     pub(super) fn select(arguments: &BackendArguments) -> DirectResult<String> {
         let name = arguments.text("profile", &["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])?;
         Ok(name.unwrap_or_else(|| DEFAULT_PROFILE.to_owned()))
     }
 
-    /// Reads an AWS profile from the configuration and the credentials. Only `default` may be
-    /// missing.
+    /// Merges a profile's settings from the config and credentials files. A missing profile is an
+    /// error, except for `default`.
     pub(super) fn find(&self, name: &str) -> DirectResult<AwsProfile> {
         let refuse = |problem| {
             Err(DirectError::unsupported(format!(
@@ -115,7 +124,7 @@ impl AwsProfiles {
         }
         let mut profile = AwsProfile::default();
         for (key, value) in sections.iter().flat_map(|section| section.iter()) {
-            // `s3` has nested settings, which only the AWS CLI reads.
+            // `s3` contains nested settings that only the AWS CLI reads.
             if key != "s3" && !is_plain(value) {
                 return refuse("contains quotes, indented lines or a comment after a value");
             }
@@ -125,7 +134,7 @@ impl AwsProfiles {
     }
 }
 
-/// Whether all parsers of these files read a value in the same way.
+/// Whether a value is simple enough that all parsers of these files read it the same way.
 fn is_plain(value: &str) -> bool {
     let is_quoted = value.starts_with(['"', '\'']) && value.ends_with(['"', '\'']);
     !is_quoted
@@ -137,7 +146,7 @@ fn is_plain(value: &str) -> bool {
 fn find_file(name: &str, default: &str) -> DirectResult<PathBuf> {
     let path = variable(&[name]).map(PathBuf::from);
     let path = path.or_else(|| Some(std::env::home_dir()?.join(".aws").join(default)));
-    // A relative path would start in the repository.
+    // A relative path would be resolved inside the repository.
     path.filter(|path| path.is_absolute())
         .ok_or_else(|| DirectError::unsupported(format!("{name} isn't an absolute path")))
 }

@@ -1,4 +1,9 @@
-//! Gets the keys of a login, once for all stacks that have it.
+//! Turns an `AwsLogin`, which describes a credential source, into the access keys needed to read
+//! state from S3.
+//!
+//! Depending on the source, this assumes a role through STS, asks the SSO portal or runs a
+//! `credential_process`. The keys are cached, so stacks with the same source only authenticate
+//! once.
 
 use std::path::Path;
 
@@ -22,10 +27,11 @@ use super::endpoints::{AwsEndpoints, StsServer};
 use super::library::{LoginTransport, sign, signer};
 use super::login::{AwsKeys, AwsLogin, AwsRole};
 
-/// The tools choose a name with the current time.
+/// The default role session name. Terraform and OpenTofu generate one from the current time
+/// instead.
 const SESSION_NAME: &str = "gantrycd-ls";
 
-/// The minimum of STS.
+/// The shortest session duration that STS allows.
 const SESSION_SECONDS: u32 = 900;
 
 pub(super) fn log_in<'a>(
@@ -113,8 +119,8 @@ fn session_name(role: &AwsRole) -> String {
         .to_owned()
 }
 
-/// Gets the keys of a profile from AWS SSO. Only the portal is asked. The tool renews an expired
-/// token, because it also stores the new one.
+/// Obtains a profile's keys from the AWS SSO portal. Renewing an expired token is left to Terraform
+/// or OpenTofu, because they also store the new one.
 async fn ask_sso(
     client: &ServiceClient,
     profile: &str,
@@ -130,11 +136,11 @@ async fn ask_sso(
     transport.run(provider, Some(config_path), &problem).await
 }
 
-/// Gets keys by running the `credential_process` of a profile. The error does not quote the
-/// program, because its output can have keys.
+/// Obtains keys by running a profile's `credential_process`. Errors don't quote the program's
+/// output, which may contain keys.
 async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<Login<AwsKeys>> {
     if client.is_unattended {
-        // The program can open a login page.
+        // The program might open a sign-in page, which must not happen in the background.
         return Err(DirectError::unsupported(
             "its credentials have expired, and renewing them would run `credential_process`",
         ));
@@ -177,7 +183,8 @@ struct AwsCaller {
     account: String,
 }
 
-/// Applies `allowed_account_ids` and `forbidden_account_ids`.
+/// Enforces the backend's `allowed_account_ids` and `forbidden_account_ids`, asking STS which
+/// account the keys belong to.
 pub(super) async fn check_account(
     client: &ServiceClient,
     arguments: &BackendArguments,
