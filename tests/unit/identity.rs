@@ -1,3 +1,6 @@
+//! Tests for the `identity` crate: the rules that identify a resource's cloud object, and the
+//! provider tables behind them.
+
 mod address;
 mod aws;
 mod azurerm;

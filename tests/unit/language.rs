@@ -1,1 +1,3 @@
+//! Tests for the `language` crate's HCL parser.
+
 mod syntax;

@@ -1,7 +1,7 @@
-//! All tests of the identity rules, the inputs, the engine and the views, and those tests of other
-//! modules that need shared helpers.
+//! Unit tests for the identity rules, inputs, engine and views. Tests for other modules also live
+//! here if they need the shared helpers.
 //!
-//! Each file has the path of the module that it tests.
+//! File paths mirror those of the modules under test.
 
 mod engine;
 mod identity;

@@ -1,1 +1,3 @@
+//! Tests for the parts of the `network` crate that need the shared test helpers.
+
 mod fetch;

@@ -1,4 +1,5 @@
-//! Local clones stand in for the public modules.
+//! Redirects downloads of the public `terraform-aws-modules` to the local Git clones in
+//! `GANTRYCD_MODULE_CLONES`.
 
 use std::env;
 

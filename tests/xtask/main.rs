@@ -1,4 +1,5 @@
-//! `cargo xtask` lists the tasks for contributors, and `cargo xtask NAME` runs one. They need Unix.
+//! Maintenance tasks for contributors, which require Unix. `cargo xtask` lists them, and
+//! `cargo xtask NAME` runs one.
 
 mod clones;
 mod recorders;

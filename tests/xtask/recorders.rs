@@ -1,4 +1,5 @@
-//! Runs the real programs, and writes the recordings that `tests/real/tools` replays.
+//! Tasks that run Terraform, OpenTofu, Terragrunt and real providers to produce the recordings that
+//! `tests/real/tools` replays.
 
 pub mod arns;
 pub mod edits;

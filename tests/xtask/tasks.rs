@@ -1,4 +1,4 @@
-//! The list of tasks.
+//! Lists the tasks that `cargo xtask` can run, with a summary and the requirements of each.
 
 use crate::recorders::{
     arns, edits, fixes, imports, indirect_reads, judge, organization, overlaps, replacements,

@@ -1,4 +1,5 @@
-//! Runs that record nothing, but need clones of public modules.
+//! Checks that run as tasks because they need clones of public modules. Unlike the recorders, they
+//! save nothing.
 
 pub mod large_move;
 pub mod organization;

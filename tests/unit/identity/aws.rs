@@ -1,3 +1,5 @@
+//! Tests for deriving the identity of AWS resources from their ARNs and tags.
+
 mod arn;
 mod parents;
 

@@ -1,3 +1,5 @@
+//! Tests for recognizing the ignore comment, including misspelled attempts at it.
+
 use gantrycd_identity::comment::{IGNORE_TRUE, IgnoreDirective, parse_directives};
 
 fn only(comment: &str) -> Option<IgnoreDirective> {

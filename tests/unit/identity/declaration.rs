@@ -1,3 +1,5 @@
+//! Tests for detecting tag keys that look like misspelled gantrycd tags.
+
 use gantrycd_identity::{IDENTITY_TAG, LookalikeKey, REALM_TAG, TagScheme};
 
 #[test]

@@ -1,3 +1,6 @@
+//! Tests for building an object's ID from a resource's arguments, both to predict a new resource's
+//! ID and to detect edits that replace an existing object.
+
 use gantrycd_identity::internals::{IdForm, NormalForm, RecordedNames};
 use gantrycd_identity::replacement::ComparedArgument;
 use gantrycd_identity::template::{KeyInput, at_path, split_path};

@@ -1,3 +1,6 @@
+//! Tests for finding mentions: IDs and names in a resource's attributes that suggest it uses
+//! another object.
+
 mod keys;
 mod names;
 mod plain_name;

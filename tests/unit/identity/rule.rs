@@ -1,3 +1,5 @@
+//! Tests that an ignore comment takes precedence over the identity stored in cached state.
+
 use gantrycd_identity::{
     Address, IdOrigin, Identity, NoIdentity, RowAttributes, RuleInput, StateRow,
 };

@@ -1,3 +1,6 @@
+//! Tests for the rules that describe data source lookups by tags and filters, and for the stored
+//! form of their hashes.
+
 use gantrycd_identity::internals::load_all_rows;
 use gantrycd_identity::search::{Property, PropertyKind, SearchType, TextHash};
 

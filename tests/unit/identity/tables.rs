@@ -1,3 +1,6 @@
+//! Tests for the built-in provider tables, and helpers that list the resource types in the
+//! generated ones.
+
 mod summary;
 mod types_file;
 

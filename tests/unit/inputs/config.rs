@@ -1,3 +1,5 @@
+//! Tests for reading a module's `.tf` files.
+
 mod address_index;
 mod backend_arguments;
 mod block_outline;

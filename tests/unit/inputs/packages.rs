@@ -1,1 +1,3 @@
+//! Tests for handling remote module packages.
+
 mod source;

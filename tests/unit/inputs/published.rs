@@ -1,1 +1,3 @@
+//! Tests for the records that repositories publish to the organization index.
+
 mod links;

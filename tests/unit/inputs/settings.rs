@@ -1,3 +1,5 @@
+//! Tests for `gantrycd.hcl` and the editor settings, including their defaults and precedence.
+
 mod backend_config;
 mod globs;
 mod placeholders;

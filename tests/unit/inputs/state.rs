@@ -1,3 +1,5 @@
+//! Tests for reading state files and saved plans, and for caching state.
+
 mod binary;
 mod formats;
 mod inventory_writer;

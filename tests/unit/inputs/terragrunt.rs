@@ -1,3 +1,6 @@
+//! Tests for Terragrunt support. Each unit (a directory that Terragrunt can apply) is treated as a
+//! stack.
+
 mod broken_files;
 mod dependencies;
 mod downloads;

@@ -1,5 +1,5 @@
-//! The HCL parser, compared with Terraform and with hcl-rs, and tested with deep, damaged and
-//! random text.
+//! Tests our HCL parser against Terraform and hcl-rs, and on deeply nested, corrupted and random
+//! input.
 
 mod corpus;
 mod form;

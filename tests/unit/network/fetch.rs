@@ -1,2 +1,4 @@
+//! Tests for preparing to download state from a backend.
+
 #[cfg(unix)]
 mod backend_copy;

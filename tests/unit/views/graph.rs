@@ -1,4 +1,5 @@
-//! The stacks and lines of a graph, and its formats.
+//! Tests which stacks and edges the `graph` output contains, and how each output format renders
+//! them.
 
 mod layout;
 

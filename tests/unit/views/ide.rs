@@ -1,3 +1,6 @@
+//! Tests for editor features such as hover, completion and rename, called directly rather than
+//! through LSP.
+
 mod action;
 mod call_tests;
 #[cfg(unix)]

@@ -1,3 +1,6 @@
+//! Tests for the settings that `init` proposes based on a repository's backend files, variable
+//! files and CI configuration.
+
 mod backend_config;
 mod workspaces;
 

@@ -1,4 +1,5 @@
-//! Records the ARN that the real provider gives to a resource of each form.
+//! Records the ARNs that the real AWS provider assigns, using a sample resource for each ARN
+//! format.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;

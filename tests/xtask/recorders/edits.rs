@@ -1,4 +1,5 @@
-//! Runs the real programs, and records the plan and the effects of each edit.
+//! Edits one of two stacks that share objects, and records the real plans and the effects that
+//! applying them has on the other stack.
 
 mod applies;
 

@@ -1,4 +1,5 @@
-//! Records the plans of two stacks before and after the quick fixes for harm.
+//! Records real plans for two stacks, to show the effect of the quick fixes for breaking changes.
+//! The edited stack is planned both before and after the fixes.
 
 use std::collections::BTreeSet;
 

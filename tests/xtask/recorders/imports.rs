@@ -1,7 +1,9 @@
-//! The real provider imports an object of each AWS type that moto can serve.
+//! Records what happens when the real provider imports an object of each AWS type that the moto
+//! emulator supports.
 //!
-//! Stack `a` creates the objects. Stack `b` has the same blocks, and imports them. `ids` and
-//! `effects` write plain `import` blocks for that, and `finished_moves` runs `finish-move`.
+//! Stack `a` creates the objects, and stack `b` imports them into identical resource blocks. The
+//! `ids` and `effects` modules use plain `import` blocks for this, whereas `finished_moves` runs
+//! `finish-move`.
 
 mod batch;
 mod comparison;

@@ -1,4 +1,5 @@
-//! Records which readers of `indirect_reads.txt` fail after their owner changes its outputs.
+//! Records which of the consumers in `indirect_reads.txt` fail to plan after the upstream stack
+//! changes its outputs.
 
 use std::collections::BTreeMap;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! Records, judges and shrinks generated changes. See `tests/real/tools/provider/judge/README.md`.
+//! Tasks that record the real outcome of generated changes, check our findings against it, and
+//! shrink failing cases. See `tests/real/tools/provider/judge/README.md`.
 
 mod laws;
 mod shrink;

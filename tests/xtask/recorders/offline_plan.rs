@@ -1,4 +1,5 @@
-//! Plans with the real providers for Azure and Google, which have no emulator here.
+//! Runs `terraform plan` offline with the real Azure and Google providers, for which we have no
+//! emulator.
 
 #[path = "../generators/provider_probe/src/refusing_server.rs"]
 mod refusing_server;

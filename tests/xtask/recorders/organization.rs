@@ -1,7 +1,8 @@
-//! Runs the real programs, and records their states, plans and errors.
+//! Applies and edits a sample organization built from public modules, and records the real state,
+//! plans and errors.
 //!
-//! Changes of several stacks are applied as in a pipeline: in the order that the binary prints, and
-//! after its check.
+//! Changes that span several stacks are applied as a pipeline would apply them: in the order that
+//! gantrycd-ls prints, running its check before each apply.
 
 mod trim;
 

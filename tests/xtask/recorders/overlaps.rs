@@ -1,4 +1,5 @@
-//! Records what the real provider does with slots, lists and parents that two stacks share.
+//! Records what real providers do when resources in two stacks overlap through a slot (a bucket's
+//! only policy), a list (a zone's networks) or a parent (the zone that contains a record).
 
 pub mod matrix;
 pub mod rules;

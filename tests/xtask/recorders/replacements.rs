@@ -1,6 +1,8 @@
-//! Builds the states with the real provider, and records what its plans replace.
+//! Records which resources the real Azure and Google providers plan to replace after each edit. The
+//! prior state is also built from their plans.
 //!
-//! Each start of a provider takes seconds. So each copy of a stack is a module of one root module.
+//! Starting a provider takes seconds, so the copies of each stack are planned together as modules
+//! of one root module.
 
 use std::collections::BTreeMap;
 

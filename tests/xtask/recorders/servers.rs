@@ -1,4 +1,5 @@
-//! Runs the scenarios with Terraform, the real providers and the real servers.
+//! Records the Kubernetes, PostgreSQL and Vault scenarios by running Terraform with the real
+//! providers against real servers.
 
 mod processes;
 

@@ -1,4 +1,5 @@
-//! Records the applies of Terragrunt for the cases of `unit_readers.txt`.
+//! Records whether `terragrunt apply` succeeds in the downstream unit for each case in
+//! `unit_readers.txt`.
 
 use gantrycd_support::programs;
 use gantrycd_support::terraform::write_recorded;

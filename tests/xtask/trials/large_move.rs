@@ -1,4 +1,4 @@
-//! Splits a stack that is built from public modules.
+//! Tests that a large stack built from public modules can be split without losing any objects.
 
 use gantrycd_support::programs::with_each_tool;
 

@@ -1,4 +1,5 @@
-//! Checks the edits of the organization without plans. The binary then needs the code of the modules.
+//! Runs `check` on the sample organization's edits without saved plans, and fails on false
+//! positives. Without plans, gantrycd-ls needs the source code of the public modules.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,3 +1,6 @@
+//! Tests that a file shows the findings and fixes from the stacks that include it through a
+//! symlink.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::{CheckRunner, EditorProblems, Problem};

@@ -1,3 +1,5 @@
+//! Tests how a check's manual page is adapted for display outside the manual.
+
 use gantrycd_checks::{ALL, Check};
 
 #[test]

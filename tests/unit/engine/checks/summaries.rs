@@ -1,4 +1,4 @@
-//! An editor shows all harm of one edit as one finding.
+//! Tests that the editor groups all breaking changes caused by one edit into a single diagnostic.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Severity};

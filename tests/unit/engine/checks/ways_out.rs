@@ -1,4 +1,5 @@
-//! If no fix can keep an object, the help has advice that works for its stack.
+//! Tests that when no quick fix can preserve an object, the finding's help text offers advice that
+//! works for that particular stack.
 
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};

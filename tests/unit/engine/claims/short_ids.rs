@@ -1,3 +1,6 @@
+//! Tests that imports and new data sources are matched with the stack that manages their object,
+//! even if they use a short ID such as `subnet-…` instead of the ARN.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;

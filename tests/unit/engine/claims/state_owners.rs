@@ -1,3 +1,5 @@
+//! Tests for finding the stack whose state a `terraform_remote_state` data source reads.
+
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::{Fixture, check};

@@ -1,3 +1,5 @@
+//! Tests for `ClaimTable`, which indexes the resource instances of all stacks by hash.
+
 use gantrycd_claims::internals::{ClaimEntry, ClaimTable, SortedEntries};
 use gantrycd_inputs::project::{RowId, StackId};
 

@@ -1,3 +1,5 @@
+//! Tests for evaluating expressions in the context of a stack.
+
 mod computed;
 mod declarations;
 mod instances;

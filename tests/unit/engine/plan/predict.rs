@@ -1,4 +1,5 @@
-//! Tests of predicted changes: each rule with the cases that it accepts and those that it refuses.
+//! Tests for predicting what the next apply changes. Each rule is tested with cases where it
+//! applies and cases where it doesn't.
 
 mod data_sources;
 mod edits;

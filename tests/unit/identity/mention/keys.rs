@@ -1,3 +1,5 @@
+//! Tests that different spellings of an attribute name or map key imply the same kind of object.
+
 use gantrycd_identity::mention::KeyMeaning;
 
 #[test]

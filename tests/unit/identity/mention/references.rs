@@ -1,3 +1,5 @@
+//! Tests that every entry in `references.json` can be loaded.
+
 use std::fs;
 
 use gantrycd_identity::internals::REFERENCE_TABLE;

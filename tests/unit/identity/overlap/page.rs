@@ -1,4 +1,5 @@
-//! Writes `docs/reference/types.md`, which lists what is compared for each resource type.
+//! Generates `docs/reference/types.md`, which lists what is compared for each resource type, and
+//! tests that the committed page is up to date. Set `GANTRYCD_REGENERATE=1` to rewrite it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

@@ -1,3 +1,6 @@
+//! Tests that `src/identity/tables/summary.json` matches the provider tables. Set
+//! `GANTRYCD_REGENERATE=1` to rewrite it.
+
 use std::collections::BTreeSet;
 use std::{env, fs};
 

@@ -1,3 +1,6 @@
+//! Tests that generated files are recognized by their leading comments, and get findings but no
+//! fixes.
+
 use gantrycd_inputs::config::Generator;
 use gantrycd_support::fixture::{actions, check, hover};
 

@@ -1,3 +1,5 @@
+//! Tests for interpreting the addresses in `moved`, `removed` and `import` blocks.
+
 use std::path::Path;
 use std::sync::Arc;
 

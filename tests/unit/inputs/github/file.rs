@@ -1,3 +1,5 @@
+//! Tests for parsing the GitHub settings file, in both HCL and YAML.
+
 mod path;
 
 use gantrycd_base::text::Source;

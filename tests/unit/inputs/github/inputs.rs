@@ -1,3 +1,5 @@
+//! Tests for the values that GitHub Actions workflows pass to a stack's input variables.
+
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
 use gantrycd_checks::CheckRunner;

@@ -1,3 +1,6 @@
+//! Tests for working out which directories a GitHub Actions workflow applies, and with which
+//! variables and Terraform workspace.
+
 mod mentions;
 mod scripts;
 mod shell;

@@ -1,3 +1,5 @@
+//! Tests for discovering the stacks in a workspace and the modules that they call.
+
 mod completeness;
 mod discover;
 mod module_sources;

@@ -1,3 +1,5 @@
+//! Tests for loading and reloading a workspace's files from disk.
+
 #[cfg(unix)]
 mod disk;
 mod layout;

@@ -1,4 +1,4 @@
-//! State formats: supported, unsupported and damaged ones.
+//! Tests for reading state in supported formats, and for handling unsupported or corrupt files.
 
 use std::io::{self, Cursor, Read};
 use std::sync::Arc;

@@ -1,3 +1,6 @@
+//! Tests that the tags and attributes compared by data source lookups are kept only as hashes, and
+//! not at all if the tags are sensitive.
+
 use gantrycd_inputs::state::read;
 use serde_json::json;
 

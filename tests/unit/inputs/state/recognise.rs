@@ -1,3 +1,5 @@
+//! Tests for distinguishing the output of `show -json` from other JSON files.
+
 use gantrycd_inputs::internals::may_be_show_output;
 
 #[test]

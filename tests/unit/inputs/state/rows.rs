@@ -1,3 +1,5 @@
+//! Tests that a failure to load a state's resource instances isn't mistaken for an empty state.
+
 use std::sync::Arc;
 
 use gantrycd_inputs::state::{LostRows, RecordedRow, RecordedRows};

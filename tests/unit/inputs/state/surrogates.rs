@@ -1,3 +1,6 @@
+//! Tests that unpaired UTF-16 surrogate escapes in a state file are read as the replacement
+//! character.
+
 use gantrycd_inputs::state::read;
 
 fn state(text: &str) -> String {

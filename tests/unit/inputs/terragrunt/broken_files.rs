@@ -1,4 +1,4 @@
-//! A file that Terragrunt cannot parse is a finding, like a `.tf` file.
+//! Tests that syntax errors in Terragrunt's files are reported, just like those in `.tf` files.
 
 use gantrycd_support::fixture::check;
 

@@ -1,4 +1,4 @@
-//! `dependency` blocks make a unit the reader of another.
+//! Tests for `dependency` blocks, which make one Terragrunt unit a consumer of another's outputs.
 
 use gantrycd_support::fixture::{Fixture, check, describe_targets};
 

@@ -1,4 +1,5 @@
-//! Terragrunt's copies in a `download_dir` are not units, and supply remote modules.
+//! Tests that the copies in Terragrunt's `download_dir` aren't mistaken for units, but are used as
+//! the source of remote modules.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Units in an editor: updates, completion and hover.
+//! Tests for editing Terragrunt units: incremental updates, completion and hover.
 
 use std::collections::BTreeSet;
 use std::fs;

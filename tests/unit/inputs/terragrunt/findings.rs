@@ -1,4 +1,5 @@
-//! Findings appear in the text that a person wrote, and only if they are proven.
+//! Tests that findings in Terragrunt units point at the source that the user wrote rather than at
+//! generated code, and are only reported when proven.
 
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 

@@ -1,4 +1,5 @@
-//! An input proves a destruction only if nothing can override it.
+//! Tests that a Terragrunt input only proves that an object will be destroyed if nothing, such as a
+//! feature flag or an environment variable, can override it.
 
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::{Fixture, check};

@@ -1,4 +1,5 @@
-//! Units that are known in part. `tests/real/tools/terraform/unit_readers.txt` has the cases without states.
+//! Tests for Terragrunt units that can only be partially evaluated. The cases without state are in
+//! `tests/real/tools/terraform/unit_readers.txt`.
 
 use gantrycd_checks::run;
 use gantrycd_support::fixture::Fixture;

@@ -1,4 +1,5 @@
-//! Compares units with the answers of the real programs in `tests/data/cases/terragrunt`.
+//! Compares our evaluation of Terragrunt units with the results recorded from Terragrunt and
+//! OpenTofu in `tests/data/cases/terragrunt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

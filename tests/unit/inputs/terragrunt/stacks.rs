@@ -1,4 +1,5 @@
-//! Which directories are stacks, which state each has, and what its next apply does.
+//! Tests which directories in a Terragrunt repository are stacks, which state each one uses, and
+//! what its next apply does.
 
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;

@@ -1,7 +1,7 @@
-//! Real and damaged files, compared with the parser of hcl-rs.
+//! Tests our parser on real and deliberately corrupted files, using hcl-rs for comparison.
 //!
-//! `GANTRYCD_HCL_CORPUS` names a folder with repositories. The default is `tests/`.
-//! `GANTRYCD_HCL_TRIALS` sets the number of damaged texts.
+//! Set `GANTRYCD_HCL_CORPUS` to a directory of repositories to use instead of `tests/`.
+//! `GANTRYCD_HCL_TRIALS` sets how many corrupted or random inputs are tried.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;

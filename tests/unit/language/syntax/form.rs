@@ -1,4 +1,5 @@
-//! Syntax trees as short text, to compare them with those of another parser or with an expectation.
+//! Renders syntax trees as compact strings, so that tests can compare them with another parser's
+//! output or with an expected value.
 
 use std::fmt::Write as _;
 

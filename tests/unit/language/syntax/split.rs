@@ -1,7 +1,8 @@
-//! Splitting files into blocks: real files, damaged files, and random text.
+//! Tests for splitting a file into top-level blocks, using real files, corrupted files and random
+//! input.
 //!
-//! `GANTRYCD_HCL_CORPUS` names a folder with repositories. The default is `tests/data/hcl`.
-//! `GANTRYCD_HCL_TRIALS` sets the number of damaged texts.
+//! Set `GANTRYCD_HCL_CORPUS` to a directory of repositories to use instead of `tests/data/hcl`.
+//! `GANTRYCD_HCL_TRIALS` sets how many corrupted inputs are tried.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

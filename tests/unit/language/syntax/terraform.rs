@@ -1,4 +1,5 @@
-//! Terraform decides which text is valid.
+//! Tests that our parser agrees with Terraform on which inputs are valid HCL, and on how templates
+//! render.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

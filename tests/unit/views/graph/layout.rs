@@ -1,4 +1,4 @@
-//! Properties of every layout.
+//! Tests the invariants of the graph layout, for example that stacks don't overlap.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Lenses, references and definitions for module calls, units and pasted ids.
+//! Tests for code lenses, references and go to definition on module calls, Terragrunt units and
+//! hard-coded IDs.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture;

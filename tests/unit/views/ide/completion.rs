@@ -1,3 +1,5 @@
+//! Tests for completing gantrycd's tags, ignore comments and allow comments.
+
 mod allow_comment;
 mod ignore_comment;
 mod tags;

@@ -1,3 +1,6 @@
+//! Tests for the hovers that show a resource's identity and the other stacks that manage or read
+//! its object.
+
 mod names;
 mod untaggable;
 

@@ -1,4 +1,5 @@
-//! The hover, the lenses, the references and the tree show the links of blocks without a state.
+//! Tests that hovers, code lenses, references and the sidebar tree show when a resource refers to
+//! another stack's object by name, even without state.
 
 use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;

@@ -1,3 +1,6 @@
+//! Tests for the document links that lead from a hard-coded ARN to the resource that manages the
+//! object.
+
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::links;
 use gantrycd_views::internals::link_at;

@@ -1,4 +1,7 @@
-//! In a fixture, `«old»` is a name that gets the new one. `‹before→after›` is any other edit.
+//! Tests and shared helpers for renaming a symbol.
+//!
+//! In a fixture, `«old»` marks an occurrence that should be renamed, and `‹before→after›` marks any
+//! other expected edit.
 
 mod modules;
 mod moves;

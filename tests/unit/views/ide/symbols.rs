@@ -1,3 +1,6 @@
+//! Tests for the workspace symbol search, which finds resources by ID, address or realm, and stacks
+//! by name.
+
 mod search;
 
 use gantrycd_support::fixture::{Fixture, describe_targets};

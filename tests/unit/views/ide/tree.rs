@@ -1,4 +1,4 @@
-//! The tree as it is drawn.
+//! Tests for the editor's sidebar tree, which is rendered as text for comparison.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Hover, lenses and references for objects that other stacks use.
+//! Tests for hovers, code lenses and references on objects that other stacks use.
 
 use std::time::{Duration, Instant};
 

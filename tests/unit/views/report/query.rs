@@ -1,3 +1,5 @@
+//! Tests for interpreting the argument of `explain` as a file position or a resource address.
+
 use gantrycd_identity::Address;
 use gantrycd_views::internals::{address_matches, parse_file_line};
 

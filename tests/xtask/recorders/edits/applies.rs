@@ -1,4 +1,5 @@
-//! Applies the stacks `a` and `b`, and observes the effects of an edit. The binary takes no part.
+//! Applies stacks `a` and `b`, and observes how applying an edit to `b` affects `a`. gantrycd-ls
+//! itself isn't involved.
 
 use std::collections::BTreeSet;
 

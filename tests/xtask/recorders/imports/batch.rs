@@ -1,4 +1,4 @@
-//! The configurations with the resources to import. Each is applied in an account of its own.
+//! Defines the batches of resources to import, and applies each batch in its own emulated account.
 
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,4 +1,6 @@
-//! Compares the plan that imports a resource with the plan of the stack that has created it.
+//! Finds the damage that importing a resource would cause, by comparing the import's plan with the
+//! plan of the stack that created the resource. Changes that appear in both are attributed to the
+//! emulator.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Records whether an import reads each optional replacing argument and each secret.
+//! Records whether an import reads each secret, and each optional argument that forces replacement.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -1,4 +1,5 @@
-//! Moves all applied blocks from `a` to `b` with `finish-move --write`, and judges the real plans.
+//! Moves all applied resources from stack `a` to stack `b` with `finish-move --write`, and checks
+//! the real plans of both stacks for damage.
 
 use std::collections::{BTreeMap, BTreeSet};
 

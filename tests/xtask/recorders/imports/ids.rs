@@ -1,4 +1,4 @@
-//! Writes an `import` block for each resource, with the id that its template gives.
+//! Writes an `import` block for each resource, building the ID from its type's import ID template.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! The arguments of each type, from the schema of the provider.
+//! Reads each resource type's arguments from the provider schema.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! A task can check only the first law.
+//! Lets a task check either all invariants or just `truth`, which compares our findings with the
+//! real outcome and is much faster.
 
 use rayon::prelude::*;
 

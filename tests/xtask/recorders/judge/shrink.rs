@@ -1,4 +1,5 @@
-//! Makes a failing case smaller. The real tools record each candidate again.
+//! Shrinks a failing generated case by simplifying it for as long as it still fails in the same
+//! way. Each candidate is recorded again with the real tools.
 
 use super::laws::{Laws, judge};
 use crate::tools::provider::judge::case::Case;

@@ -1,4 +1,5 @@
-//! Removes the code of the public modules from plans, and large parts that the binary skips.
+//! Trims recorded plans and state by removing the public modules' code and large sections that
+//! gantrycd-ls doesn't read.
 
 use serde_json::{Value as Json, json};
 

@@ -1,4 +1,5 @@
-//! Records a plan with overlaps through modules, `for_each` and data sources, for each cloud.
+//! Records a plan for each cloud in which resources overlap through modules, `for_each` and data
+//! sources.
 
 use gantrycd_support::packed;
 use gantrycd_support::programs::Tool;

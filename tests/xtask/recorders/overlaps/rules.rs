@@ -1,9 +1,10 @@
-//! Stack `a` has slots, lists and parents. Stack `b` has the same slots, and children, contents and
-//! readers.
+//! Records the real effect of the AWS overlap rules by applying two conflicting stacks. Stack `a`
+//! declares slots, lists and parents. Stack `b` declares the same slots, plus children of the
+//! lists, contents of the parents, and data sources.
 //!
-//! The label of a resource names the group of its rule, before an optional `__`. In `b`, a reference
-//! to a resource of `a` is replaced by its value. Each batch of types is a directory with its own
-//! account and recording.
+//! A resource's name, up to an optional `__`, identifies the group of the rule that it tests. In
+//! `b`, references to resources in `a` are replaced with their values. Each batch of types is a
+//! directory with its own account and recording.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

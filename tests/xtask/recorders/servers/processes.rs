@@ -1,4 +1,4 @@
-//! Starts empty servers on loopback.
+//! Starts empty Kubernetes, PostgreSQL and Vault servers on the loopback interface.
 
 use std::any::Any;
 use std::path::PathBuf;

@@ -1,3 +1,5 @@
+//! Tests for the checks on gantrycd's identity and realm tags, with one module per check.
+
 mod bare_null;
 mod declaration_does_not_reach;
 mod emulator_without_realm;

@@ -1,3 +1,6 @@
+//! Tests that an argument set to `null` is treated as unset when evaluating attributes that the
+//! provider computes.
+
 use gantrycd_support::fixture::Fixture;
 
 /// The codes of the findings if `a` adds a resource with the slot that `b` has.

@@ -1,9 +1,9 @@
-//! What the two tags declare: every combination of a resource's own tag and a default tag, in
-//! states and in configuration.
+//! Tests which identity and realm result from every combination of a resource's own tag and the
+//! provider's default tag, for both gantrycd tags.
 //!
-//! Each cell of a grid is a stack with one resource, which has an `arn`. The test compares its
-//! recorded identity, read from a state with tags, and its planned identity, read from the
-//! configuration.
+//! Each cell in the grids below becomes a stack with one resource that has an `arn`. The expected
+//! result is compared with both the identity read from the tags in the state and the identity
+//! predicted from the configuration.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,3 +1,5 @@
+//! Tests which files an expression may read, and how module paths are resolved during evaluation.
+
 use gantrycd_plan::internals::join_module_path;
 
 use super::text;

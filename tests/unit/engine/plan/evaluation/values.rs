@@ -1,6 +1,7 @@
-//! The origin of values, partly unknown values, and limits of evaluation.
+//! Tests for tracking where values come from, for partially unknown values, and for evaluation
+//! limits.
 //!
-//! `tests/real/tools/terraform/expressions` compares the values themselves with Terraform.
+//! The values themselves are compared with Terraform's in `tests/real/tools/terraform/expressions`.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;

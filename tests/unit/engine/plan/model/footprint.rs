@@ -1,3 +1,5 @@
+//! Tests for tags that the configuration decodes from YAML or JSON files.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_support::fixture::{Fixture, check, check_no_action};
 

@@ -1,3 +1,5 @@
+//! Tests the reasons reported for a resource's predicted identity after the next apply.
+
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::Fixture;
 

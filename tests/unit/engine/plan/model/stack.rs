@@ -1,3 +1,5 @@
+//! Tests when the value of `terraform.workspace` is known for a stack.
+
 use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
 

@@ -1,4 +1,5 @@
-//! After an edit of a module, a stack has the same plan as in a fresh analysis.
+//! Tests that updating a stack incrementally after a module is edited produces the same plan as a
+//! fresh analysis.
 
 use std::fmt::Write as _;
 

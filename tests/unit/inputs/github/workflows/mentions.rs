@@ -1,3 +1,5 @@
+//! Tests for detecting variables that a workflow may set in ways that we can't follow.
+
 use gantrycd_support::fixture::Fixture;
 
 /// Whether the stack `a` certainly creates the bucket of another stack.

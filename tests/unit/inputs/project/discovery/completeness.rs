@@ -1,3 +1,6 @@
+//! Tests the reasons reported when a stack's files, variable values or state are only partially
+//! known.
+
 use gantrycd_support::fixture::Fixture;
 
 #[test]

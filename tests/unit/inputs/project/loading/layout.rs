@@ -1,3 +1,6 @@
+//! Tests how the repository layout, and settings such as `exclude`, `backend_files` and
+//! `var_files`, determine the stacks and their variable values.
+
 use std::collections::BTreeSet;
 use std::fs;
 

@@ -1,3 +1,5 @@
+//! Tests for hovering over a name in the code to see its value, without revealing secrets.
+
 use gantrycd_support::fixture;
 
 /// The hover at the start of the first `at`, without the marks of inline code.

@@ -1,4 +1,5 @@
-//! Names within a module, and between a module and its callers.
+//! Tests for renaming symbols within a module, and variables and outputs across a module and its
+//! callers.
 
 use gantrycd_support::fixture::Fixture;
 

@@ -1,4 +1,5 @@
-//! Resources and module calls.
+//! Tests for renaming resources and module calls, which needs a `moved` block to preserve their
+//! objects.
 
 use super::{check, check_refusal, check_to};
 

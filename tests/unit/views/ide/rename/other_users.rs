@@ -1,4 +1,5 @@
-//! Uses through a linked directory, in workflows, and in the tests of a reader.
+//! Tests for renaming symbols that are used through a symlinked directory, in workflows, or in a
+//! downstream stack's test files.
 
 use gantrycd_support::fixture::Fixture;
 

@@ -1,4 +1,4 @@
-//! The inputs and outputs of stacks, with and without Terragrunt.
+//! Tests for renaming a stack's input variables and outputs, with and without Terragrunt.
 
 use super::{check, check_refusal};
 

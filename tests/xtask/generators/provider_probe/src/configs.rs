@@ -1,4 +1,4 @@
-//! Invents configurations of one type.
+//! Builds configurations for a resource type from its schema, using made-up argument values.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -1,4 +1,5 @@
-//! Generates the table of one provider.
+//! Generates a provider's `replaces.json` by probing its resource types, reusing saved results
+//! where possible.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,5 @@
-//! The hand-written knowledge in `hints.json`: samples, seeds and exceptions.
+//! Reads `hints.json`, which supplies what the probe can't work out by itself: sample values,
+//! starting configurations (seeds) and exceptions.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,5 @@
-//! Generates `imports.json`: the arguments that an import does not read, and for which that does harm.
+//! Generates `imports.json`, which lists the arguments that an import doesn't read and that would
+//! therefore make the next apply replace the object or overwrite a secret or data.
 
 mod acceptance;
 mod checkout;

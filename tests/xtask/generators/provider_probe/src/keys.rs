@@ -1,4 +1,5 @@
-//! Compares `replaces`, `replaced_by` and `renames` in the provider files with real plans.
+//! Verifies the `replaces`, `replaced_by` and `renames` fields in `src/identity/providers` against
+//! plans from the real providers.
 
 use std::path::Path;
 

@@ -1,7 +1,8 @@
-//! Generates `replaces.json`: the arguments whose change replaces an object. Also checks the rules of
-//! the provider files that say the same about their keys, and generates `imports.json`.
+//! The provider probe asks real providers which arguments force replacement when changed, and
+//! writes the answers to `replaces.json`. It also generates `replaces_by_version.json` and
+//! `imports.json`, and verifies what the rules in `src/identity/providers` say about replacement.
 //!
-//! `docs/contributing/providers.md` describes the method.
+//! The method is described in `docs/contributing/providers.md`.
 
 mod configs;
 mod generate;

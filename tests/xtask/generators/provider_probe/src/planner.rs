@@ -1,4 +1,4 @@
-//! Plans invented resources of one type.
+//! Asks the provider to plan creations and updates for made-up resources of one type.
 
 use std::collections::HashMap;
 

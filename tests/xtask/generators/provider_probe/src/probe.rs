@@ -1,4 +1,4 @@
-//! Finds the arguments of one type that can replace its object.
+//! Finds the arguments of a resource type that can force replacement.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,7 @@
-//! Runs a provider in its debug mode, in which it ends with the probe's terminal. A provider without
-//! that mode starts as it does for Terraform.
+//! Starts a provider process and calls it over gRPC.
+//!
+//! The provider runs in debug mode, so that it exits along with the probe's terminal. A provider
+//! that has no debug mode starts with the usual plugin handshake, as it would for Terraform.
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};

@@ -1,4 +1,5 @@
-//! A configured provider, which validates and plans single resources.
+//! Finds and configures an installed provider, and uses it to validate and plan individual
+//! resources.
 
 use std::fs;
 use std::path::{Path, PathBuf};

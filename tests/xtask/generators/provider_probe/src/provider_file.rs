@@ -1,4 +1,5 @@
-//! A file of `src/identity/providers`, with only the fields that say when an object is replaced.
+//! Reads a provider's rules from `src/identity/providers`, keeping only the fields that determine
+//! when an object is replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,7 +1,7 @@
-//! A server on the loopback interface that keeps a real provider away from its cloud.
+//! A loopback HTTP server that stops a real provider from reaching its cloud.
 //!
-//! A plan without a refresh needs only a token, and for DynamoDB the description of a table. The
-//! server hands out both. It is also the proxy for all other requests, and refuses them.
+//! Planning without a refresh only needs an access token and, for DynamoDB, a table description, so
+//! the server fakes both. It also acts as the proxy for all other requests, and refuses them.
 //!
 //! The tasks in `tests/xtask/recorders` include this file too.
 

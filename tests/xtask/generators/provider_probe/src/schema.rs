@@ -1,4 +1,4 @@
-//! Questions about the schema of a type.
+//! Helpers for looking up attributes, nested blocks and value types in a resource type's schema.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};

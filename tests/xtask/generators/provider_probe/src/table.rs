@@ -1,4 +1,4 @@
-//! The file `replaces.json`, as the product reads it.
+//! Renders the probe's results as `replaces.json`, in the format that gantrycd-ls reads.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,5 +1,6 @@
-//! The committed tables are what the generator writes. Only AWS is installed in CI, and all its
-//! types would take minutes, so the real provider answers for a sample.
+//! Tests for the probe, including that the committed tables match what it generates. CI only
+//! installs the AWS provider, and probing all its types would take minutes, so only a sample is
+//! compared.
 
 use std::path::PathBuf;
 use std::{env, fs};

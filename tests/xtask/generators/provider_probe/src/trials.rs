@@ -1,4 +1,4 @@
-//! Changes one argument in many ways, and records which changes replace the object.
+//! Tries many different changes to one argument, and records which of them force replacement.
 
 use anyhow::Result;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,5 @@
-//! Configurations and states as JSON. A path such as `boot_disk.size` has no indexes.
+//! Helpers for configurations and state represented as JSON. Values are addressed by paths without
+//! list indices, such as `boot_disk.size`.
 
 use serde_json::Value as Json;
 

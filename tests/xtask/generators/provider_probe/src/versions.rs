@@ -1,4 +1,5 @@
-//! Generates `replaces_by_version.json`: the differences between `replaces.json` and other versions.
+//! Generates `replaces_by_version.json`, which lists where older provider versions differ from
+//! `replaces.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

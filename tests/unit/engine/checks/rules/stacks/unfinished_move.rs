@@ -1,4 +1,5 @@
-//! Resources that move from the stack `a` to the stack `b`.
+//! Shared fixtures and assertions for testing the `unfinished-move` check. Most cases move
+//! resources from stack `a` to stack `b`.
 
 mod destinations;
 mod findings;

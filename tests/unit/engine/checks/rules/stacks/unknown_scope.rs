@@ -1,3 +1,6 @@
+//! Tests for the `unknown-scope` check, and for how a provider's scope (its account, project or
+//! subscription) determines whether resources with the same name collide.
+
 mod copies;
 
 use std::fs;

@@ -1,3 +1,6 @@
+//! Tests for the `malformed-realm` check: where an invalid realm is reported, and which replacement
+//! the quick fix suggests.
+
 mod literals;
 mod templates;
 

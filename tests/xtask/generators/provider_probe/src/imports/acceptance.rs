@@ -1,5 +1,5 @@
-//! Reads a provider's acceptance tests. They import real objects, and compare the result with the
-//! state of the creation.
+//! Finds out which arguments a provider's acceptance tests verify or skip after an import. Those
+//! tests import real objects and compare the result with the state from creating them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Reads the checkout of one provider.
+//! Reads the import code, acceptance tests and changelogs from a checkout of a provider's source.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,5 @@
-//! Weighs the sources of knowledge about one argument: hints, real imports, source code and tests.
+//! Weighs the evidence on whether an import reads an argument: hints, recorded imports, and the
+//! provider's source code and acceptance tests.
 
 use std::collections::BTreeMap;
 

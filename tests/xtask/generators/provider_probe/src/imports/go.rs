@@ -1,4 +1,5 @@
-//! Splits the Go packages of a provider into functions. `gofmt` makes that possible without a parser.
+//! Splits a provider's Go packages into functions. The code is formatted by `gofmt`, so this
+//! doesn't need a parser.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

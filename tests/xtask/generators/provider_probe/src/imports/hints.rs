@@ -1,4 +1,5 @@
-//! The hand-written knowledge in `import_hints.json`: facts that the source readers do not find.
+//! Reads `import_hints.json`, which supplies facts that analyzing the provider's source doesn't
+//! reveal.
 
 use std::collections::BTreeMap;
 use std::fs;

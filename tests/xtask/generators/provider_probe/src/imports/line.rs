@@ -1,4 +1,4 @@
-//! Builds the line of one type in `imports.json`.
+//! Builds a resource type's entry in `imports.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! Finds out from a provider's source which arguments the import of a type sets.
+//! Analyzes a provider's Go source to find out which arguments are set when a resource type is
+//! imported.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

@@ -1,4 +1,5 @@
-//! Tests the source readers with small packages in the styles of the three providers.
+//! Tests the source analysis on small Go packages written in the styles of the AWS, Google and
+//! Azure providers.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Plans the first apply after an import: the configuration has an argument, and the state lacks it.
+//! Simulates the first plan after an import, where the configuration sets an argument that is
+//! missing from the state, to see whether the object would be replaced.
 
 use anyhow::Result;
 use serde_json::{Value as Json, json};

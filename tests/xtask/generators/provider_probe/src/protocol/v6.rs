@@ -1,5 +1,5 @@
-//! The schema in protocol 6. It differs from protocol 5 in the field 10 of an attribute, which here
-//! has the type of a nested attribute. The probe leaves such attributes unset.
+//! The schema messages of plugin protocol 6. Unlike in protocol 5, field 10 of an attribute holds
+//! its nested type. The probe leaves nested attributes unset.
 
 use prost::Message;
 

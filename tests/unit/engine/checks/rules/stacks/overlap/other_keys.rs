@@ -1,4 +1,5 @@
-//! Resources that meet by another key than their id.
+//! Tests for resources that are matched by something other than their ID, such as DNS records by
+//! name and type, or Azure security rules by priority and direction.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;

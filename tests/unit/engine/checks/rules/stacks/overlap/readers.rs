@@ -1,4 +1,5 @@
-//! A data source loses the slot that it reads.
+//! Tests for data sources that read a slot (a name that only one resource can occupy, such as a
+//! Kubernetes secret's) while another stack removes, renames or creates the resource in it.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;

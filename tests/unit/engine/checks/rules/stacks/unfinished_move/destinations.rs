@@ -1,4 +1,5 @@
-//! Each object has at most one destination, and each new resource at most one origin.
+//! Tests how removed objects are paired with new resources in other stacks. Each object moves to at
+//! most one destination, and each new resource comes from at most one origin.
 
 use gantrycd_analysis::stack_moves;
 use gantrycd_support::fixture::Fixture;

@@ -1,4 +1,5 @@
-//! Blocks with arguments that an import does not read.
+//! Tests for moving resources with arguments that an import doesn't read, which can make the next
+//! apply replace the object or overwrite a secret.
 
 use std::time::SystemTime;
 

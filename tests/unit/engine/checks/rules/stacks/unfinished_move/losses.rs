@@ -1,4 +1,5 @@
-//! The loss in the old stack decides the severity, also for blocks with new labels.
+//! Tests that the severity of an unfinished move depends on what the old stack would destroy, even
+//! if the resource has a different name in the new stack.
 
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::ApplyOrder;

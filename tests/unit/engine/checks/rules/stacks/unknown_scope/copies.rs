@@ -1,4 +1,5 @@
-//! Copies of stacks in a fresh clone, where only the configuration shows a collision.
+//! Tests for copied stacks in a fresh clone, where collisions have to be detected from the
+//! configuration alone.
 
 use gantrycd_support::fixture::Fixture;
 
