@@ -1,8 +1,8 @@
-//! Measures `check` on 11,000 Terragrunt units, as a ratio to `cat` of their files, and its peak
-//! memory.
+//! Benchmarks `check` on 11,000 Terragrunt units. It reports the time relative to running `cat` on
+//! their files, and the peak memory.
 //!
-//! In one workspace, all modules are remote. In the other, they are local, so that each unit also
-//! has a generated provider and resources to plan. The benchmark fails if an answer is wrong.
+//! In one workspace, all modules are remote. In the other they are local, so each unit also has a
+//! generated provider and resources to plan. The benchmark fails if a result is wrong.
 
 #[allow(dead_code, reason = "another benchmark uses all of it")]
 #[path = "growth/meter.rs"]

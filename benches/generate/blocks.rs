@@ -1,4 +1,4 @@
-//! Writes the text of blocks.
+//! Generates the HCL source of resources, module calls and filler blocks.
 
 use std::fmt::Write as _;
 

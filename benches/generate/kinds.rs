@@ -1,4 +1,4 @@
-//! Resource types, and the local modules that use them.
+//! Describes the resource types in a generated workspace, and the local modules that use them.
 
 /// A resource type. Each row replaces `{account}`, `{name}` and `{unique}` in `arn`.
 pub struct Kind {

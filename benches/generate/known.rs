@@ -1,4 +1,5 @@
-//! Writes the blocks with expected results: dependencies, duplicates and other findings.
+//! Generates the blocks that `check` is expected to report on: dependencies between stacks,
+//! duplicates and other findings.
 
 use std::collections::BTreeSet;
 

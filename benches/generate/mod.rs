@@ -1,14 +1,15 @@
-//! Generates a workspace of any size, together with the results that a reader must find.
+//! Generates a workspace of any size, together with the results that analyzing it should produce.
 //!
-//! The generator does not use the crate. It notes each claim while it writes the row, and computes the
-//! expected results from these notes. The same shape gives the same bytes.
+//! The generator is independent of the product's analysis. It records which object each resource
+//! instance manages as it writes the state, and derives the expected results from those records.
+//! The same `Shape` always produces the same bytes.
 //!
-//! Of twenty stacks, eighteen belong to live accounts and two to a developer's emulator. All emulators
-//! have the same ARNs, each in its own realm. The number of dependencies and duplicates of one stack
-//! does not grow with the number of stacks.
+//! Out of every twenty stacks, eighteen deploy to live accounts and two to a developer's emulator.
+//! All emulators use the same ARNs, but each has its own realm. The number of dependencies and
+//! duplicates per stack doesn't grow with the number of stacks.
 //!
-//! As in real code, names and tags come from locals and from variables with defaults. Policies build
-//! ARNs from them, and a few states have a deposed object that the next apply destroys.
+//! As in real code, names and tags come from locals and from variables with defaults, and policies
+//! build ARNs from them. A few states contain a deposed object that the next apply destroys.
 
 #![allow(dead_code)] // each benchmark uses a part of it
 

@@ -1,4 +1,5 @@
-//! The edits of typical pull requests in a settled workspace.
+//! Applies the edits of typical pull requests to a settled workspace, which is one that has no
+//! duplicates and whose stacks pass values to each other.
 
 use std::path::Path;
 use std::{fs, io};

@@ -1,4 +1,5 @@
-//! Random numbers, and the sizes of real files.
+//! Provides reproducible random numbers, and file sizes that follow the distribution found in real
+//! repositories.
 
 /// SplitMix64. A library could change its numbers, and with them the workspace.
 pub struct Random(u64);

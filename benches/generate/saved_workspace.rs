@@ -1,4 +1,5 @@
-//! Writes a generated workspace to the disk, and removes it or keeps it for the next run.
+//! Writes a generated workspace to a temporary directory, and afterward either removes it or keeps
+//! it for the next run.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};

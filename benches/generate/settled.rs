@@ -1,4 +1,5 @@
-//! Writes the blocks that the pull requests of a settled workspace edit, and their users.
+//! Generates the blocks that the simulated pull requests edit, along with their consumers in other
+//! stacks. These are part of a settled workspace, which models a repository in daily use.
 
 use std::path::Path;
 use std::{fs, io};

@@ -1,4 +1,5 @@
-//! The names of a stack, and the declarations of its resources.
+//! Determines the names that a generated stack uses, and the identity declarations on its
+//! resources.
 
 use serde_json::{Map, Value, json};
 

@@ -1,4 +1,4 @@
-//! Writes the state of a stack.
+//! Generates the state file of a stack.
 
 use serde::Serialize;
 use serde_json::{Map, Value, json};

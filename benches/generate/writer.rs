@@ -1,4 +1,5 @@
-//! Writes one stack: its blocks, their rows, and notes about the expected results.
+//! Writes one stack's configuration and the matching resource instances in its state, and records
+//! the results to expect from them.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,9 +1,13 @@
-//! Measures how the processor time and the peak memory of the binary grow with its input, and what
-//! an input near or beyond a limit costs.
+//! Measures how the binary's CPU time and peak memory grow with the size of its input, and the cost
+//! of inputs near or beyond a limit. The benchmark fails if a result is wrong or a measurement
+//! misses its target.
 //!
-//! `cargo bench --bench growth -- --size 300 --runs 3 --program BINARY WORD` sets the smaller of the
-//! two sizes, the runs of which the cheapest counts, another build, and a word in the names of the
-//! inputs to run. The benchmark fails if an answer is wrong, or if a figure misses its target.
+//! Run it with `cargo bench --bench growth -- --size 300 --runs 3 --program BINARY WORD`:
+//!
+//! - `--size` sets the smaller of the two input sizes. The other is ten times as large.
+//! - `--runs` sets the number of runs, of which the lowest cost is reported.
+//! - `--program` measures another build.
+//! - `WORD` selects the inputs whose names contain it.
 
 use gantrycd_support::growth;
 use gantrycd_support::large_inputs;

@@ -1,7 +1,7 @@
-//! Measures the processor time and the peak memory of a process.
+//! Measures the CPU time and peak memory of a process.
 //!
-//! The system counts the memory of a parent as that of its new child. So the benchmark starts
-//! itself again, and this small process starts the binary.
+//! The operating system includes a parent's memory in the peak of a newly spawned child. To avoid
+//! that, the benchmark starts a fresh copy of itself, and that small process starts the binary.
 
 use std::ffi::OsString;
 use std::path::Path;

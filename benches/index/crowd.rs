@@ -1,4 +1,5 @@
-//! 100 readers and 8 publishers at once.
+//! Puts the organization index under load from 100 concurrent readers and 8 publishers, and checks
+//! that the readers see consistent data.
 
 use std::collections::BTreeSet;
 use std::sync::Barrier;

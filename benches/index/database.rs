@@ -1,4 +1,4 @@
-//! An index with millions of generated rows.
+//! Sets up an organization index that contains millions of generated rows.
 
 use std::time::Instant;
 

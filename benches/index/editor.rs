@@ -1,4 +1,5 @@
-//! Compares the time from a key press to the next answer, with and without an index.
+//! Compares the language server's response time after a keystroke with and without an organization
+//! index.
 
 use std::time::{Duration, Instant};
 

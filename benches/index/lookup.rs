@@ -1,4 +1,5 @@
-//! Compares a look-up of 2,000 keys with the same statement in `psql`.
+//! Compares the time our client takes to look up 2,000 keys with the time of the same statement in
+//! `psql`.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

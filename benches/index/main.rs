@@ -1,7 +1,8 @@
-//! Measures the organization index with a PostgreSQL that it starts on loopback.
+//! Benchmarks the organization index against a PostgreSQL server that it starts on loopback.
 //!
-//! `cargo bench --bench index -- --claims 10000000`. It fails if a look-up takes more than one round
-//! trip or more than twice as long as in `psql`, or if readers and publishers at once lose a row.
+//! Run it with `cargo bench --bench index -- --claims 10000000`. It fails if a lookup takes more
+//! than one round trip or more than twice as long as in `psql`, or if a row goes missing while
+//! readers and publishers run concurrently.
 
 #[cfg(unix)]
 mod crowd;

@@ -1,8 +1,9 @@
-//! Measures `check` on 1,500 stacks with 9,000 calls of 100 remote packages: as a ratio to `cat` of
-//! the files that `tofu init` would install, its peak memory, and the cost of `--since`.
+//! Benchmarks `check` on 1,500 stacks that make 9,000 calls to 100 remote module packages. It
+//! reports the time relative to running `cat` on the files that `tofu init` would install, the peak
+//! memory, and the cost of `--since`.
 //!
-//! It needs git, and the OpenTofu of `.ci/install-programs`. It fails if a package is downloaded
-//! twice, or if an answer is wrong. It takes `--binary` and `--keep`.
+//! The benchmark needs Git and the OpenTofu that `.ci/install-programs` installs, and accepts
+//! `--binary` and `--keep`. It fails if a package is downloaded twice or a result is wrong.
 
 #[allow(dead_code, reason = "another benchmark uses all of it")]
 #[path = "../growth/meter.rs"]

@@ -1,5 +1,5 @@
-//! Writes the repositories of the packages, a repository of stacks that call them, and the files
-//! that `tofu init` would install.
+//! Generates the Git repositories of the module packages, a repository of stacks that call them,
+//! and the files that `tofu init` would install.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The command-line options of a benchmark.
+//! Parses the command-line options that several benchmarks share.
 
 #![allow(dead_code)] // each benchmark uses a part of them
 

@@ -1,4 +1,4 @@
-//! An S3 server on loopback with the states of a generated workspace.
+//! Serves the state files of a generated workspace from an S3 server on loopback.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

@@ -1,9 +1,10 @@
-//! Measures the way from a fresh clone to the verdict: `refresh --all` and `check` for 200 stacks on
-//! S3, as ratios to `rclone copy` of the bucket.
+//! Measures how long it takes to get from a fresh clone to a result, by running `refresh --all` and
+//! `check` on 200 stacks with state in S3. Times are reported relative to an `rclone copy` of the
+//! bucket.
 //!
-//! The second run has a new checkout and a new copy of the program. It gets `.gantrycd` and the
-//! user's cache from the first run, as in a pipeline. The benchmark fails if the findings differ
-//! from those for local states. It takes `--binary` and `--keep`.
+//! The second run uses a new checkout and a new copy of the binary, but restores `.gantrycd` and
+//! the user's cache from the first run, as a CI pipeline would. The benchmark accepts `--binary`
+//! and `--keep`, and fails if the findings differ from those with local state.
 
 mod bucket;
 #[path = "../generate/mod.rs"]

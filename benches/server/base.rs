@@ -1,4 +1,5 @@
-//! Compares a server that has a base with one that finds no `git`.
+//! Measures the cost of comparing with a base revision, by timing a normal server against one that
+//! can't find `git`.
 
 use std::fs;
 use std::io;

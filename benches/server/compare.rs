@@ -1,4 +1,5 @@
-//! Compares the key presses in two servers. They take turns, so a busy machine slows both alike.
+//! Compares the keystroke latency of two servers. They take turns, so that a busy machine slows
+//! both down equally.
 
 use std::io;
 use std::path::Path;

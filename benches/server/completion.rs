@@ -1,4 +1,4 @@
-//! Measures the time from a key press to its completions.
+//! Measures the time from a keystroke until its completions arrive.
 
 use std::path::Path;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! An editor whose server has the real clock. It needs no signal, so it also works with older builds.
+//! Provides the benchmark's editor, whose server runs on the real clock. It doesn't rely on the
+//! idle signal that tests use, so it also works with older builds.
 
 use std::path::Path;
 use std::process::Command;

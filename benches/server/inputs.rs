@@ -1,4 +1,5 @@
-//! Measures key presses in the files that give values to stacks.
+//! Measures keystroke latency in files that supply input values to stacks: `.tfvars` files and
+//! Terragrunt configuration.
 
 use std::path::Path;
 use std::{fs, io};

@@ -1,4 +1,5 @@
-//! Measures edits and requests one by one: the next one waits for the answer.
+//! Measures the latency of individual edits and requests, waiting for each response before sending
+//! the next.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};

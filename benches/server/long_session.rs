@@ -1,4 +1,4 @@
-//! Measures the memory of the server while the user edits one stack after another.
+//! Measures the server's memory use while the user edits one stack after another.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

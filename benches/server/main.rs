@@ -1,11 +1,13 @@
-//! Measures how fast the server answers an editor, in workspaces of several sizes.
+//! Measures how quickly the language server responds to an editor, in workspaces of several sizes.
+//! The benchmark fails if a response is wrong.
 //!
-//! `cargo bench --bench server -- --stacks 100,1000,3000 --seconds 60` sets the numbers of stacks, and
-//! how long the benchmark types. `--keep` keeps the workspaces for the next run. The benchmark fails if
-//! an answer is wrong.
+//! Run it with `cargo bench --bench server -- --stacks 100,1000,3000 --seconds
+//! 60`, where `--stacks` lists the workspace sizes and `--seconds` sets how long the benchmark types. `--keep`
+//! keeps the workspaces for the next run. If terraform-ls is on the `PATH`, it is measured too.
 //!
-//! If terraform-ls is on the `PATH`, it runs beside the server. `--against BINARY` compares key presses
-//! with those of another build instead, and `--base` with those of a server that has no base.
+//! Two options replace these measurements with a comparison of keystroke latency:
+//! `--against BINARY` compares with another build, and `--base` with a server that has no base
+//! revision.
 
 mod base;
 mod compare;

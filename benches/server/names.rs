@@ -1,4 +1,5 @@
-//! Measures the hover of a value that all stacks share, and the rename of an output that all read.
+//! Measures hovering over a value that all stacks share, and renaming an output that all of them
+//! read.
 
 use std::path::Path;
 use std::time::Duration;

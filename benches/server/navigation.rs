@@ -1,5 +1,5 @@
-//! Measures navigation between stacks, symbol search and completion. Checks that expected answers are
-//! not empty.
+//! Measures navigation between stacks, symbol search and completion, and checks that responses
+//! aren't empty where results are expected.
 
 use std::path::Path;
 use std::time::Instant;

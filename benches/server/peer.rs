@@ -1,4 +1,4 @@
-//! Measures terraform-ls in the same workspace.
+//! Measures terraform-ls in the same workspace, as a point of comparison.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

@@ -1,4 +1,4 @@
-//! Measures the time from the start of the server to its last diagnostics.
+//! Measures the time from starting the server until it has published all diagnostics.
 
 use std::collections::BTreeMap;
 use std::path::Path;

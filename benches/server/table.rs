@@ -1,4 +1,4 @@
-//! The table of results, with one column for each workspace.
+//! Formats the results as a table with one column per workspace.
 
 use std::fmt;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Measures fast typing that does not wait for the server.
+//! Measures how the server keeps up with fast typing that doesn't wait for its responses.
 
 use std::collections::VecDeque;
 use std::path::Path;

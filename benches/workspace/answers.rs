@@ -1,4 +1,4 @@
-//! Compares the output of `check` with the answers of the generator.
+//! Compares the output of `check` with the results that the workspace generator expects.
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;

@@ -1,8 +1,10 @@
-//! Measures `check` and its pull requests on large workspaces, as ratios to `cat` of the same files.
+//! Benchmarks `check` on large workspaces, both in full and with `--since` for typical pull
+//! requests. Times are reported relative to running `cat` on the same files.
 //!
-//! `cargo bench --bench workspace -- --stacks 1000,10000` sets the numbers of stacks. `--keep` keeps the
-//! workspaces for the next run. `--against BINARY` measures another build too. The benchmark fails if a
-//! finding is missing or wrong, or if the cache changes the output.
+//! Run it with `cargo bench --bench workspace -- --stacks
+//! 1000,10000`, where `--stacks` lists the workspace sizes. `--keep` keeps the workspaces for the next run, and `--against
+//! BINARY` also measures another build. The benchmark fails if a finding is missing or wrong, or if
+//! the cache changes the output.
 
 mod answers;
 #[path = "../generate/mod.rs"]

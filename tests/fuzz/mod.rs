@@ -1,4 +1,5 @@
-//! Runs the fuzz targets on their seeds, on seeded mutations, and on each input that once failed.
+//! Runs the fuzz targets as ordinary tests, on their seed inputs, on reproducible mutations of
+//! those, and on every saved input that once caused a failure.
 
 mod targets;
 

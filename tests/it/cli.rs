@@ -1,4 +1,5 @@
-//! The command line: output, error messages and exit codes.
+//! Tests for the command line's output, error messages and exit codes, with helpers that the
+//! submodules share.
 
 mod affected;
 mod cache;

@@ -1,4 +1,4 @@
-//! `gantrycd-ls github`, against a fake of GitHub in this process.
+//! Tests for the `gantrycd-ls github` commands, which run against an in-process fake of GitHub.
 
 mod apply;
 mod export;

@@ -1,4 +1,4 @@
-//! Tests of the binary, and of the repository's own files.
+//! Integration tests for the binary, and checks of this repository's own files.
 
 mod cli;
 #[path = "../fuzz/mod.rs"]

@@ -1,4 +1,5 @@
-//! Downloads of states, with the real tools and with a fake `tofu` that can fail in many ways.
+//! Tests for downloading state, both with real Terraform and OpenTofu and with a fake `tofu` that
+//! can fail in many ways.
 
 #![cfg(unix)]
 

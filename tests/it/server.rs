@@ -1,4 +1,4 @@
-//! The language server, as a client sees it.
+//! Tests for the language server from a client's point of view.
 
 mod completion;
 #[cfg(unix)]

@@ -1,15 +1,20 @@
-//! A server after a long session gives the same results as a new one.
+//! Tests that after a long session, the language server gives the same results as a freshly started
+//! one.
 //!
-//! A random script edits, opens, closes and saves documents, replaces states, renames and deletes
-//! files, adds and removes folders, and cancels requests. After a number of steps, the client's
-//! diagnostics must equal those of a new server, every request must have an answer, and the server
-//! must not use more memory.
+//! A random script edits, opens, closes and saves documents, replaces state, renames and deletes
+//! files, adds and removes folders, and cancels requests. At regular intervals, the client's
+//! diagnostics must match those of a new server, and every request must have been answered. If slow
+//! tests are enabled and there is no base revision, the test also checks that memory use doesn't
+//! keep growing.
 //!
-//! The seed decides everything. If it is even, the server watches files. If it is divisible by
-//! three, the client requests diagnostics. To run the test longer: `GANTRYCD_SOAK_STEPS=50000
-//! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test it soak:: -- --nocapture`. A
-//! failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS` to
-//! this step, and `GANTRYCD_SOAK_EVERY` to a smaller number.
+//! The seed determines the whole session. If it is even, the server watches files itself, and if it
+//! is divisible by three, the client uses pull diagnostics. To run the test for longer:
+//!
+//! `GANTRYCD_SOAK_STEPS=50000 GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release
+//! --test it soak:: -- --nocapture`
+//!
+//! A failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS`
+//! to the printed step and lower `GANTRYCD_SOAK_EVERY`.
 
 mod cached_check;
 mod changes;

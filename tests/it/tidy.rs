@@ -1,4 +1,4 @@
-//! The repository's own files: its manual, its layers and its dependencies.
+//! Checks this repository's own files, including its manual, its layering and its dependencies.
 
 mod advice;
 mod dependencies;

@@ -1,5 +1,5 @@
-//! Binary states, `github.json` and provider schemas: a file that is read can be written and read
-//! again with the same result.
+//! Fuzzes the cache formats: binary-encoded state, `github.json` and provider schemas. Anything
+//! that can be read must survive a round trip through writing and reading.
 
 use std::fmt::Debug;
 

@@ -1,5 +1,5 @@
-//! The evaluator: a known result does not depend on unknown values, a secret keeps its mark, and a
-//! written string is read back.
+//! Fuzzes the expression evaluator. A known result must not depend on unknown values, a secret must
+//! stay marked as sensitive, and a string written as HCL must read back unchanged.
 
 use std::path::Path;
 use std::sync::Arc;

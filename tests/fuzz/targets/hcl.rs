@@ -1,4 +1,5 @@
-//! HCL: spans are valid, and chunks cover the text.
+//! Fuzzes the HCL parser. All spans must be valid, and the top-level chunks must cover the source
+//! without gaps or overlaps.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! `.tf.json` and `.tfvars.json`: spans are valid, and every JSON object is accepted.
+//! Fuzzes the parser for `.tf.json` and `.tfvars.json` files. All spans must be valid, and any JSON
+//! object must parse without syntax errors.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! Other forms of a state or a plan.
+//! Helpers for the state and plan fuzz targets, which deliver an input in small reads or as UTF-16,
+//! and check that error messages don't quote its values.
 
 use std::io::{self, Read};
 

@@ -1,5 +1,5 @@
-//! The messages of an editor: the size of reads does not matter, a framed message is read back, and
-//! the reader recovers from any input.
+//! Fuzzes the reader for LSP messages. The result must not depend on the size of the reads, a
+//! correctly framed message must read back unchanged, and the reader must recover from any input.
 
 use futures::FutureExt as _;
 use gantrycd_lsp::MessageReader;

@@ -1,4 +1,5 @@
-//! The properties of each parser. libFuzzer and `cargo test --test it fuzz::` run the same code.
+//! Defines the fuzz targets, each of which checks the invariants of one parser. libFuzzer and
+//! `cargo test --test it fuzz::` run the same code.
 
 pub mod cache;
 pub mod eval;

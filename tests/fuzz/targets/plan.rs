@@ -1,5 +1,5 @@
-//! Plans: a stream and UTF-16 give the result of the file, a part of a plan is refused, and no
-//! error quotes a value.
+//! Fuzzes the plan reader. Streamed and UTF-16 input must produce the same result as the plain
+//! file, a truncated plan must be rejected, and errors must not quote values.
 
 use std::io::Read;
 

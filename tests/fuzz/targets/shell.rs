@@ -1,5 +1,5 @@
-//! The script of a workflow step: quoted text is read back as one word. Comments and heredocs are
-//! never commands, and never hide the next command.
+//! Fuzzes the parser for shell scripts in workflow steps. Quoted text must read back as a single
+//! word, and comments and heredocs must neither be taken for commands nor hide the next command.
 
 use gantrycd_inputs::github::workflows::split_commands;
 use gantrycd_language::syntax::yaml_string;

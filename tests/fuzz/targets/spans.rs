@@ -1,4 +1,5 @@
-//! Asserts that spans can be shown in an editor and cut from their text.
+//! Assertions that spans lie within their source and on character boundaries, so that they are safe
+//! to slice and to show in an editor.
 
 use gantrycd_base::text::{Source, Span};
 use gantrycd_inputs::config::ConfigFile;

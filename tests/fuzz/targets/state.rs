@@ -1,4 +1,5 @@
-//! States: a stream, UTF-16 and the cache give the result of the file, and no error quotes it.
+//! Fuzzes the state reader. Streamed input, UTF-16 input and a round trip through the cache must
+//! produce the same result as the plain file, and errors must not quote values.
 
 use gantrycd_inputs::state::{self, State, StateFormat, binary};
 

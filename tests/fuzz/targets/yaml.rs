@@ -1,4 +1,5 @@
-//! YAML as data, workflow and GitHub settings: spans are valid, and a written string is read back.
+//! Fuzzes YAML parsing for data files, workflows and GitHub settings. All spans must be valid, and
+//! a string written as YAML must read back unchanged.
 
 use std::path::Path;
 use std::sync::Arc;

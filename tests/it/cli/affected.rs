@@ -1,4 +1,4 @@
-//! `affected`.
+//! Tests for the `affected` command, which lists the stacks that changed files may affect.
 
 use gantrycd_support::example::Example;
 

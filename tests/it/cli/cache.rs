@@ -1,4 +1,5 @@
-//! The cache between two runs. `tests/it/soak` compares its results with fresh ones.
+//! Tests for the cache that persists between runs. `tests/it/soak` also compares cached results
+//! with fresh ones.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

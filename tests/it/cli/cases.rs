@@ -1,4 +1,4 @@
-//! `export` of the workspaces in `tests/data/cases`, whose identities are known.
+//! Tests that `export` reports the expected identities for the workspaces in `tests/data/cases`.
 
 use std::collections::BTreeSet;
 use std::fs;

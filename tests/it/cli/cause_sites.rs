@@ -1,4 +1,5 @@
-//! Annotations are at the cause of harm. JSON keeps the block of the resource.
+//! Tests that CI annotations point at the edit that causes a problem, such as a copied module call,
+//! while JSON output still points at the resource block.
 
 use gantrycd_support::{example::Example, terraform::write_files};
 

@@ -1,5 +1,5 @@
-//! Each reader of a conflict gives the same answer: the paths of `check`, baselines, `allow`
-//! comments, Markdown and the graph.
+//! Tests that all features agree about a conflict between stacks: path arguments to `check`,
+//! baselines, `allow` comments, the Markdown summary and the graph.
 
 mod consumers;
 mod paths;

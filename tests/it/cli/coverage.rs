@@ -1,4 +1,5 @@
-//! `check` says what it could not compare.
+//! Tests that `check` reports the stacks and resources it couldn't compare, and that it can require
+//! usable state.
 
 use crate::cli::released::workspace;
 use crate::cli::{json, run};

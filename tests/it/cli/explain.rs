@@ -1,4 +1,4 @@
-//! `explain`, on the example and on workspaces of its own.
+//! Tests for the `explain` command, using both the example workspace and purpose-built ones.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! `finish-move` relies only on sound states, and writes only into files that last.
+//! Tests that `finish-move` only acts on state that it can trust, and doesn't write its blocks to
+//! files where they would be lost, such as those that Git ignores.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::Repository;

@@ -1,4 +1,4 @@
-//! What a newcomer tries first: small folders without Git, credentials or real state.
+//! Tests for what a newcomer tries first: small folders without Git, credentials or real state.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::fixture::{hover, state_json};

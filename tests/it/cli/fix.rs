@@ -1,4 +1,4 @@
-//! `check --fix`.
+//! Tests that `check --fix` applies safe fixes and changes nothing else.
 
 use std::fs;
 

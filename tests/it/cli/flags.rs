@@ -1,4 +1,4 @@
-//! The options of `check`.
+//! Tests for the command-line options of `check`.
 
 use gantrycd_support::example::Example;
 

@@ -1,4 +1,5 @@
-//! Output for other programs: SARIF, GitHub workflow commands, JUnit.
+//! Tests for the output formats that other programs consume: SARIF, GitHub workflow commands and
+//! JUnit.
 
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};

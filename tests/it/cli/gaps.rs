@@ -1,4 +1,5 @@
-//! Every output says what was compared, why the rest was not, and what to run.
+//! Tests that every output reports what was compared, why the rest wasn't, and which command would
+//! improve the coverage.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;

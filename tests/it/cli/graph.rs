@@ -1,4 +1,4 @@
-//! `graph`.
+//! Tests for the formats, filters and errors of the `graph` command.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

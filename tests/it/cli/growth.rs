@@ -1,4 +1,5 @@
-//! The output and the work grow in proportion to the input. The benchmark `growth` measures time and memory.
+//! Tests that the output and the amount of work grow in proportion to the input. Time and memory
+//! are measured by the `growth` benchmark instead.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};

@@ -1,4 +1,5 @@
-//! Commands that users know from other linters: `completions`, `explain CODE` and others.
+//! Tests for conveniences that users expect from other linters, such as `completions`,
+//! `explain CODE` and suggestions for misspelled names.
 
 use std::process::Command;
 

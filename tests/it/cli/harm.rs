@@ -1,4 +1,5 @@
-//! Harm in the output formats, in baselines, and beside `allow` comments.
+//! Tests how changes that break another stack appear in the output formats, and how they interact
+//! with baselines and `allow` comments.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

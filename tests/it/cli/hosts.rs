@@ -1,4 +1,5 @@
-//! A cluster or a server contains the objects of other stacks, and a state can hide a parent's name.
+//! Tests for clusters and servers that contain other stacks' objects, such as a Kubernetes
+//! namespace, and for parent objects whose name is marked as sensitive in the state.
 
 use gantrycd_support::example::Example;
 use serde_json::{Value, json};

@@ -1,4 +1,5 @@
-//! `check` on the workspaces in `tests/data/cases/incidents`, in which one stack is about to hurt another.
+//! Provides the workspaces in `tests/data/cases/incidents`, in which one stack is about to break
+//! another, along with a `check` result for each that several tests share.
 
 use std::sync::{LazyLock, OnceLock};
 

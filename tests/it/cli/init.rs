@@ -1,4 +1,4 @@
-//! `init`, and the commands that point to it.
+//! Tests for the `init` command, and for the hints in other commands that recommend it.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;

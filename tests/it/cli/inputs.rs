@@ -1,4 +1,5 @@
-//! An ordinary file gives the result of a clean one. A state that cannot be read is a finding.
+//! Tests that everyday variations in input files, such as another encoding or a symbolic link,
+//! don't change the result, and that unreadable state is reported as a finding.
 
 #[cfg(unix)]
 mod links;

@@ -1,6 +1,8 @@
-//! A process that is killed at any write, or that finds the disk full, loses no file.
+//! Tests that no file is lost or left half written if the process is killed or the disk fills up
+//! during a write.
 //!
-//! `strace` makes one call of the real binary fail, then the next one, until the command succeeds.
+//! The tests run the real binary under `strace`, which injects a fault into the first matching
+//! system call, then into the second, and so on until the command succeeds.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,4 @@
-//! Inputs near and beyond the limits of the analysis.
+//! Tests for inputs that approach or exceed the limits of the analysis.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};

@@ -1,4 +1,5 @@
-//! All commands show the same links between stacks, also without states.
+//! Tests that all commands show the same dependencies between stacks, even when no state is
+//! available.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

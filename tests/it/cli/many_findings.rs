@@ -1,4 +1,5 @@
-//! `check` in a repository with many findings: one report for each object, and baselines.
+//! Tests that `check` stays usable in a repository with many findings, by grouping them into one
+//! report per object and by supporting baselines.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::states::bucket;

@@ -1,4 +1,5 @@
-//! The stored form of the ids that resources mention.
+//! Tests how mentions (IDs of other objects found in a resource's attributes) are cached. Only
+//! their hashes may be stored, and the cached state must not depend on passwords.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! Awkward names stay text in the output of every command, and in the editor.
+//! Tests that names with special characters aren't interpreted as markup or commands, in the output
+//! of any command or in the editor.
 #![cfg(unix)]
 
 use std::collections::BTreeSet;

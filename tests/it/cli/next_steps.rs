@@ -1,4 +1,5 @@
-//! No answer is a dead end: commands say what is missing, and what to do.
+//! Tests that commands don't leave the user at a dead end, but say what is missing and what to do
+//! next.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;

@@ -1,4 +1,5 @@
-//! The order of applies: `check --before-apply`, `affected --order`, and the summary in Markdown.
+//! Tests for apply order, as reported by `check --before-apply`, `affected --order` and the
+//! Markdown summary.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

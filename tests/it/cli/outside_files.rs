@@ -1,4 +1,4 @@
-//! No function reads or lists a file outside of the repository.
+//! Tests that Terraform and Terragrunt functions can't read or list files outside the repository.
 
 use std::os::unix::fs::symlink;
 

@@ -1,4 +1,6 @@
-//! Slots, lists and parents in real plans, inventories, baselines, `explain` and `graph`.
+//! Tests for overlaps, where different resources conflict through a slot (a bucket's only policy),
+//! a list or a parent object. They cover real plans, cached state, baselines, `explain` and
+//! `graph`.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! `check --plan` and `explain --plan`.
+//! Tests for `check --plan` and `explain --plan`, which read a saved Terraform or OpenTofu plan.
 
 mod changes;
 mod wrong_input;

@@ -1,4 +1,5 @@
-//! The rules of a private provider. They count for a whole process, so each test runs the binary.
+//! Tests for provider files, in which users define the rules for a private provider. These rules
+//! apply to the whole process, so each test runs the binary.
 
 use gantrycd_support::example::Example;
 

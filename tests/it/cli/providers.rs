@@ -1,4 +1,5 @@
-//! Identities of Google, Azure and AWS types without an ARN.
+//! Tests for the identities of Google Cloud and Azure resources, and of AWS resource types that
+//! have no ARN.
 
 use gantrycd_support::example::{self, Example};
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! The formats `markdown`, `gitlab` and `concise`, and `--report`.
+//! Tests for the `markdown`, `gitlab` and `concise` output formats, and for `--report`.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! `init`, `status` and `check` end with the same step, and following it compares more.
+//! Tests that `init`, `status` and `check` all recommend the same next step, and that following it
+//! lets more resources be compared.
 
 use gantrycd_support::example::Example;
 

@@ -1,4 +1,5 @@
-//! The system refuses a thread, as in a container with a limit of processes.
+//! Tests that the binary either works or exits with a one-line error when it can't start a thread,
+//! as can happen in a container with a process limit.
 
 use std::fs::{self, Permissions};
 use std::io::{BufRead as _, BufReader, Write as _};

@@ -1,4 +1,5 @@
-//! The files and the JSON output of a released version keep working.
+//! Tests that files written by a released version still work, and that the JSON output remains
+//! compatible with that version.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::released::released;

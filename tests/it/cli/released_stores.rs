@@ -1,4 +1,5 @@
-//! The flags, JSON fields and stored files of each release, on a workspace with several clouds.
+//! Tests backward compatibility with the flags, JSON fields and stored files of each release, using
+//! a workspace that spans several clouds.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,5 @@
-//! Dependencies by `terraform_remote_state` in `export`, `graph` and `explain`.
+//! Tests that `export`, `graph` and `explain` show dependencies created by
+//! `terraform_remote_state`.
 
 use gantrycd_support::example::Example;
 

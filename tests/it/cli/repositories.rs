@@ -1,4 +1,5 @@
-//! Several repositories below one directory, second checkouts, and copies that git ignores.
+//! Tests for directories that contain several repositories, a second checkout of the same
+//! repository, or copies that Git ignores.
 
 use std::fs;
 

@@ -1,4 +1,5 @@
-//! The root of a repository, and the lines that say what `check` could not check.
+//! Tests for finding the repository root, and for the lines in which `check` reports what it
+//! couldn't check.
 
 use gantrycd_support::example::Example;
 

@@ -1,4 +1,5 @@
-//! The output for copied stacks, old repositories and libraries of modules.
+//! Tests the output for particular kinds of repositories: those with copied stacks, those with
+//! Terraform 0.11 syntax, and module libraries.
 
 use gantrycd_support::example::Example;
 

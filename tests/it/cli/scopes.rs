@@ -1,4 +1,5 @@
-//! `scopes` in the commands: the proposals of `init`, `--scope` and the gap.
+//! Tests for scopes (accounts, projects and subscriptions) on the command line: the `scopes` that
+//! `init` proposes, the `--scope` option, and how an unknown scope is reported.
 
 use gantrycd_support::example::Example;
 

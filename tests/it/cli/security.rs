@@ -1,4 +1,4 @@
-//! The promises of `docs/reference/security.md` about repositories and states.
+//! Tests the guarantees that `docs/reference/security.md` makes about repositories and state.
 
 use std::collections::BTreeSet;
 use std::fs;

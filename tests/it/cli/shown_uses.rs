@@ -1,4 +1,5 @@
-//! Uses in `explain` and `graph`. They are in no cycle, no wave and no export.
+//! Tests that `explain` and `graph` show when a resource uses another stack's object by its ID.
+//! Such uses don't contribute to cycles, apply order or the export.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

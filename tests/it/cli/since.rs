@@ -1,4 +1,5 @@
-//! The option `--since`, in real git repositories.
+//! Tests for `--since`, which compares the working tree with a base revision. They run in real Git
+//! repositories.
 
 mod accepted;
 mod assumed_scopes;

@@ -1,7 +1,10 @@
-//! The split test: each reference within a real state must still be found between two stacks.
+//! Tests that references within real state files are still detected when the two resources are
+//! split into separate stacks.
 //!
-//! Terraform records on which resources a resource depends. If it also has the id or the name of one of
-//! them, both get a stack of their own, and the owner is deleted. A finding must then name the user.
+//! Terraform records each resource's dependencies in the state. If a resource's attributes also
+//! contain the ID or name of one of its dependencies, the test puts each of the two in its own
+//! stack and deletes the dependency's block. A finding should then name the consumer. At most 3% of
+//! the kinds of references may be missed.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,4 @@
-//! The commands in a workspace with Terragrunt units.
+//! Tests for running the commands in a workspace with Terragrunt units.
 
 use gantrycd_support::example::Example;
 

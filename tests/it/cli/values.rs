@@ -1,4 +1,4 @@
-//! `explain` for a local or a variable.
+//! Tests that `explain` prints the value of a local or variable, and where that value comes from.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;

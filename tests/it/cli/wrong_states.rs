@@ -1,4 +1,5 @@
-//! A plan or a state that does not belong to a stack proves nothing about it.
+//! Tests that a plan or state that doesn't belong to a stack, or is out of date, isn't used as
+//! evidence about that stack.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! `plan` and `apply` without faults.
+//! Tests for `github plan` and `github apply` when the API is working normally.
 
 use gantrycd_support::{terminal::Terminal, tools};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! `export`, with and without `--write`.
+//! Tests for `github export`, with and without `--write`.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
-//! The repository `acme/infra` on a GitHub that follows the rules of the real API.
+//! A fake GitHub that hosts the repository `acme/infra` and follows the rules of the real API.
 //!
-//! It shares no code with the product.
+//! The fake shares no code with the product.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! Errors, rate limits and redirects.
+//! Tests how the `github` commands handle API errors, rate limits and redirects.
 
 use std::thread;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! The manual test on the real GitHub. `CONTRIBUTING.md` explains how to run it.
+//! A manual test against the real GitHub, whose scenario also runs against the fake.
+//! `CONTRIBUTING.md` explains how to run it.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Awkward names and values on GitHub stay text in the output.
+//! Tests that names and values from GitHub that contain special characters are escaped in plans and
+//! exports.
 
 use gantrycd_support::names::{AWKWARD_NAMES, assert_names_stay_text};
 

@@ -1,4 +1,5 @@
-//! The `.github/settings.yml` of other tools.
+//! Tests for repositories whose `.github/settings.yml` was written for another tool, such as
+//! Probot.
 
 use crate::github::*;
 

@@ -1,4 +1,5 @@
-//! The programs that the commands run. Without a token, no request follows.
+//! Tests which external programs the `github` commands run. The tests provide no token, so no API
+//! requests are sent.
 
 #![cfg(unix)]
 

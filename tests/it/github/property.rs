@@ -1,4 +1,5 @@
-//! Random repositories and random files.
+//! Property tests for `github apply` and `github export`, using random repositories and settings
+//! files.
 
 use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;

@@ -1,4 +1,5 @@
-//! Changes that GitHub refuses: `plan` finds them if reads can, and `apply` never hides them.
+//! Tests for changes that GitHub rejects. `plan` should catch them if read-only requests can reveal
+//! the problem, and `apply` must report them as failures.
 
 use crate::github::server::Response;
 use crate::github::*;

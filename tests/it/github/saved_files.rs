@@ -1,4 +1,4 @@
-//! Settings files as Windows saves them.
+//! Tests for GitHub settings files that are saved with Windows encodings and line endings.
 
 use crate::github::*;
 

@@ -1,6 +1,7 @@
 //! Serves a [`FakeGithub`] over HTTP, records requests, and injects faults.
 //!
-//! Each connection has its own thread, so a fault can also close it or keep it silent.
+//! Each connection runs on its own thread, so a fault can also close the connection or leave a
+//! request unanswered.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};

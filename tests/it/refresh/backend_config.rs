@@ -1,4 +1,5 @@
-//! The real tools confirm that `backend_config` names the states that a pipeline's `init` finds.
+//! Uses real Terraform and OpenTofu to test that the `backend_config` setting selects the same
+//! state as a pipeline's `init` command.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};

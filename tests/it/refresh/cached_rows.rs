@@ -1,4 +1,5 @@
-//! The user's cache has the rows of inventories, which `refresh` replaces.
+//! Tests that `check` notices when state in `.gantrycd` is refreshed or edited, even though the
+//! user's cache holds a copy of its resource instances.
 
 use std::fs;
 

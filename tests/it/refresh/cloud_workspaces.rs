@@ -1,4 +1,4 @@
-//! The workspaces of HCP Terraform, with the real tools.
+//! Tests for refreshing HCP Terraform workspaces with real Terraform and OpenTofu.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};

@@ -1,5 +1,8 @@
-//! Backends that create a missing state when the tool reads it. The tool runs here, because the
-//! endpoint is in the repository and the token is the user's.
+//! Tests that `refresh` doesn't create state in backends where Terraform or OpenTofu would do so
+//! just by reading a missing one.
+//!
+//! These tests exercise those programs instead of direct reading, because the endpoint comes from
+//! the repository while the token belongs to the user.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};

@@ -1,4 +1,5 @@
-//! States that `refresh` reads without the tool.
+//! Tests for direct reading, where `refresh` downloads state from the backend without running
+//! Terraform or OpenTofu.
 
 mod answers;
 mod aws;

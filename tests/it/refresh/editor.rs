@@ -1,4 +1,5 @@
-//! Refresh in an editor: progress, cancellation, messages, and secrets that never appear.
+//! Tests for refreshing state from an editor, covering progress, cancellation and messages, and
+//! checking that no secrets leak.
 
 use std::fs;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The steps of a user who fetches states in an editor.
+//! Helpers that simulate a user who fetches state from an editor and responds to its messages.
 
 use std::time::Duration;
 

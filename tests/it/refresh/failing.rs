@@ -1,5 +1,5 @@
-//! Errors of `tofu`: each has a clear message, keeps the stored state, leaves no process behind,
-//! and does not affect other stacks.
+//! Tests for failures of `tofu` during a refresh. Each one must produce a clear message, preserve
+//! the cached state, leave no process running and not affect other stacks.
 
 use std::ffi::OsStr;
 use std::fs;

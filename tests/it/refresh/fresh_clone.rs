@@ -1,4 +1,5 @@
-//! Refresh of stacks that are not initialised, and of several states of one directory.
+//! Tests for refreshing stacks that haven't been initialized, and directories that have more than
+//! one state.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::{Tool, with_each_tool};

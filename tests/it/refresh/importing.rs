@@ -1,4 +1,4 @@
-//! `import-state`, for states that a colleague provides.
+//! Tests for `import-state`, which caches state obtained some other way, such as from a colleague.
 
 use std::io::Write as _;
 use std::process::Stdio;

@@ -1,4 +1,5 @@
-//! The question of the editor, and the fetches that keep the states current.
+//! Tests for the editor's prompt for permission to fetch state, and for the background fetches that
+//! then keep the state current.
 
 use std::sync::Arc;
 use std::time::Duration;

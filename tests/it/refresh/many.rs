@@ -1,4 +1,4 @@
-//! A refresh of two hundred stacks.
+//! Tests the concurrency limit and interruption when refreshing two hundred stacks.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};

@@ -1,4 +1,5 @@
-//! `refresh --modules` with the real tools. All packages come from `file://` and from loopback.
+//! Tests for `refresh --modules` with real Terraform and OpenTofu. All module packages come from
+//! `file://` URLs or from servers on loopback.
 
 mod copies;
 mod editor;

@@ -1,4 +1,5 @@
-//! The help of `abandoned-state` is followed with the real Terragrunt and OpenTofu.
+//! Tests that following the help text of `abandoned-state` resolves the finding, using real
+//! Terragrunt and OpenTofu.
 
 use gantrycd_support::organization::Outcome;
 use gantrycd_support::terragrunt::AppliedUnits;

@@ -1,4 +1,4 @@
-//! Stacks whose backend has no state, or has one only in other Terraform workspaces.
+//! Tests for stacks whose backend has no state, or only has state in other Terraform workspaces.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};

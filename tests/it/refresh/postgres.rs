@@ -1,4 +1,4 @@
-//! The `pg` backend, with a real PostgreSQL that the test starts.
+//! Tests the `pg` backend against a real PostgreSQL server that the test starts.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! What a repository, a backend and the environment can make `refresh` do.
+//! Tests the security boundaries of `refresh`: what a repository, a backend or the environment can
+//! and can't make it do.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Refresh with the real `terraform` and `tofu`.
+//! Tests `refresh` on the `local` and `http` backends with the real `terraform` and `tofu`.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! Follows each remedy that the summary can print, and sees its gap shrink.
+//! Follows each remedy that the coverage summary can suggest, and tests that less remains unchecked
+//! afterward.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

@@ -1,4 +1,5 @@
-//! Schemas of installed providers, which say which types support tags.
+//! Tests that the schemas of installed providers take precedence over the bundled table of resource
+//! types that support tags.
 
 use gantrycd_support::states::bucket;
 use serde_json::{Value, json};

@@ -1,4 +1,5 @@
-//! A copy of a state is current only if it is undamaged, and its backend has not contradicted it.
+//! Tests that cached state is only considered current if it is undamaged and the backend hasn't
+//! contradicted it.
 
 use std::fs;
 

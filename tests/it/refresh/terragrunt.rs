@@ -1,4 +1,5 @@
-//! Terragrunt units, with the real Terragrunt and OpenTofu, and with a fake `terragrunt`.
+//! Tests for refreshing Terragrunt units, both with real Terragrunt and OpenTofu and with a fake
+//! `terragrunt`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

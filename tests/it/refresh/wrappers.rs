@@ -1,4 +1,5 @@
-//! Wrappers and logs, through which a state could reach the disk.
+//! Tests that state can't leak to disk through log files, or through the wrappers that CI setup
+//! actions install around Terraform and OpenTofu.
 
 use std::fs;
 

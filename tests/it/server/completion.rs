@@ -1,4 +1,4 @@
-//! Completion in Terraform files.
+//! Tests for completion of tag keys, realms and ignore comments in Terraform files.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range};

@@ -1,4 +1,5 @@
-//! The server keeps packed resources in the file of its cache. It must survive their loss.
+//! Tests that the server recovers when its cache file, from which it reads resource instances on
+//! demand, is damaged during a session.
 
 use std::fs;
 

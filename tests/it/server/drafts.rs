@@ -1,4 +1,5 @@
-//! Answers before the stacks are planned. The tests hold these plans.
+//! Tests for the responses that the server can give before all stacks have been planned. The tests
+//! pause planning to observe them.
 
 use std::time::Duration;
 

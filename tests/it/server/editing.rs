@@ -1,4 +1,4 @@
-//! An editor that opens, edits and closes files of the example workspace.
+//! Tests in which an editor opens, edits and closes files in the example workspace.
 
 mod diagnostics;
 mod disk;

@@ -1,4 +1,4 @@
-//! The editor points to `init`.
+//! Tests that the server recommends running `init` when it finds backend configuration files.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;

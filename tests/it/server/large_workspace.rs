@@ -1,4 +1,5 @@
-//! A workspace whose modules are read after those of the open files.
+//! Tests that every stack gets its findings in a workspace so large that the server reads the
+//! modules of open files before the rest.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};

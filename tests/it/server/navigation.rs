@@ -1,4 +1,5 @@
-//! Features that lead from one stack to another: definitions, references, links, lenses, symbols.
+//! Tests for navigating between stacks with definitions, references, document links, code lenses
+//! and symbols.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor, format_range, range, uri};

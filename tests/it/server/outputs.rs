@@ -1,4 +1,5 @@
-//! Outputs that other stacks read: findings, lenses, references, completion and fixes.
+//! Tests the findings, code lenses, references, completion and fixes for outputs that other stacks
+//! read.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, uri};

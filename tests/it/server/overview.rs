@@ -1,4 +1,4 @@
-//! Extensions of the protocol: the status, the tree of stacks, and explanations.
+//! Tests for our LSP extensions: the workspace status, the stack tree and explanations.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, uri};

@@ -1,4 +1,5 @@
-//! The language server when its client, the disk or the server itself misbehaves.
+//! Tests the language server's protocol handling, especially when the client, the file system or
+//! the server itself misbehaves.
 
 mod commands;
 mod documents;

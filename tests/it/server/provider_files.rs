@@ -1,4 +1,5 @@
-//! A provider file of the user, while it is edited.
+//! Tests that a mistake made while editing a user-defined provider file is underlined and disables
+//! that file's rules.
 
 use gantrycd_support::test_editor::TestEditor;
 

@@ -1,5 +1,5 @@
-//! The capabilities, commands and requests that releases offered to editors, and the commands and
-//! settings of their plugins.
+//! Tests backward compatibility with the capabilities, commands and requests that released versions
+//! offered to editors, and with the commands and settings of their editor plugins.
 
 use std::fs;
 

@@ -1,4 +1,5 @@
-//! Several repositories in one window, files outside of the folders, and paths through links.
+//! Tests for several repositories in one editor window, files outside the workspace folders, and
+//! paths that go through symbolic links.
 
 use std::fs;
 use std::os::unix::fs::symlink;

@@ -1,4 +1,5 @@
-//! The note `unknown-scope` and its quick fixes, edits of `scopes`, and scratch folders.
+//! Tests for the `unknown-scope` note and its quick fixes, for edits to the `scopes` setting, and
+//! for scratch folders in the editor.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;

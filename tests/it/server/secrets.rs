@@ -1,7 +1,8 @@
-//! No answer depends on a secret, whichever expressions it passes through.
+//! Tests that no response depends on a secret, no matter which expressions the secret passes
+//! through.
 //!
-//! A search for the secret would miss its encodings. So two workspaces differ only in the secret,
-//! and all their answers must be equal.
+//! Searching the responses for the secret would miss encoded forms of it. Instead, the test creates
+//! two workspaces that differ only in the secret, and requires identical responses from both.
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use gantrycd_support::{example::Example, random::Random, terraform::write_files};

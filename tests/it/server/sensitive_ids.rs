@@ -1,4 +1,4 @@
-//! No answer of the server shows an id whose name a state marks as sensitive.
+//! Tests that the server doesn't reveal an ID if the state marks the name in that ID as sensitive.
 
 use std::process::Command;
 

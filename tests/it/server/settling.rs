@@ -1,4 +1,5 @@
-//! The signal that the server is done, and the clock, on which all other tests rely.
+//! Tests the two mechanisms that the other server tests rely on: the signal that the server is
+//! idle, and the clock that tests can control.
 
 use std::time::Duration;
 

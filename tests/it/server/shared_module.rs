@@ -1,4 +1,5 @@
-//! A module that many stacks share: the findings of one stack come first, then those of all.
+//! Tests for editing a module that many stacks share. The server first reports draft findings from
+//! a single stack, and then replaces them with the findings from all stacks.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor};

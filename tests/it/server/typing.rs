@@ -1,4 +1,4 @@
-//! New findings wait until the keys rest.
+//! Tests that new findings are held back until the user pauses typing.
 
 use std::time::Duration;
 

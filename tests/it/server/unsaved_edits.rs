@@ -1,4 +1,5 @@
-//! The fix "Finish the move" edits a file that the user does not see.
+//! Tests that when the "Finish the move" fix edits a file that the user isn't looking at, that file
+//! is either saved or brought to the user's attention.
 
 use std::time::Duration;
 

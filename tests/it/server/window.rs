@@ -1,4 +1,5 @@
-//! One analysis answers for all repositories of a window, and each pays only for itself.
+//! Tests that a single analysis covers all repositories in an editor window, and that activity in
+//! one repository causes no unnecessary work in the others.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

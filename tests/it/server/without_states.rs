@@ -1,4 +1,5 @@
-//! The hover and a typed duplicate in a fresh clone, where no account is known.
+//! Tests for hovers and newly typed duplicates in a fresh clone, where there is no state and no
+//! account is known.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;

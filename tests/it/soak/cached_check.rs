@@ -1,8 +1,8 @@
-//! `check` prints the same bytes with and without its cache, after every step.
+//! Tests that `check` prints exactly the same output with and without its cache as files change.
 //!
-//! Each file of a small workspace has some versions, and each step gives one file another version.
-//! First all versions appear in order, then at random. `GANTRYCD_SOAK_CHECKS` sets the number of random
-//! steps.
+//! The files of a small workspace each have several versions, and every step switches one file to
+//! another version. The test first goes through all versions in order, and then picks them at
+//! random. `GANTRYCD_SOAK_CHECKS` sets the number of random steps.
 
 mod versions;
 

@@ -1,4 +1,4 @@
-//! Steps that change files on disk.
+//! Implements the soak test's steps that change files on disk.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The files that the script changes, and their original content.
+//! Manages the files that the soak test changes, and remembers their original contents.
 
 use std::collections::BTreeMap;
 use std::fs;

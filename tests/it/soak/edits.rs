@@ -1,4 +1,4 @@
-//! Steps that edit open documents.
+//! Implements the soak test's steps that edit open documents.
 
 use crate::soak::script::Script;
 

@@ -1,4 +1,5 @@
-//! With the cache of its base, a pull request costs what it changes.
+//! Tests that with a cache from the base revision, checking a pull request only plans the stacks
+//! that it affects.
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -1,4 +1,4 @@
-//! The steps of a session. They depend only on the seed.
+//! Generates and runs the steps of a soak test session, which depend only on the seed.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,5 @@
-//! Keeps a list of all advice in `tests/data/advice.txt`, so that new advice shows up in review.
+//! Keeps a snapshot of all advice in `tests/data/advice.txt`, so that new or changed advice shows
+//! up in code review.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

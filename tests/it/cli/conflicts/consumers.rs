@@ -1,4 +1,5 @@
-//! Baselines and `allow` comments know each victim of a conflict.
+//! Tests that baselines and `allow` comments track each consumer affected by a conflict, so that
+//! suppressing one doesn't hide the others.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! A path selects its stacks, and their findings count wherever the block is.
+//! Tests that a path argument selects stacks, whose findings are reported even if the block is
+//! outside that path, for example in a shared module.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! The graph and the Markdown summary name the harm that the findings name.
+//! Tests that the graph and the Markdown summary show the same breaking changes as the findings.
 
 use super::*;
 use crate::cli::incidents::incidents;

@@ -1,4 +1,5 @@
-//! A reader that cannot be evaluated gives a warning, and one that was destroyed gives a note.
+//! Tests for breaking changes whose effect is uncertain. A consumer that can't be evaluated
+//! produces a warning, and one that has already been destroyed produces a note.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! Symbolic links, pipes, and paths that the user may not read.
+//! Tests for inputs that are symbolic links, pipes, or paths that the user has no permission to
+//! read.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};

@@ -1,4 +1,5 @@
-//! Settings and baselines, as Windows saves them.
+//! Tests for reading our own files, such as settings and baselines, when they are damaged or saved
+//! with Windows encodings and line endings.
 
 use super::*;
 

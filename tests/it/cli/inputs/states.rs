@@ -1,4 +1,5 @@
-//! States, plans and inventories.
+//! Tests for reading state files, plans and cached state that were saved in different ways or are
+//! damaged.
 
 use std::fs::File;
 

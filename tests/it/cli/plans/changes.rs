@@ -1,4 +1,4 @@
-//! Each kind of change, in small plans that the tests write in the format of the real ones.
+//! Tests each kind of planned change, using small synthetic plans in the same format as real ones.
 
 use gantrycd_support::example::Example;
 use serde_json::{Value, json};

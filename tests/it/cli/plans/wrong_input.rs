@@ -1,4 +1,5 @@
-//! A wrong file or option never passes the check.
+//! Tests that passing the wrong file or invalid options to `--plan` is reported instead of passing
+//! silently.
 
 use super::{case, run_with_plan};
 use crate::cli::run;

@@ -1,4 +1,5 @@
-//! An `allow` comment above the underlined line accepts its problem, in the editor and in the gate.
+//! Tests that an `allow` comment above the underlined line suppresses the problem, both in the
+//! editor and in `check --since`.
 
 use super::deployed::{NETWORK, SEARCH, WARNING};
 use super::early_apply::{topic, with_applied_reader};

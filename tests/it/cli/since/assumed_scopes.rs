@@ -1,4 +1,5 @@
-//! Stacks whose provider blocks name no account, but log in the same way.
+//! Tests for stacks that are assumed to share an account because their provider blocks don't name
+//! one but authenticate in the same way.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! The configuration at the older revision stands in for a missing state.
+//! Tests for assumed state, where the configuration at the base revision substitutes for state that
+//! isn't available.
 
 use super::*;
 

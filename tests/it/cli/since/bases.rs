@@ -1,4 +1,4 @@
-//! The editor finds its base, or says why it has none.
+//! Tests that the language server finds the right base revision, or explains why there is none.
 
 use std::process::Command;
 

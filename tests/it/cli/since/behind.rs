@@ -1,4 +1,5 @@
-//! A colleague has merged and applied work that the user's branch lacks.
+//! Tests for a branch that is behind its base, because a colleague has merged and applied work in
+//! the meantime.
 
 use gantrycd_support::test_editor::{TestEditor, range};
 

@@ -1,4 +1,4 @@
-//! Reports and editors say each thing once.
+//! Tests that reports and editor diagnostics don't repeat the same information.
 
 use gantrycd_support::test_editor::{Hold, TestEditor};
 

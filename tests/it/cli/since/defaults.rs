@@ -1,4 +1,5 @@
-//! An edit needs the default of `var.key`. It counts only if the state of `a` confirms that default.
+//! Tests for edits whose effect depends on the default value of `var.key`. They are only reported
+//! as breaking if the state of stack `a` confirms that the default was used.
 
 use super::deployed::{SEARCH, user};
 use super::*;

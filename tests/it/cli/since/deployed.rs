@@ -1,4 +1,5 @@
-//! Without states, the older revision stands in for them. `a` is the owner, and `b` needs it.
+//! Tests that the base revision is treated as deployed when no state is available. In these tests,
+//! stack `a` owns an object and stack `b` depends on it.
 
 use gantrycd_support::test_editor::{TestEditor, server};
 

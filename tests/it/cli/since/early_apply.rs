@@ -1,4 +1,5 @@
-//! With states: a finding ends when its victim `b` is mended, and not when its owner `a` is applied.
+//! Tests that when state is available, a finding remains until the affected stack `b` is fixed,
+//! even if the owning stack `a` has already been applied.
 
 use super::deployed::{NETWORK, NOTE, SEARCH, WARNING, user};
 use super::*;

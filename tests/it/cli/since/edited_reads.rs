@@ -1,4 +1,5 @@
-//! A reader fails with outputs that are applied already.
+//! Tests for consumers that read a key which is missing from an output that the upstream stack has
+//! already applied.
 
 use super::*;
 

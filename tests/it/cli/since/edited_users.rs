@@ -1,4 +1,5 @@
-//! The change edits the user of a deleted object too.
+//! Tests for changes that delete an object and also edit its consumer. The warning only becomes a
+//! note if the consumer's argument now comes from a different source.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! The editor makes the comparison of `--since`.
+//! Tests that the language server compares with the base revision in the same way as
+//! `check --since`.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,4 +1,4 @@
-//! Common slips that must not pass in silence, each next to a harmless edit that looks similar.
+//! Tests that common mistakes are reported, and that similar but harmless edits aren't.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! A stack of `states.external` may need each output of a state that it reads.
+//! Tests for consumers that are only known through `states.external`. Without their configuration,
+//! we have to assume that they may need any output of a state they read.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Git stores a file of variables through a filter, as git-crypt does.
+//! Tests for variable files that Git stores through a filter, as git-crypt does.
 
 use std::time::{Duration, SystemTime};
 

@@ -1,4 +1,5 @@
-//! What is already deployed is not the user's edit.
+//! Tests that changes which are already deployed, such as a colleague's, aren't attributed to the
+//! user's edit.
 
 use super::early_apply::topic;
 use super::one_list::{apply_bucket, move_bucket};

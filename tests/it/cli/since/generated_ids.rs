@@ -1,4 +1,6 @@
-//! Without states, `b` gets an attribute of an object from an output, and `a` edits the name.
+//! Tests which attributes of an object survive a rename when no state is available. Stack `a`
+//! renames the object, and stack `b` reads one of its attributes, such as a generated ID, through
+//! an output.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! The use of git: clones that lack something, submodules, and no writes.
+//! Tests how `--since` uses Git: it has to handle incomplete clones and submodules, and must not
+//! write to the repository.
 
 use super::*;
 

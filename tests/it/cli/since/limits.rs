@@ -1,4 +1,4 @@
-//! A search that ends at a limit says so.
+//! Tests that the output says so when a search for consumers or moves is truncated by a limit.
 
 use gantrycd_base::limits::LOWERING_VARIABLE;
 use gantrycd_support::example::Example;

@@ -1,4 +1,5 @@
-//! Without states, an equal text links two stacks only if nothing speaks against it.
+//! Tests that without state, a matching string only links two stacks if no other evidence, such as
+//! the resource type or the parent object, contradicts the match.
 
 use super::*;
 

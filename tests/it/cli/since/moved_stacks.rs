@@ -1,4 +1,5 @@
-//! A whole stack gets another state address.
+//! Tests for changes that move a whole stack to a different state address, such as a new backend
+//! key.
 
 use serde_json::json;
 

@@ -1,4 +1,5 @@
-//! One change cuts a block from `shop`, and pastes it into `orders`.
+//! Tests for moving a resource between stacks, where a single change cuts a block from `shop` and
+//! pastes it into `orders`.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! `check --since` reports the findings of a change, and no older ones.
+//! Tests that `check --since` reports the findings that a change introduces, but not those that
+//! already existed.
 
 use super::*;
 

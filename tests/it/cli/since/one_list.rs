@@ -1,4 +1,5 @@
-//! The editor and the gate take their problems, helps and fixes from one review.
+//! Tests that the editor and `check --since` agree on problems, help text and fixes, because both
+//! derive them from the same comparison with the base revision.
 
 use gantrycd_support::test_editor::Hold;
 

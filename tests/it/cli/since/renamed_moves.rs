@@ -1,4 +1,5 @@
-//! Moves that only the older text shows: new labels, new prefixes, and deleted stacks.
+//! Tests for moves between stacks that can only be recognized from the base revision's source,
+//! because the resource was renamed, its name has a new prefix, or its stack was deleted.
 
 use super::*;
 

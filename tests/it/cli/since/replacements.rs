@@ -1,4 +1,5 @@
-//! Replacements by other arguments than the name, with stored states.
+//! Tests that cached state reveals when changing an argument other than the name forces
+//! replacement.
 
 use super::{NOTHING, Repository, Value, json};
 

@@ -1,4 +1,5 @@
-//! A report is about the change: one problem for each edit, the touched objects, and its own gaps.
+//! Tests that a `--since` report focuses on the change. It shows one problem per edit, the objects
+//! that the change touches, and only the limitations that are relevant to it.
 
 use pulldown_cmark::{Event, Parser, Tag};
 use serde_json::Value;

@@ -1,4 +1,5 @@
-//! One change deletes an object, and ends its use in another stack.
+//! Tests for a single change that both deletes an object and stops using it in another stack, where
+//! the apply order matters.
 
 use super::*;
 

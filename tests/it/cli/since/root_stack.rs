@@ -1,4 +1,5 @@
-//! The stack at the root has words in sentences, and the name `.` everywhere else.
+//! Tests that a stack in the repository root is called "the root stack" in sentences, and `.`
+//! everywhere else, such as in commands and JSON fields.
 
 use regex::Regex;
 

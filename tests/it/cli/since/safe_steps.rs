@@ -1,4 +1,5 @@
-//! A step is only suggested while its precondition holds.
+//! Tests that advice, such as reverting an edit, is only offered while the conditions that make it
+//! safe still hold.
 
 use super::behind::bucket;
 use super::early_apply::{topic, with_applied_reader};

@@ -1,4 +1,5 @@
-//! An edit of `a` harms `b`, whichever states are known, and also after the apply of `a`.
+//! Tests that an edit to stack `a` that breaks stack `b` is reported regardless of which stacks
+//! have state available, and even after `a` has been applied.
 
 use super::*;
 

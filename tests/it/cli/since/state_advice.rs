@@ -1,4 +1,5 @@
-//! The advice to copy or to leave a state needs its proof.
+//! Tests that we only advise copying a state or leaving it behind when there is evidence that doing
+//! so is safe.
 
 use super::behind::bucket;
 use super::*;

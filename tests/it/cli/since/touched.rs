@@ -1,4 +1,5 @@
-//! The list of touched objects has only edited objects, and repeats no problem.
+//! Tests that a report's list of touched objects only includes those that were edited, and omits
+//! those already covered by a problem.
 
 use super::{NOTHING, READER, Repository, TOPIC, json};
 

@@ -1,4 +1,6 @@
-//! Two people edit, apply and merge in random order. Each has a clone and a running server.
+//! Simulates two people who edit, apply and merge in random order, each with their own clone and
+//! language server. A running server must agree with a freshly started one, and its fixes must not
+//! undo work on the base branch.
 
 use std::collections::BTreeSet;
 

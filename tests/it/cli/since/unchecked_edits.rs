@@ -1,4 +1,5 @@
-//! A report names the edits that were not compared, and no other gap of the set-up.
+//! Tests that a report lists the edits that couldn't be checked, but leaves out limitations of the
+//! setup that are unrelated to the change.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! Harm fails each gate, in whatever file its cause is.
+//! Tests that a breaking change fails the check no matter which file causes it, including files
+//! that are generated or ignored by Git.
 
 use super::*;
 

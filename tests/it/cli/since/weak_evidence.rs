@@ -1,4 +1,4 @@
-//! What is assumed or unread proves nothing.
+//! Tests that assumptions and files that couldn't be read aren't treated as proof of a problem.
 
 use super::*;
 

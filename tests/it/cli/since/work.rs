@@ -1,4 +1,5 @@
-//! The work of a comparison, in the counts of `check --stats`.
+//! Tests that comparing with a base revision does no unnecessary work, using the counters from
+//! `check --stats`.
 
 use super::behind::behind;
 use super::*;

@@ -1,4 +1,4 @@
-//! Terraform workspaces that only `gantrycd.hcl` shows.
+//! Tests for Terraform workspaces that are only known because `gantrycd.hcl` declares them.
 
 use serde_json::json;
 

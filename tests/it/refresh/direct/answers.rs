@@ -1,4 +1,5 @@
-//! Only an answer of the backend changes a stored state. Each test runs for all four services.
+//! Tests that cached state only changes after a valid response from the backend. Each test runs
+//! against all four backends that can be read directly.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! A mock of S3, STS and SSO. Each session token describes the login that led to it.
+//! A mock of AWS S3, STS and SSO. Each session token that it issues describes how the client
+//! authenticated, so tests can tell which credentials were used.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

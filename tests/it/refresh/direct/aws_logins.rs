@@ -1,4 +1,5 @@
-//! The real tools and the binary present the same identity to S3.
+//! Tests that the binary authenticates to S3 with the same AWS identity as real Terraform and
+//! OpenTofu.
 
 use std::collections::BTreeSet;
 

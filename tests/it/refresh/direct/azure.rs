@@ -1,4 +1,4 @@
-//! The logins of Azure, against a mock.
+//! Tests the ways of authenticating to Azure, using a mock.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

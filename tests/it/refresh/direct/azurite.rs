@@ -1,4 +1,5 @@
-//! The real tools write states into Azurite, and `refresh` reads them. Azurite checks the signatures.
+//! Tests that `refresh` can read state that real Terraform and OpenTofu wrote to Azurite, an Azure
+//! Storage emulator that verifies request signatures.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

@@ -1,4 +1,5 @@
-//! An answer belongs to one repository, for each way to start a fetch.
+//! Tests that the user's consent to fetch state applies to a single repository, no matter how the
+//! fetch is started.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! A language server in a fresh clone.
+//! Helpers for testing a language server that fetches state in a fresh clone.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};

@@ -1,8 +1,9 @@
-//! One fault in each request of `refresh`, for each backend that it reads directly.
+//! Injects a fault into each request that `refresh` sends, for every backend that it reads
+//! directly, and tests that the fault can't silently hide a breaking change.
 //!
-//! `a` removes a stream that `b` reads in its workspace `prod`. The gate is `refresh --all
-//! --all-workspaces`, then `check --require-states`. With `GANTRYCD_SEED`, each request gets all
-//! faults, one after another.
+//! Stack `a` removes a stream that stack `b` reads in its `prod` workspace. The simulated CI job
+//! runs `refresh --all --all-workspaces`, followed by `check --require-states`. If `GANTRYCD_SEED`
+//! is set, every fault is tried on every request.
 
 use std::collections::BTreeSet;
 use std::fs;

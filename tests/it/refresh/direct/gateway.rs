@@ -1,4 +1,5 @@
-//! A proxy on the loopback interface that answers for all hosts, with TLS. No request passes it.
+//! A TLS-capable proxy on loopback that intercepts the requests for every host, so that none of
+//! them reaches a real service.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};

@@ -1,4 +1,4 @@
-//! The `gcs` backend and the logins of Google Cloud, against a mock.
+//! Tests the `gcs` backend and the ways of authenticating to Google Cloud, using a mock.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! The real tools write states into fake-gcs-server, and `refresh` reads them.
+//! Tests that `refresh` can read state that real Terraform and OpenTofu wrote to fake-gcs-server.
 
 use std::net::TcpListener;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! HCP Terraform, against a mock that the real tools accept too.
+//! Tests for reading state from HCP Terraform, using a mock that real Terraform and OpenTofu also
+//! accept.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::with_each_tool;

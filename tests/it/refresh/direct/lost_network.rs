@@ -1,4 +1,4 @@
-//! A connection breaks, or gets no answer.
+//! Tests for fetching state when a connection breaks or the server never responds.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! A state that `refresh` has not found in S3 is no proof that the stack was never applied.
+//! Tests that failing to find a state in S3 isn't taken as proof that the stack was never applied.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

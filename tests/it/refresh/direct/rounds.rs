@@ -1,4 +1,5 @@
-//! An apply shows up in the editor, or the editor says that it will not.
+//! Tests for the language server's background polling for newer state. Either an apply shows up in
+//! the editor, or the editor explains why that stack can't be kept current.
 
 use std::fs;
 

@@ -1,4 +1,5 @@
-//! The `s3` backend against a mock: unchanged states, workspaces, errors and units.
+//! Tests the `s3` backend against a mock, covering unchanged state, workspaces, errors and
+//! Terragrunt units.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::{self, Tool};

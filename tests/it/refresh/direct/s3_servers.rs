@@ -1,4 +1,5 @@
-//! States that the real tools wrote to moto and to `rclone serve s3`. rclone checks signatures.
+//! Tests that `refresh` can read state that real Terraform and OpenTofu wrote to moto and to
+//! `rclone serve s3`. The latter verifies request signatures.
 
 use std::process::Command;
 

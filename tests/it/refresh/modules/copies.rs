@@ -1,4 +1,5 @@
-//! The copy of a module that counts: an undamaged one, and the newer one of two.
+//! Tests which copy of a remote module is analyzed. Damaged copies aren't used, and if there are
+//! two, the newer one wins.
 
 use std::fs;
 use std::path::PathBuf;

@@ -1,4 +1,5 @@
-//! Stored modules in the server.
+//! Tests that the language server downloads remote modules, and notices those that another process
+//! has downloaded.
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use serde_json::json;

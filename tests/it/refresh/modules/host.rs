@@ -1,4 +1,4 @@
-//! A registry and a server for archives, on the loopback interface.
+//! A mock module registry and archive server on loopback.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};

@@ -1,4 +1,5 @@
-//! What a source and a package cannot do.
+//! Tests that credentials in a module source are neither stored nor printed, and that a package's
+//! links and paths can't escape the module store.
 
 use std::fs;
 use std::os::unix::fs::symlink;

@@ -1,4 +1,5 @@
-//! Remote modules in the change under review, without any state.
+//! Tests that `--since` finds breaking changes that involve remote modules, even when no state is
+//! available.
 
 use super::Shop;
 

@@ -1,4 +1,4 @@
-//! The kinds of sources, and failed downloads.
+//! Tests for the different kinds of module sources, and for failed downloads.
 
 use gantrycd_support::programs::with_each_tool;
 

@@ -1,4 +1,4 @@
-//! The remote sources of Terragrunt units.
+//! Tests for downloading the remote module sources of Terragrunt units.
 
 use super::{BUCKET, Shop, call, state};
 

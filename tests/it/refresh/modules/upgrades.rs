@@ -1,4 +1,5 @@
-//! The note at an edited `source` or `version`, and the download of modules without states.
+//! Tests for the note shown on an edited module `source` or `version`, and for downloading modules
+//! without fetching state.
 
 use gantrycd_support::git;
 use gantrycd_support::programs::Tool;

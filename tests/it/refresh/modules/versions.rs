@@ -1,4 +1,5 @@
-//! Branches, ranges of versions, and the stored format.
+//! Tests for module sources that refer to a branch or a version range, and for the format version
+//! of the module store.
 
 use std::fs;
 

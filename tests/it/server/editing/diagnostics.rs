@@ -1,4 +1,4 @@
-//! The diagnostics that the server publishes.
+//! Tests for the diagnostics that the server publishes.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! States and other files that change on disk.
+//! Tests that findings are updated when state or other files change on disk.
 
 use gantrycd_support::test_editor::FileEvents;
 

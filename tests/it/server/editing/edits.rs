@@ -1,4 +1,4 @@
-//! Changes of documents and folders.
+//! Tests how the server handles document edits and changes to the workspace folders.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{format_range, range};

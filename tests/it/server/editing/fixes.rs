@@ -1,4 +1,4 @@
-//! Code actions, and their edits.
+//! Tests for code actions and the edits that they make.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, uri};

@@ -1,4 +1,4 @@
-//! The hover of resources, realms and comments.
+//! Tests for hovering over resources, realms and ignore comments.
 
 use gantrycd_support::test_editor::uri;
 

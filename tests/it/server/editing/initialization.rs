@@ -1,4 +1,4 @@
-//! The request `initialize`.
+//! Tests for the `initialize` request and capability negotiation.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;

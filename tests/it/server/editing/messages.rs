@@ -1,4 +1,4 @@
-//! Shutdown, and invalid, cancelled or parallel messages.
+//! Tests for shutdown, and for invalid, canceled and concurrent messages.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor};

@@ -1,4 +1,4 @@
-//! The settings of `gantrycd.hcl` and of the editor.
+//! Tests how the server handles `gantrycd.hcl` and the editor's settings.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, range, uri};

@@ -1,4 +1,4 @@
-//! Commands that a client can run.
+//! Tests for the commands that a client can ask the server to execute, such as showing the graph.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! Clients that send invalid edits.
+//! Tests that the server recovers when a client sends invalid edits, or opens or closes a document
+//! twice.
 
 use gantrycd_support::test_editor::{TestEditor, uri};
 use serde_json::json;

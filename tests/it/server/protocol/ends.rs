@@ -1,4 +1,5 @@
-//! How the server ends.
+//! Tests that the server exits when its streams close or its client's process ends, and that `exit`
+//! without `shutdown` is an error.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};

@@ -1,4 +1,4 @@
-//! Errors, and very large inputs, that must not affect other requests.
+//! Tests that errors, panics and very large inputs don't affect other requests.
 
 use std::fs;
 use std::process::Stdio;

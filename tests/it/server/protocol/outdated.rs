@@ -1,4 +1,4 @@
-//! Open documents whose files change on disk.
+//! Tests for open documents whose files are changed or deleted on disk.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;

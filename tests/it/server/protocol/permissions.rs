@@ -1,4 +1,4 @@
-//! The limits of what a client and its settings can make the server do.
+//! Tests the limits on what a client and its settings can make the server run, write or reveal.
 
 use std::collections::BTreeMap;
 use std::fs;

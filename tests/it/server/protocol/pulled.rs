@@ -1,4 +1,4 @@
-//! Clients that request diagnostics.
+//! Tests for clients that use pull diagnostics.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Logs and recordings of a session, and their replay.
+//! Tests for logging, recording and replaying a language server session.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TEST_SWITCH, server, uri};

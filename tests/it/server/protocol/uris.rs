@@ -1,4 +1,5 @@
-//! Different spellings of URIs.
+//! Tests that the server recognizes different spellings of the same URI and replies with the
+//! client's spelling, and that it ignores URIs it can't use.
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
 use serde_json::json;

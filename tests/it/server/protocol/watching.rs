@@ -1,4 +1,4 @@
-//! Changes on disk, noticed by the server or reported by the client.
+//! Tests for file watching, whether the server detects changes itself or the client reports them.
 
 use std::fs;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! The files of the workspace. In their order, each version changes the output.
+//! Defines the files of the cache soak test and their versions. When applied in order, every
+//! version must change the output of `check`.
 
 use serde_json::{Value, json};
 
